@@ -185,6 +185,7 @@ class Hosts:
         yield "These runs cannot show:"
         yield "  a missing fsync or a torn write" if CRASH in self.faults else "  what a crash would lose"
         yield "  a race between threads, clocks that drift, or a full buffer"
+        yield "  that `hash` of a string differs between processes"
         if shared := sorted({name for run in runs for name in run.record.shared}):
             yield f"  a mistake in the global state of {', '.join(shared)}, which all hosts share"
         if self.native:

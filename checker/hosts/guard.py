@@ -77,6 +77,7 @@ def replace_world(loop: HostLoop, seed: int, native: Collection[str]) -> None:
             _replace(name, partial(refuse, what, name))
     _replace("signal.signal", lambda _number, _handler: 0)  # No signal is ever sent.
     _replace("os.fsync", lambda _file: None)  # It takes real time, and no simulated fault needs it.
+    _replace("queue.SimpleQueue", pkgutil.resolve_name("queue._PySimpleQueue"))  # The native one waits unseen.
     _replace("os.getpid", lambda: loop.active.pid)
     _replace("socket.gethostname", lambda: loop.active.host)
     _replace("os._exit", lambda code: loop.exited(f"it calls `os._exit({code})`"))

@@ -19,6 +19,9 @@ TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
 LATENCIES = 0.0005, 0.002, 0.01
 """Each run has one of these mean delays, in seconds."""
 UDP_LOSS = UDP_DUPLICATION = 0.01
+UDP_LATE_SHARES = 0, 0.02, 0.1
+"""Each run has one of these shares of datagrams that are late, by up to an eighth of the run."""
+MAX_DATAGRAM_BYTES = 65_507
 _ANY, _LOOPBACK = (None, "", "0.0.0.0", "::"), ("localhost", "::1")
 
 
@@ -68,7 +71,10 @@ def _extra(kind: int, local: Address, remote: Address | None) -> dict[str, Any]:
 
 
 class Stream(Socket):
-    """Reads once in each turn of the loop, as asyncio does. A task thus sees held-up data before the end behind it."""
+    """Reads once in each turn of the loop, and then all data that has arrived, as asyncio does.
+
+    So writes merge, and a task sees held-up data before the end of the connection behind it.
+    """
 
     def __init__(self, *arguments: Any) -> None:
         super().__init__(*arguments)
@@ -83,7 +89,16 @@ class Stream(Socket):
         if self._arrived:
             self._network.loop.call_soon(self._deliver, context=self._context)
 
+    def _arrive(self) -> None:
+        self._arrived += 1
+        # Data that arrives at the same time has its timer before this one.
+        self._network.loop.call_later(0, self._deliver, context=self._context)
+
     def _deliver(self) -> None:
+        inbox: Any = self._inbox
+        while self._arrived > 1 and isinstance(inbox[0], bytes) and isinstance(inbox[1], bytes):
+            inbox.appendleft(inbox.popleft() + inbox.popleft())
+            self._arrived -= 1
         if self._has_turn and self._deliver_one():
             self._wait_a_turn()
 
@@ -101,16 +116,20 @@ class Datagrams(asyncio.DatagramTransport):
         self.process.on_exit.append(lambda _: self.close())
 
     def sendto(self, data: Any, addr: Any = None) -> None:
-        if self.is_open:
+        if self.is_open and memoryview(data).nbytes > MAX_DATAGRAM_BYTES:
+            self.protocol.error_received(os_error(errno.EMSGSIZE))
+        elif self.is_open:
             self._network.send(bytes(memoryview(data)), partial(self._transmit, *(addr or self._remote)[:2]))
 
     def _transmit(self, name: str, port: int, data: bytes) -> None:
         network, chance = self._network, self._network.draw.random()
         host, source = network.locate(UDP, name, int(port)), network.source(self._local, name)
         if host is not None and network.connects(self.process.host, host) and chance >= UDP_LOSS:
-            for _ in range(1 + (chance > 1 - UDP_DUPLICATION)):
-                arrive = partial(network.arrive, (host, int(port)), data, source)
-                network.loop.call_later(network.delay(), arrive, context=network.loop.kernel.context)
+            for late_share in (network.late_share, 0.5)[: 1 + (chance > 1 - UDP_DUPLICATION)]:
+                arrive, delay = partial(network.arrive, (host, int(port)), data, source), network.delay()
+                if network.draw.random() < late_share:  # A stale message does harm only after its sender has retried.
+                    delay += network.draw.uniform(0, network.loop.plan.seconds / 8)
+                network.loop.call_later(delay, arrive, context=network.loop.kernel.context)
 
     def receive(self, data: bytes, source: Address) -> None:
         if self.is_open:
@@ -139,7 +158,7 @@ class HostNetwork(Network):
     def __init__(self, loop: HostLoop, watch: Callable[[bytes, Callable[[bytes], None]], None]) -> None:
         draw = random.Random(f"{loop.plan.seed} network")
         super().__init__(loop, draw, draw.choice(LATENCIES))
-        self.free_ports = itertools.count(40_000)
+        self.free_ports, self.late_share = itertools.count(40_000), draw.choice(UDP_LATE_SHARES)
         self._watch = watch
         self._bound: dict[tuple[int, int], dict[str, str | None]] = {}
         """For each kind of socket and port, the hosts that have ever listened there, with the address they named."""

@@ -12,8 +12,9 @@ import os
 import pickle
 import sys
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -49,6 +50,34 @@ class _Lines(io.RawIOBase):
         return io.TextIOWrapper(self, "utf-8", "backslashreplace", write_through=True)  # pyright: ignore[reportArgumentType]
 
 
+class _Tee:
+    """A real file whose writes also go to `lines`, at once. Its buffer would mix up the order of the hosts' events."""
+
+    def __init__(self, file: Any, lines: _Lines) -> None:
+        self._file, self._lines = file, lines
+
+    def write(self, data: Any) -> int:
+        count = self._file.write(data)
+        self._lines.write(data.encode(errors="backslashreplace") if isinstance(data, str) else data)
+        return count
+
+    def writelines(self, lines: Iterable[Any]) -> None:
+        for line in lines:
+            self.write(line)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._file, name)
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self._file)
+
+    def __enter__(self) -> _Tee:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._file.close()
+
+
 class _PlainPickler(pickle.Pickler):
     """Refuses instances of the programs' classes. Each host has its own classes, so their instances are never equal."""
 
@@ -67,8 +96,7 @@ class _Node:
     propose: Callable[[Any, str], Any] | None
     progress: Callable[[dict[str, Any]], object] | None
     last: Any = None
-    """The latest state, or None before the first."""
-    pickled: bytes | None = None
+    is_observed: bool = False
     failure: str | None = None
 
 
@@ -86,7 +114,7 @@ class Observer:
         self._trace, self._output = (open(folder / name, "ab", buffering=0) for name in (TRACE, OUTPUT))  # noqa: SIM115
         self._watcher = RaftWatcher(_Lines(loop, self._write_event).as_text(), lambda state: state, loop.plan.programs)
         self._first_command, self._commit = math.inf, 0
-        self._states: dict[str, Any] = {}
+        self._states: dict[str, bytes] = {}
         # The last time of each kind of progress that the plan asks for. It is infinite while a function is true.
         self._committed_at: float | None = None
         self._progress_at: float | None = None
@@ -114,30 +142,40 @@ class Observer:
         self._changes[self._loop.active.host] += 1
 
     def _open_events(self, file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
-        """Serve as `open`. What a program writes to its file of events goes into the trace, in the order of the run."""
+        """Serve as `open`. What a program writes to its file of events also goes into the trace."""
         path = os.path.join(self._loop.active.folder, self._plan.events or "")
-        if isinstance(file, int) or "r" in mode or os.path.abspath(file) != os.path.normpath(path):
-            return self._open(file, mode, *arguments, **options)
-        lines = _Lines(self._loop, self._write_event)
-        return lines if "b" in mode else lines.as_text()
+        opened = self._open(file, mode, *arguments, **options)
+        if isinstance(file, int) or not opened.writable() or os.path.abspath(file) != os.path.normpath(path):
+            return opened
+        return _Tee(opened, _Lines(self._loop, self._write_event))
 
     # --- states -------------------------------------------------------------------------------------------------------
 
     def observe(self, process: Program) -> None:
         """Write down the state of the active process, once it has begun to use the network."""
         self._find_node(process)
+        if self._read(process):
+            # A state may depend on the clock, as that of a lease does. It then changes while its host is idle.
+            for other in self._loop.running.values():
+                if other is not process:
+                    self._loop.call_in(other, partial(self._read, other))
+            self._keep_states(process.host, self._nodes[process].progress)
+
+    def _read(self, process: Program) -> bool:
+        """Call `state` for the active process. Return True if the invariants must see a change."""
         node = self._nodes.get(process)
         if node is None or node.state is None or process.is_dead or not process.has_network:
-            return
+            return False
         try:
-            if (state := node.state(node.instance)) is not None:
-                self._write_state(process.host, node, state)
-            elif node.last is not None:
+            if (state := node.state(node.instance)) is not None or not self._plan.is_raft:
+                return self._write_state(process.host, node, state)
+            if node.is_observed:
                 raise TypeError("it returns None after it has returned a state")
         except Exception as error:
             node.failure = f"`state` fails on {process.host}: {self._loop.describe(error)}"
-            if node.last is not None or not isinstance(error, AttributeError):  # The node may still be incomplete.
+            if node.is_observed or not isinstance(error, AttributeError):  # The node may still be incomplete.
                 self._loop.refuse(f"has no valid state: {self._loop.describe(error)}")
+        return False
 
     def _find_node(self, process: Program) -> None:
         """Look among the objects that are new since the last call, and so belong to `process`."""
@@ -172,24 +210,24 @@ class Observer:
             if is_added:
                 del sys.modules[name]
 
-    def _write_state(self, host: str, node: _Node, state: Any) -> None:
+    def _write_state(self, host: str, node: _Node, state: Any) -> bool:
         if isinstance(state, RaftState):
             state = state._replace(log=list(map(tuple, state.log)))
         if self._plan.is_raft and state != node.last:
-            self._watcher.observe(host, state, restarted=node.last is None and host in self._seen)
-            self._elections[host] += node.last is not None and state[:3] != node.last[:3]
+            self._watcher.observe(host, state, restarted=not node.is_observed and host in self._seen)
+            self._elections[host] += node.is_observed and state[:3] != node.last[:3]
             self._note_commit(state, COMMAND if node.propose else "")
-        if self._plan.keeps_states:
-            pickler = _PlainPickler(buffer := io.BytesIO())
-            pickler.fast = True  # Without a memo, equal states have equal bytes.
-            pickler.dump(state)
-            if (pickled := buffer.getvalue()) != node.pickled:
-                self._record.states.append((self._loop.now, host, pickled))
-                self._note(pickled)
-                node.pickled, self._states[host] = pickled, pickle.loads(pickled)
-                self._note_progress(node.progress)
-        node.last = state
+        node.last, node.is_observed = state, True
         self._seen.add(host)
+        if not self._plan.keeps_states:
+            return False
+        pickler = _PlainPickler(buffer := io.BytesIO())
+        pickler.fast = True  # Without a memo, equal states have equal bytes.
+        pickler.dump(state)
+        if is_new := buffer.getvalue() != self._states.get(host):
+            self._states[host] = buffer.getvalue()
+            self._note(self._states[host])
+        return is_new
 
     def _note_commit(self, state: RaftState, wanted: str) -> None:
         if self._committed_at is None:
@@ -198,12 +236,14 @@ class Observer:
         if state.commit > self._commit and state.commit >= self._first_command:
             self._commit, self._committed_at = state.commit, self._loop.now
 
-    def _note_progress(self, progress: Callable[[dict[str, Any]], object] | None) -> None:
-        """Evaluate `progress` if all hosts run. Otherwise "all agree" would hold as soon as the first has started."""
+    def _keep_states(self, host: str, progress: Callable[[dict[str, Any]], object] | None) -> None:
+        """Record the states after a change of `host`, and evaluate `progress` on them."""
+        self._record.states.append((self._loop.now, host, states := dict(sorted(self._states.items()))))
         holds: object = False
         try:
-            if progress is not None and len(self._states) == len(self._plan.programs):
-                holds = progress(dict(sorted(self._states.items())))
+            # With hosts missing, "all agree" would hold as soon as the first one has started.
+            if progress is not None and len(states) == len(self._plan.programs):
+                holds = progress({name: pickle.loads(one) for name, one in states.items()})
         except Exception as error:
             self._loop.refuse(f"has a state on which `progress` raises {self._loop.describe(error)}")
         if type(holds) is not bool:
@@ -216,27 +256,32 @@ class Observer:
         return self._elections[host] if only_votes and self._plan.is_raft else self._changes[host]
 
     def crashed(self, host: str) -> None:
-        if self._plan.keeps_states:
-            self._record.states.append((self._loop.now, host, None))
-            self._states.pop(host, None)
-            self._note_progress(None)
+        if self._states.pop(host, None) is not None:
+            self._keep_states(host, None)
 
     def is_stalled(self, since: float) -> bool:
-        """Return True if the hosts have made progress, but not after the time `since`."""
-        return any(at is not None and at <= since for at in (self._committed_at, self._progress_at))
+        """Return True if a host has yet to restart, or if there was progress, but none after the time `since`."""
+        is_late = any(at is not None and at <= since for at in (self._committed_at, self._progress_at))
+        return is_late or any(host in self._seen and self._why_unobserved(host) for host in self._loop.running)
+
+    def _why_unobserved(self, host: str) -> str | None:
+        process = self._loop.running[host]
+        node = self._nodes.get(process)
+        if self._plan.node is not None and node is None:
+            hint = "\nhint: if that class is in an installed package, name the package in `own`"
+            return f"it has no object of the class {self._plan.node}" + hint * (host not in self._seen)
+        if node is not None and node.state is not None and not node.is_observed:
+            why = "`state` has returned only None" if process.has_network else "it has not used the network"
+            return node.failure or why
+        return None
 
     def gap(self, calm_at: float) -> str | None:
         """Say why the finished run has checked too little, if it has. Its last fault has ended at `calm_at`."""
-        for host, process in self._loop.running.items():
-            node = self._nodes.get(process)
+        for host in self._loop.running:
             if self._plan.events is not None and host not in self._writers:
                 return f"{host} was never observed: it has written nothing to {self._plan.events}"
-            if self._plan.node is not None and node is None:
-                hint = "if that class is in an installed package, name the package in `own`"
-                return f"{host} was never observed: it has no object of the class {self._plan.node}\nhint: {hint}"
-            if node is not None and node.state is not None and node.last is None:
-                why = "`state` has returned only None" if process.has_network else "it has not used the network"
-                return f"{host} was never observed: {node.failure or why}"
+            if why := self._why_unobserved(host):
+                return f"{host} was never observed{' after its restart' * (host in self._seen)}: {why}"
         if self._plan.is_raft and self._committed_at is None:
             hint = "check `propose`, and that `state` shows the commands; with slow timeouts, raise `seconds`"
             return f"no proposed command was committed in {self._plan.seconds:g} s\nhint: {hint}"
@@ -257,7 +302,7 @@ class Observer:
         return [
             process
             for process, node in found
-            if node and node.propose and (node.last is not None or node.state is None)
+            if node and node.propose and (node.is_observed or node.state is None)
             if not isinstance(node.last, RaftState) or str(node.last.role).lower() == "leader"
         ]
 

@@ -90,8 +90,8 @@ class Record:
     digest: str = ""
     times: list[float] = field(default_factory=list)
     """The time of each line of the trace."""
-    states: list[tuple[float, str, bytes | None]] = field(default_factory=list)
-    """The time, the host and the pickled state of each change. A crash has no state."""
+    states: list[tuple[float, str, dict[str, bytes]]] = field(default_factory=list)
+    """The time and the host of each change, and the pickled states of all running hosts after it."""
     faults: dict[int, tuple[float, str]] = field(default_factory=dict)
     """The time and the description of each fault that has struck, by its number."""
     exceptions: Counter[str] = field(default_factory=Counter)

@@ -53,6 +53,10 @@ class Program(Process):
     stopped: asyncio.Future[None] | None = None
     exception_handler: Callable[..., object] | None = None
     has_network: bool = False
+    random_state: Any = None
+    """The state of the functions of `random`, or None before the process first runs."""
+    executor: Any = None
+    """The default executor, if the program has set one."""
     jobs: int = 0
     """The number of unfinished calls in executors."""
 
@@ -188,6 +192,11 @@ class HostLoop(VirtualLoop):
         logging.root = logging.Logger.root = process.loggers.root
         tempfile.tempdir = process.folder
         os.chdir(process.cwd or process.folder)
+        old.random_state = random.getstate()
+        if process.random_state is None:
+            random.seed()
+        else:
+            random.setstate(process.random_state)
         return old
 
     def call_in(self, process: Any, work: Callable[[], Any]) -> Any:
@@ -268,7 +277,10 @@ class HostLoop(VirtualLoop):
             process.jobs -= 1
             return func(*args)
 
-        return super().run_in_executor(executor, job)
+        return super().run_in_executor(executor or process.executor, job)
+
+    def set_default_executor(self, executor: Any) -> None:
+        self.active.executor = executor
 
     def set_exception_handler(self, handler: Any) -> None:
         self.active.exception_handler = handler

@@ -135,13 +135,9 @@ class Runner:
 
 def _states(record: Record) -> Iterator[tuple[float, str, States]]:
     """Yield the time, the host and the states of all running hosts, after each change."""
-    states: States = {}
-    for at, host, pickled in record.states:
-        states = {name: state for name, state in states.items() if name != host}
-        if pickled is not None:
-            states[host] = pickle.loads(pickled)
+    for at, host, states in record.states:
         if states:
-            yield at, host, dict(sorted(states.items()))
+            yield at, host, {name: pickle.loads(one) for name, one in states.items()}
 
 
 def _name(function: Any) -> str:

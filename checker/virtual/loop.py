@@ -88,7 +88,7 @@ class VirtualLoop(asyncio.BaseEventLoop):
         self._draw = draw
         self._due: deque[asyncio.Handle] = deque()
         self._timers: list[tuple[float, int, asyncio.TimerHandle]] = []
-        self._busy_until: dict[object, float] = {}
+        self._busy_until: dict[object, list[float]] = {}
         # Collecting a task of a dead process would run its `finally` blocks.
         self._tasks: list[asyncio.Task[Any]] = []
 
@@ -177,7 +177,7 @@ class VirtualLoop(asyncio.BaseEventLoop):
         return task
 
     def run_in_executor(self, executor: Any, func: Callable[..., object], *args: Any) -> asyncio.Future[Any]:
-        """Call `func` after a while, in this thread. An executor other than the default one keeps the order."""
+        """Call `func` after a while, in this thread. Each worker of `executor` runs one job at a time."""
         future = self.create_future()
 
         def work() -> None:
@@ -190,9 +190,11 @@ class VirtualLoop(asyncio.BaseEventLoop):
                 if not future.cancelled():
                     future.set_result(result)
 
-        begin = self.now if executor is None else max(self.now, self._busy_until.get(executor, 0))
-        self._busy_until[executor] = begin + self._draw.choice(THREAD_SECONDS)
-        self.call_at(self._busy_until[executor], work)
+        # The times at which the workers are free, as a heap. The default executor always has a free one.
+        workers = getattr(executor, "_max_workers", 1)
+        free = [0.0] if executor is None else self._busy_until.setdefault(executor, [0.0] * workers)
+        heapq.heapreplace(free, end := max(self.now, free[0]) + self._draw.choice(THREAD_SECONDS))
+        self.call_at(end, work)
         return future
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:

@@ -53,6 +53,7 @@ ESCAPES = {
     "time.sleep(0.01)": "waits in real time",
     "select.select([], [], [], 0.01)": "waits in real time",
     "threading.Event().wait(0.01)": "waits in real time",
+    "import queue; queue.SimpleQueue().get(timeout=0.01)": "waits in real time",
     "time.process_time()": "reads a real clock",
     "signal.alarm(100)": "reads a real clock",
     "import ctypes; ctypes.CDLL(None).time(0)": "calls native code",
