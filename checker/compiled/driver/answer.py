@@ -33,6 +33,7 @@ class Answer(Struct, eq=True):
     """The final answer of a search. The fields are those printed by `runtime/main.cpp` and `simulation.cpp`."""
 
     verdict: str
+    """One of VERDICTS. "nothing" means that a simulation or a hunt has no initial state."""
     generated: int
     depth: int
     distinct: int = 0
@@ -40,17 +41,23 @@ class Answer(Struct, eq=True):
     queue: int = 0
     table_bytes: int = 0
     least_distance: int = 0
+    """The smallest gap between two fingerprints, from which the chance of a collision is estimated."""
     actions: Sequence[tuple[int, int]] = ()
+    """For each action label, the numbers of generated and of new states."""
     hits: Sequence[int] = ()
     behaviours: int = 0
     lengths: Sequence[int] = (0, 0, 0)
+    """For a simulation, this and `taken` are the attributes of `Schedule` in `interpreted/library/schedule.py`."""
     taken: Sequence[int] = ()
     found: str | None = None
+    """What ended the search: a kind of predicate, "deadlock", or an error in an "enumeration" or in a "check"."""
     index: int = 0
     fault: str = ""
+    """The kind of the error, which `what` describes."""
     what: str = ""
     path: tuple[tuple[int, str], ...] = ()
     violations: tuple[Found, ...] = ()
+    """The violations after which the search went on."""
     memory_bytes: int = 0
     disk_bytes: int = 0
 
@@ -99,7 +106,7 @@ def contradiction(answer: Answer, known: Known) -> str | None:
             answer.initial + found_by_actions != answer.distinct
         ),
         "no initial state that is kept, though none is excluded": (
-            answer.verdict == "pass" and answer.generated > 0 == answer.distinct and not known.has_constraints
+            answer.verdict == "pass" and answer.generated > 0 and answer.distinct == 0 and not known.has_constraints
         ),
         "fewer states than had been found before": is_complete and answer.distinct < known.least_distinct,
     }

@@ -20,7 +20,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ....model.semantics import ir
-from ....model.structs import Struct, field, replace
+from ....model.structs import Struct, replace
 from ....model.values.order import string_order
 from ...interpreted.behaviours import Behaviours, behaviour_graph
 from ...interpreted.program import Program, State, Values
@@ -61,9 +61,7 @@ class RecordedGraph:
         self._known: dict[bytes, object] = {}
 
     def numbers(self, what: str, variable: int = 0) -> Words:
-        answer = self.process.ask(what, variable)
-        assert isinstance(answer, bytes)
-        return np.frombuffer(answer, WORD)
+        return np.frombuffer(self.process.fetch(what, variable), WORD)
 
     def column(self, variable: int) -> Words:
         """Return a variable's value in every recorded state, as an index into `components(variable)`.
@@ -83,15 +81,12 @@ class RecordedGraph:
         `column` holds indices into this list.
         """
         if variable not in self._components:
-            answer = self.process.ask("components", variable)
-            assert isinstance(answer, bytes)
-            self._components[variable] = answer.split(b"\n")
+            self._components[variable] = self.process.fetch("components", variable).split(b"\n")
         return self._components[variable]
 
     def states(self, numbers: Numbers) -> list[State]:
         """Fetch some states, without the values of all others."""
-        answer = self.process.ask("values", 0, len(numbers), numbers.astype(WORD).tobytes())
-        assert isinstance(answer, bytes)
+        answer = self.process.fetch("values", 0, len(numbers), numbers.astype(WORD).tobytes())
         values = map(self.value, answer.split(b"\n"))
         return [tuple(islice(values, self.program.variable_count)) for _ in numbers]
 
@@ -151,16 +146,16 @@ class RecordedSearch(Struct, frozen=False):
     steps: int
     """An upper bound on the number of steps in the graph."""
     spare_bytes: int
-    _whole: list[CompiledBehaviours] = field(default_factory=list)
+    _whole: CompiledBehaviours | None = None
 
     def behaviours(self, candidate: Candidate | None) -> Behaviours:
         """Return a state graph that contains the violating behaviour `candidate`, or the whole graph if it is None."""
         if candidate is not None and self.steps > min(MAX_STEPS, max(FEW_STEPS, self.spare_bytes // STEP_BYTES)):
             return self._among(candidate)
-        if not self._whole:
-            self._whole.append(self._all())
-        self._whole[0].candidate = candidate
-        return self._whole[0]
+        if self._whole is None:
+            self._whole = self._all()
+        self._whole.candidate = candidate
+        return self._whole
 
     def _all(self) -> CompiledBehaviours:
         recorded, states, parents = self.recorded, RecordedStates(self.recorded), self.recorded.parents()
@@ -182,17 +177,19 @@ class RecordedSearch(Struct, frozen=False):
                 chosen.add(state)
                 state = int(parents[state])
         numbers = np.array(sorted(chosen), np.int64)
-        answer = recorded.process.ask("between", 0, len(numbers), numbers.astype(WORD).tobytes())
-        assert isinstance(answer, bytes)
-        between = np.frombuffer(answer, WORD).astype(np.int64).reshape(-1, 4)
-        origins, targets = (np.searchsorted(numbers, between[:, column]) for column in (1, 2))
+        answer = recorded.process.fetch("between", 0, len(numbers), numbers.astype(WORD).tobytes())
+        steps, sources, ends, labels = np.frombuffer(answer, WORD).astype(np.int64).reshape(-1, 4).T
+        # In the subgraph, a state's number is its index in `numbers`.
+        origins, targets = np.searchsorted(numbers, sources), np.searchsorted(numbers, ends)
         before = np.where(parents[numbers] < 0, -1, np.searchsorted(numbers, parents[numbers]))
         has_images = bool(recorded.numbers("has_images")[0])
-        reached = np.concatenate([numbers, between[:, 0] + len(parents)]) if has_images else numbers
-        graph = behaviour_graph(before, origins, targets, self._named(between[:, 3]), has_images=has_images)
+        # The child numbers the computed successor ("image") of each step behind all states.
+        reached = np.concatenate([numbers, steps + len(parents)]) if has_images else numbers
+        graph = behaviour_graph(before, origins, targets, self._named(labels), has_images=has_images)
         return ReplayedBehaviours(recorded.program, recorded.states(reached), *graph, candidate=candidate)
 
     def _named(self, labels: Numbers) -> Numbers:
+        """Translate the child's action numbers. It has one more, which means "no action"."""
         return np.array([*self.labels, 0], np.int64)[labels]
 
 
@@ -240,17 +237,17 @@ class ReplayedBehaviours(Behaviours):
 
         Return the index that the path's last state has in that list.
         """
-        states = [self.reached[state] for state in self._way(number)]
+        states = [self.reached[state] for state in self._path_to(number)]
         with self.program.registers.journal.silenced():
             follow(search, states, [-1] * len(states), len(states))
         return len(search.states) - 1
 
-    def _way(self, number: int) -> list[int]:
+    def _path_to(self, number: int) -> list[int]:
         """Return the numbers of the states on a shortest path to a state."""
-        way = [number]
-        while (parent := int(self.graph.parents[way[-1]])) >= 0:
-            way.append(parent)
-        return way[::-1]
+        path = [number]
+        while (parent := int(self.graph.parents[path[-1]])) >= 0:
+            path.append(parent)
+        return path[::-1]
 
     def counterexample(self, search: SearchRecord, found: LivenessViolation) -> Counterexample:
         shown = Behaviours.counterexample(self, search, found)
@@ -258,7 +255,8 @@ class ReplayedBehaviours(Behaviours):
         edges = [*lasso.stem, *lasso.cycle]
         with self.program.registers.journal.silenced():
             self._confirm_steps(edges)
-            theirs = self._only(search, len(self._way(lasso.start)), edges, len(lasso.cycle))
+            # A second check, on this behaviour alone, makes the interpreter evaluate every predicate itself.
+            theirs = self._only(search, len(self._path_to(lasso.start)), edges, len(lasso.cycle))
             is_confirmed = any(violations([found.obligation], theirs.lasso))
         if not is_confirmed:
             text = "\n\n".join(map(self.program.show_state, theirs.reached))
@@ -269,9 +267,9 @@ class ReplayedBehaviours(Behaviours):
         return shown
 
     def _confirm_steps(self, edges: Sequence[int]) -> None:
-        following = self.program.problem.next
-        assert following is not None
-        successors = self.program.compile_next(following)
+        next_action = self.program.problem.next
+        assert next_action is not None
+        successors = self.program.compile_next(next_action)
         for edge in edges:
             before, after = self.reached[int(self.graph.sources[edge])], self._after(edge)
             if (after, int(self.labels[edge])) not in all_found(successors, before):
@@ -284,15 +282,15 @@ class ReplayedBehaviours(Behaviours):
         The behaviour starts with the last `before` states of `search.states`, and continues along `edges`. The last
         `cycle` of these edges form its loop.
         """
-        inner = edges[:-1] if cycle else edges
+        # The edges begin at the last of those states. A loop's last edge returns to a listed state, and adds none.
         states = [*search.states[-before:], *(self.reached[int(self.graph.sources[edge])] for edge in edges[1:])]
         if not cycle and edges:
             states.append(self.reached[int(self.graph.targets[edges[-1]])])
-        first = before - 1
-        size = first + len(inner) + 1
-        origins = np.arange(size - 1 + bool(cycle))
+        size = len(states)
+        # Step i leads from state i to state i + 1, and a further step closes the loop.
         targets = np.array([*range(1, size), *([size - cycle] if cycle else [])], np.int64)
-        images = [*states[1 : first + 1], *map(self._after, edges)]
+        origins = np.arange(len(targets))
+        images = [*states[1:before], *map(self._after, edges)]
         labels = np.array([*search.labels[-before:][1:], *(self.labels[edge] for edge in edges)], np.int64)
         graph, edge_labels, ends = behaviour_graph(np.arange(size) - 1, origins, targets, labels, has_images=True)
         return Behaviours(self.program, [*states, *images], graph, edge_labels, ends)
@@ -335,6 +333,7 @@ class CompiledBehaviours(ReplayedBehaviours):
         if isinstance(answer, bytes):
             return np.frombuffer(answer, np.bool_)
         failed = answer["failed"]
+        # Let the interpreter raise the error, with its location. If it finds none, only the compiled engine fails.
         Behaviours._each(self, expr, values, items[failed : failed + 1], on_steps)
         raise error_for_fault(answer["fault"], answer["what"])
 

@@ -51,7 +51,7 @@ class Budget(Struct, eq=True):
             raise MemoryExhausted(f"the interpreter needs more than the {self.memory_bytes >> 20}M of --memory")
 
     def remaining_bytes(self) -> int:
-        """Return the same for a search on disk, whose imports are done and may have used up the margin."""
+        """Return `free_bytes` for a search on disk, whose imports are done and may have used up the margin."""
         is_tight = LEAST_FREE_BYTES <= self.memory_bytes - resident_bytes() <= LEAST_FREE_BYTES + MARGIN_BYTES
         return LEAST_FREE_BYTES if is_tight else self.free_bytes()
 

@@ -1,8 +1,14 @@
 """Evaluates operators that have no C++ implementation, when the compiled search asks for them (host callbacks).
 
-This process owns the TLCSet registers, the files and the random generator. The child caches them, and reports its
-changes and its output in batches. If evaluation order matters, each request also carries the search's current depth,
-counts and behaviour, which TLCGet and Trace report.
+This process owns the TLCSet registers, the files and the random generator, so that both engines use the same ones. A
+round trip is slow, so the child caches what it has learnt. It reports its own changes and its output in batches, and
+always before its next request. Each reply says how long it may be reused (`Validity`).
+
+TLCGet and Trace ask about the search itself, which runs in the child. So in an ordered search (one with side effects),
+each request carries the search's depth and counts, and if necessary the current behaviour. `HostCallbacks` stores them,
+and stands in for the search while the operator is evaluated.
+
+`runtime/search/host_callbacks.cpp` is the other end.
 """
 
 from __future__ import annotations
@@ -45,7 +51,9 @@ class Validity(StrEnum):
 
     ALWAYS = "a"
     UNTIL_WRITE = "w"
+    """Until the specification writes a file or runs a program."""
     BRIEFLY = "b"
+    """For a few milliseconds. The answer comes from a clock."""
     NOW = "n"
     CHANGING = "c"
     """The evaluation may have changed a file or the random generator."""
@@ -66,9 +74,11 @@ class HostCallbacks:
         self.labels = labels
         self.names = unit.names
         self.known = len(self.names)
+        """The number of strings that were compiled in. The child knows these by number; others are spelled out."""
         self.is_ordered = unit.is_ordered
-        self.behaviours: int | None = 0 if is_simulation else None
-        self.stats = Stats(behaviours=self.behaviours)
+        self.is_simulation = is_simulation
+        # The child's position in the search, as of its last request. `progress.Traversal` defines these attributes.
+        self.stats = Stats(behaviours=0 if is_simulation else None)
         self.is_checking = False
         self.level = self.waiting = self.initial_count = 0
         self.is_filling = False
@@ -82,35 +92,40 @@ class HostCallbacks:
 
     def answer(self, request: Mapping[str, Any]) -> bytes:
         """Return the line that answers a request, or nothing if the child only reports its effects."""
-        registers = self.program.registers
-        if "output" in request:
-            self._write(request["output"])
-            return b""
-        if "constant" in request:
-            self.constant = Reader(request["constant"], self.names).value()
-            return b""
-        if "stored" in request:
-            items = Reader(request["stored"], self.names).values()
-            registers.values.update(zip(items[::2], items[1::2], strict=True))
-            return b""
-        if "worker" in request:
-            registers.begin_worker(request["worker"])
-            return b""
-        if "drawn" in request:
-            registers.random.getrandbits(WORD_BITS * request["drawn"])
-            return b""
+        if "call" in request:
+            # Several workers would create strings in an unpredictable order, so only an ordered search may create any.
+            try:
+                with frozen_strings(not self.is_ordered):
+                    return self._evaluate(request)
+            except NewString:
+                raise UnorderedString("a string was created out of order") from None
         if "random" in request:
+            # Draw from a copy: the child may not use all the words, and later reports how many it has "drawn".
             bits = WORD_BITS * request["random"]
-            return b"%0*x\n" % (bits // 4, copy(registers.random).getrandbits(bits))
+            return b"%0*x\n" % (bits // 4, copy(self.program.registers.random).getrandbits(bits))
         if "registers" in request:
-            return self._registers(request["registers"])
-        try:
-            with frozen_strings(not self.is_ordered):
-                return self._evaluated(request)
-        except NewString:
-            raise UnorderedString("a string was created out of order") from None
+            stored = request["registers"]
+            return self._restore_registers(stored) if stored else self._save_registers()
+        self._take_report(request)
+        return b""
+
+    def _take_report(self, report: Mapping[str, Any]) -> None:
+        """Repeat in this process what the child has done on its own."""
+        registers = self.program.registers
+        if "output" in report:
+            self._write(report["output"])
+        elif "constant" in report:
+            self.constant = Reader(report["constant"], self.names).value()
+        elif "stored" in report:  # keys and values of registers, alternating
+            items = Reader(report["stored"], self.names).values()
+            registers.values.update(zip(items[::2], items[1::2], strict=True))
+        elif "worker" in report:  # each of TLC's workers has its own registers, and the child plays them in turn
+            registers.begin_worker(report["worker"])
+        else:
+            registers.random.getrandbits(WORD_BITS * report["drawn"])
 
     def _write(self, output: Sequence[tuple[str | None, str, str]]) -> None:
+        """Print or write items of the form (file, mode, text). A file of None means printing."""
         registers = self.program.registers
         # Group the writes to each file, so that it is opened once. Two paths may name the same file.
         real = {file: file and os.path.realpath(file) for file in {file for file, _, _ in output}}
@@ -122,7 +137,8 @@ class HostCallbacks:
                 registers.files.write_all("writing a file", file, texts, mode)
 
     def _validity(self, site: CallbackSite, arguments: Sequence[Value], *, is_replayed: bool) -> Validity:
-        row, key = ROWS[site.key], arguments[0] if arguments else None
+        """Return how long an answer stays true. `is_replayed` says that it came from an earlier attempt's journal."""
+        row = ROWS[site.key]
         if not self.program.optimisations.compiled_effects:
             return Validity.CHANGING
         if row.effect is Effect.NONE:
@@ -131,6 +147,7 @@ class HostCallbacks:
             return Validity.UNTIL_WRITE
         if Trait.QUERY not in row.traits:
             return Validity.CHANGING
+        key = arguments[0] if arguments else None  # the argument of TLCGet; JavaTime has none
         if type(key) is str and key in CONSTANT_REGISTERS:
             return Validity.ALWAYS
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
@@ -138,24 +155,27 @@ class HostCallbacks:
         if is_register(key) and key != POSSIBLE_REGISTER:
             return Validity.ALWAYS  # once the child has set a register, it no longer asks for it
         # The child updates the counts in "stats" itself, once the number of initial states is final.
-        is_clock = key in (None, "duration") or (key == "stats" and self.behaviours is None and self.level > 0)
+        is_clock = key in (None, "duration") or (key == "stats" and not self.is_simulation and self.level > 0)
         return Validity.BRIEFLY if is_clock and not is_replayed else Validity.NOW
 
-    def _evaluated(self, request: Mapping[str, Any]) -> bytes:
-        """Evaluate the operator that the C++ process asks for, and return the reply.
+    def _evaluate(self, request: Mapping[str, Any]) -> bytes:
+        """Evaluate the operator that the child asks for, and return the reply.
 
-        The reply lists the new strings that the evaluation created, followed by the operator's result.
+        The reply is `!` and the kind of a failure. Or it has four parts: `=`, or `*` if the search must end; the
+        validity; the strings that the evaluation created, in order; and the value.
         """
-        # The first reply also lists the strings that an abandoned attempt created after the translation. A replayed
-        # answer may contain them, in another order.
-        count = string_count() if self._has_replied or not self.is_ordered else self.known
-        registers, number = self.program.registers, request["foreign"]
+        # The child must learn of all new strings in the order of their creation. An earlier attempt may have created
+        # some since the translation, and an answer from its journal may mention them. So the first reply lists them.
+        is_first_ordered = self.is_ordered and not self._has_replied
+        old_strings = self.known if is_first_ordered else string_count()
+        registers, number = self.program.registers, request["call"]
         self._update_position(request)
         replayed = registers.journal.replayed
         try:
             arguments = Reader(request["given"], self.names).values()
             value = self._function(number)(*arguments)
         except (SpecError, *EVALUATION_FAILURES) as error:
+            # The child can only report that the call failed. If that ends the search, the user gets this error.
             self.failure = self._located(error, self.sites[number])
             return b"!evaluation\n"
         finally:
@@ -163,29 +183,31 @@ class HostCallbacks:
         try:
             text = self._text(value)
         except NotEncodable:
-            return b"!overflow\n" if type(value) is int else b"!foreign\n"
-        created = self._text(sequence(strings_since(count)))
+            return b"!overflow\n" if type(value) is int else b"!unsendable\n"
+        created = self._text(sequence(strings_since(old_strings)))
         self._has_replied = True
         validity = self._validity(self.sites[number], arguments, is_replayed=registers.journal.replayed > replayed)
         return f"{'*' if self.program.progress.is_exiting else '='}{validity}{created}{text}\n".encode()
 
-    def _registers(self, stored: str) -> bytes:
-        """Restore or save the TLCSet registers for a checkpoint.
+    def _restore_registers(self, stored: str) -> bytes:
+        """Restore the TLCSet registers and the order of strings from what `_save_registers` gave to a checkpoint."""
+        from base64 import b64decode
 
-        If `stored` is not empty, restore the registers that it encodes. Otherwise, return the current registers in
-        encoded form.
-        """
-        from base64 import b64decode, b64encode
+        from ...interpreted.pickling import restore_registers, unpickled
 
-        from ...interpreted.pickling import NotStorable, pickled, restore_registers, stored_registers, unpickled
+        contents = unpickled(b64decode(stored))
+        for name in contents["strings"]:
+            rank_of(name)  # gives the string its place in the order
+        restore_registers(self.program.registers, contents)
+        return b"=\n"
+
+    def _save_registers(self) -> bytes:
+        """Return the TLCSet registers as a line of text for a checkpoint, or `!` and why they cannot be stored."""
+        from base64 import b64encode
+
+        from ...interpreted.pickling import NotStorable, pickled, stored_registers
 
         registers = self.program.registers
-        if stored:
-            contents = unpickled(b64decode(stored))
-            for name in contents["strings"]:
-                rank_of(name)
-            restore_registers(registers, contents)
-            return b"=\n"
         try:
             return b"=%b\n" % b64encode(pickled({"strings": string_order(), **stored_registers(registers)}))
         except NotStorable as reason:
@@ -196,11 +218,11 @@ class HostCallbacks:
         """Update the search's depth, counts and current behaviour, if the request includes them."""
         if "level" not in request:
             return
-        self.level, self.is_checking = request["level"], bool(request["examining"])
+        self.level, self.is_checking = request["level"], bool(request["checking"])
         self.program.progress.in_step = bool(request["in_step"])
         self.waiting, self.initial_count = request["waiting"], request["initial"]
         self.is_filling = bool(request["filling"])
-        behaviours = None if self.behaviours is None else request["behaviours"]
+        behaviours = request["behaviours"] if self.is_simulation else None
         self.stats = Stats(request["generated"], request["distinct"], request["longest"], behaviours=behaviours)
         self._path = request.get("path", ())
         if "lengths" in request:
@@ -208,6 +230,7 @@ class HostCallbacks:
             schedule.lengths, schedule.taken = request["lengths"], request.get("taken", [])
 
     def _function(self, number: int) -> Callable[..., Value]:
+        """Return the interpreter's implementation of the operator at a call site."""
         found = self._functions.get(number)
         if found is None:
             site, registers = self.sites[number], self.program.registers
@@ -219,6 +242,7 @@ class HostCallbacks:
         return found
 
     def _text(self, value: Value) -> str:
+        """Encode a value. A lazy value that has no notation is expanded first."""
         try:
             return encode(value, self.known)
         except NotEncodable:
@@ -231,7 +255,7 @@ class HostCallbacks:
         module, name = site.key
         return EvaluationError(f"`{name}` of module {module} has no value here", site.span)
 
-    # --- the run ------------------------------------------------------------------------------------------------------
+    # --- for TLCGet and Trace -----------------------------------------------------------------------------------------
 
     def so_far(self) -> Counterexample | None:
         """Return the behaviour that leads to the current state, or None if the last request did not include it."""

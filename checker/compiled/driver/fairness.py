@@ -29,7 +29,7 @@ from .process import SearchProcess
 from .replay import error_for_fault
 
 NUMBER = "I"
-NO_TRUTHS = 0xFFFFFFFF
+NO_PREDICATE = 0xFFFFFFFF
 """The predicate number that stands for the constant TRUE in a request to the C++ process."""
 Numbers = list[int]
 
@@ -40,7 +40,7 @@ class Form(IntEnum):
     ALL = 0
     ANY = 1
     NOT = 2
-    TRUTHS = 3
+    STORED = 3
     CHANGES = 4
     TEST = 5
     STEP = 6
@@ -98,17 +98,17 @@ class FairnessQuestions(Struct, frozen=False):
         try:
             described = self._branch(branch)
         except _NotCompiled:
+            # Forget the predicates that were numbered for this branch, because the child will not get them.
             self._known, self._new = dict(islice(self._known.items(), known)), []
             return None
         new, self._new = self._new, []
         for number, predicate in enumerate(new, len(self._known) - len(new)):
-            answer = self._ask("truths", number, [predicate.of_edges, *predicate.numbers])
-            if isinstance(answer, dict):
+            answer = self._ask("predicate", number, [predicate.of_edges, *predicate.numbers])
+            if isinstance(answer, dict):  # an evaluation failed, so the child has neither this one nor the later ones
                 self._known = {one: other for one, other in self._known.items() if other < number}
                 return Candidate(answer["failed"], (answer["fault"], answer["what"]))
-        answer = self._ask("fair", 0, described)
-        assert isinstance(answer, bytes)
-        return Candidate(array(NUMBER, answer).tolist())
+        states = self.process.fetch("fair", 0, len(described), array(NUMBER, described).tobytes())
+        return Candidate(array(NUMBER, states).tolist())
 
     def bits(self, labelled: Labelled) -> bytes:
         """Ask the C++ process for the truth value of a fairness predicate on each edge or state of the graph.
@@ -117,18 +117,15 @@ class FairnessQuestions(Struct, frozen=False):
         step. The result has one bit for each edge or state, with the lowest bit first.
         """
         if labelled not in self._known:
-            self._ask("truths", len(self._known), [labelled.variables is None, *_by_labels(labelled)])
+            self._ask("predicate", len(self._known), [labelled.variables is None, *_by_labels(labelled)])
             self._known[labelled] = len(self._known)
-        answer = self._ask("bits", self._known[labelled], [])
-        assert isinstance(answer, bytes)
-        return answer
+        return self.process.fetch("bits", self._known[labelled])
 
     def ever_holds(self, atom: Atom, states: int) -> bool | None:
         """Test whether a state predicate is TRUE in one of the graph's states. Return None if it was never sent."""
         if atom not in self._known:
             return None
-        answer = self._ask("bits", self._known[atom], [])
-        assert isinstance(answer, bytes)
+        answer = self.process.fetch("bits", self._known[atom])
         return bool(int.from_bytes(answer, "little") & ((1 << states) - 1))
 
     def _ask(self, what: str, number: int, numbers: Numbers) -> bytes | dict[str, Any]:
@@ -137,15 +134,17 @@ class FairnessQuestions(Struct, frozen=False):
     # --- branches -----------------------------------------------------------------------------------------------------
 
     def _branch(self, branch: Branch) -> Numbers:
+        """Encode a branch in the order in which `BranchReader` in `runtime/liveness/fairness.cpp` reads it."""
         automaton = tableau(branch.rest)
         eventualities = automaton.eventualities
         described = [branch.is_anywhere, len(automaton.nodes), len(eventualities)]
-        for node, following in zip(automaton.nodes, automaton.successors, strict=True):
+        for node, successors in zip(automaton.nodes, automaton.successors, strict=True):
+            # Each node has two predicates: one on the state, and one on the edge that leaves it.
             for of_states in (True, False):
                 parts = tuple(item for item in node.literals if is_of_states(item) is of_states)
-                described.append(self._number(parts[0] if len(parts) == 1 else And(parts)) if parts else NO_TRUTHS)
+                described.append(self._number(parts[0] if len(parts) == 1 else And(parts)) if parts else NO_PREDICATE)
             fulfilled = [number for number, item in enumerate(eventualities) if item not in node.postponed]
-            described += [*_list(fulfilled), *_list(following)]
+            described += [*_list(fulfilled), *_list(successors)]
         described += _list(automaton.initial)
         described += _list(list(map(self._number, branch.recurrent)))
         described += _list(list(map(self._number, branch.persistent)))
@@ -172,7 +171,7 @@ class FairnessQuestions(Struct, frozen=False):
     def _combined(self, formula: Formula) -> Numbers:
         match formula:
             case Literal():
-                positive = [Form.TRUTHS, self._number(formula.atom)]
+                positive = [Form.STORED, self._number(formula.atom)]
                 return positive if formula.is_positive else [Form.NOT, *positive]
             case And() | Or():
                 return _joined(Form.ALL if isinstance(formula, And) else Form.ANY, map(self._combined, formula.parts))
@@ -190,8 +189,8 @@ class FairnessQuestions(Struct, frozen=False):
         if not on_steps:
             return body
         if labelled is None and is_next(self.program, atom.expr):
-            body = _joined(Form.ANY, [[Form.STEP], body])
-        conditions = [[Form.TRUTHS, self._number(condition)] for condition in atom.conditions]
+            body = _joined(Form.ANY, [[Form.STEP], body])  # every recorded step satisfies Next
+        conditions = [[Form.STORED, self._number(condition)] for condition in atom.conditions]
         if atom.on_cycles:
             conditions.insert(0, [Form.CYCLIC])
         return _joined(Form.ALL, [*conditions, body])

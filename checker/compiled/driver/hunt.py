@@ -1,4 +1,9 @@
-"""Runs guided random walks (`runtime/hunt/`) in child processes, one after another."""
+"""Runs guided random walks (`runtime/hunt/`) in child processes, one after another.
+
+A child never frees its values, so it ends after a while, and `Hunt` starts the next with another stream of random
+numbers. The walks may run beside a search that this process must also serve. So `Hunt.answer` can return before there
+is an answer, and goes on when it is called again.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +55,7 @@ class _HuntProcess(SearchProcess):
     def __init__(
         self, settings: HuntSettings, number: int, most_states: int, answering: Answering, finding: Finding
     ) -> None:
-        self.records_graph, self.saving, self.has_printed, self.answering = False, None, False, answering
+        self.answering = answering
         self.deadline, self._unread, self._finding = inf, bytearray(), finding
         self._order = StringOrder()
         """Each child creates strings in an order of its own. Its callbacks follow that order."""
@@ -106,6 +111,7 @@ class _HuntProcess(SearchProcess):
                     raise _Pending
 
     def _answer(self, request: Mapping[str, Any]) -> None:
+        """Answer in this child's order of strings. Drop its output: walks print nothing."""
         if "output" not in request:
             with self._order.installed():
                 super()._answer(request)
@@ -124,6 +130,7 @@ class Hunt:
         self._child: _HuntProcess | None = None
         self._children = 0
         self._before = self._total = Answer("incomplete", 0, 0)
+        """The counts of the earlier children, and those including the current one."""
 
     @property
     def is_slow_to_shorten(self) -> bool:
@@ -156,11 +163,12 @@ class Hunt:
                 if self._found is not None:  # only the shortening has failed
                     self._total = self._found
                 elif not isinstance(failure, OverBudget) or self._total.behaviours == self._before.behaviours:
-                    raise
+                    raise  # a new child helps only if this one ran out of memory after making progress
             self.close()
         return self._total
 
     def _keep(self, answer: Answer) -> None:
+        """Add a child's answer to the total, and pass on its violation, if it has one."""
         self._total = self._added(answer)
         if answer.found is not None:
             assert self._child is not None

@@ -1,6 +1,6 @@
 """Runs a compiled search as a child process: its arguments, the lines that it prints, and its exit status.
 
-A separate process returns all its memory when it ends. If it crashes or is killed for lack of memory, the check ends
+The package's docstring describes the protocol. If the child crashes or is killed for lack of memory, the check ends
 with an error and never with a verdict.
 """
 
@@ -34,7 +34,7 @@ HINT = "`--engine interpreted` checks the model without compiling it"
 DISK_HINT = "`--spill DIR` chooses another folder; a larger `--memory` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
 """A function that evaluates a TLA+ operator in Python at the request of the C++ search, and returns the reply."""
-HOST_MESSAGES = frozenset({"foreign", "registers", "random", "output", "stored", "drawn", "constant", "worker"})
+HOST_MESSAGES = frozenset({"call", "registers", "random", "output", "stored", "drawn", "constant", "worker"})
 """The keys of the messages that go to an `Answering` function."""
 DAMAGED, NUMBERED_DIFFERENTLY = "damaged", "numbered in another way"
 """The child process's reasons for rejecting a checkpoint: the file is corrupt, or it was written by a different
@@ -135,8 +135,14 @@ class SearchProcess:
     Without `keeps_all_steps`, the graph may omit two kinds of steps: those that repeat an earlier step's source, target
     and label, and a state's self-loops after the first.
 
-    The constructor and the methods raise SearchFailed if the child process fails.
+    The constructor and the methods raise SearchFailed if the child process fails. A subclass starts the child in
+    another mode, and shares the methods that talk to it.
     """
+
+    records_graph = False
+    saving: CheckpointArguments | None = None
+    has_printed = False
+    """True once the child has printed a line, which shows that it can run on this machine."""
 
     def __init__(
         self,
@@ -164,8 +170,6 @@ class SearchProcess:
         """When a checkpoint is resumed: the seconds that the search had already run when the checkpoint was written."""
         self.not_saved: list[str] = []
         """For each attempt to write a checkpoint, the reason why it failed, or "" if it succeeded."""
-        self.has_printed = False
-        """True once the child has printed a line, which shows that it can run on this machine."""
         arguments = {
             "mode": "search",
             "workers": workers,
@@ -237,10 +241,8 @@ class SearchProcess:
             if "progress" in last:
                 progress(*last["progress"])
                 self._pass_on_interrupt()
-            elif not HOST_MESSAGES.isdisjoint(last):
-                self._answer(last)
-            elif "strings" in last:
-                self._rank_strings(last)
+            elif self._serve(last):
+                continue
             elif "pause" in last:
                 self._send(f"continue {pausing(last['pause'])} 0\n".encode())
             elif "resumed" in last:
@@ -248,7 +250,7 @@ class SearchProcess:
             elif "checkpoint" in last:
                 self.not_saved.append(last["checkpoint"])
             elif self.records_graph or last.get("verdict") == OUTGROWN:
-                break
+                break  # this is the verdict, and the child's output will not end, because it waits for queries
         lives_on = "verdict" in last and (self.records_graph or last["verdict"] == OUTGROWN)
         status = 0 if lives_on else self._process.wait()
         if status != 0 or "verdict" not in last or last["verdict"] == "failed":
@@ -262,6 +264,16 @@ class SearchProcess:
         assert self._process.stdout is not None
         return self._process.stdout
 
+    def _serve(self, message: Mapping[str, Any]) -> bool:
+        """Handle a message that any evaluation may send, in a search or in a query. Return False for any other."""
+        if "strings" in message:
+            self._rank_strings(message)
+        elif not HOST_MESSAGES.isdisjoint(message):
+            self._answer(message)
+        else:
+            return False
+        return True
+
     def _rank_strings(self, message: Mapping[str, Any]) -> None:
         """Register the strings that the C++ process created, so that they compare in the same order in Python."""
         Reader(message["strings"], []).values()
@@ -274,6 +286,12 @@ class SearchProcess:
         """Query the recorded graph. Return the bytes of the answer, or the child's description of an error."""
         self._send(f"{what} {number} {count}\n".encode() + numbers)
         return self._reply()
+
+    def fetch(self, what: str, number: int = 0, count: int = 0, numbers: bytes = b"") -> bytes:
+        """Make a query that evaluates nothing, and so cannot fail."""
+        found = self.ask(what, number, count, numbers)
+        assert isinstance(found, bytes)
+        return found
 
     def frame(self) -> bytes:
         """Read a reply that cannot be the description of an error."""
@@ -302,11 +320,7 @@ class SearchProcess:
         while True:
             answer = _object(data) if (data := process.stdout.readline()) else {}
             self.has_printed |= bool(data)
-            if "strings" in answer:
-                self._rank_strings(answer)
-            elif not HOST_MESSAGES.isdisjoint(answer):
-                self._answer(answer)
-            else:
+            if not self._serve(answer):
                 break
         _require_no_contradiction(answer)
         if "failed" in answer:
@@ -318,16 +332,14 @@ class SearchProcess:
 
     def hits(self) -> Sequence[int]:
         """Return the coverage counters. They include the evaluations that were made to answer graph queries."""
-        found = self.ask("hits")
-        assert isinstance(found, bytes)
-        return array("Q", found)
+        return array("Q", self.fetch("hits"))
 
     def peak_bytes(self) -> int:
         """Return the most memory that the child has used, including that for graph queries."""
-        self._send(b"memory 0 0\n")
-        return array("Q", self.frame())[0]
+        return array("Q", self.fetch("memory"))[0]
 
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
+        """Return the exception for a child that ended without a verdict. `last` is the last line that it printed."""
         _require_no_contradiction(last)
         if last.get("what") == NUMBERED_DIFFERENTLY:
             return Renumbered("the compiled search cannot generate a stored behaviour again", hint=HINT)
@@ -345,9 +357,9 @@ class SearchProcess:
         if last.get("fault") == "string":
             return UnorderedString("a string was created out of order")
         if last.get("fault") == "disk":
-            return disk_failure(
-                last["what"], self.saving.folder if self.saving and self.not_saved[-1:] == [""] else None
-            )
+            is_saved = self.saving is not None and self.not_saved[-1:] == [""]
+            return disk_failure(last["what"], self.saving.folder if self.saving and is_saved else None)
+        # A program for another processor dies of SIGILL, or before its first line. SIGKILL suggests a lack of memory.
         if status == -signal.SIGILL or (not self.has_printed and status != -signal.SIGKILL):
             return NotStarted(f"the compiled program does not run here: {describe_exit(status)}", hint=HINT)
         return SearchFailed(f"the compiled search ended without a verdict: {_reason(status, last)}", hint=_hint(status))
@@ -377,7 +389,6 @@ class SimulationProcess(SearchProcess):
         *,
         seconds_left: float = inf,
     ) -> None:
-        self.records_graph, self.saving, self.has_printed = False, None, False
         self.answering = answering
         arguments = {
             "mode": "simulate",

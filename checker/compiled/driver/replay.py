@@ -1,5 +1,9 @@
 """Replays the counterexample of a compiled search in the interpreter, which must agree with it.
 
+The child sends only the states of a behaviour, and the kind of its finding. The replay puts them into a `SearchRecord`,
+as if the interpreter had searched that far, and evaluates the last step again. So reports need not know which engine
+ran, and an evaluation error gets the interpreter's message and location.
+
 A disagreement is a bug in Comitia. It raises an AssertionError that shows both sides, and never becomes a verdict. If
 the specification depends on evaluation order (through TLCSet, for example), a replay would give other values. The
 counterexample is then accepted without a replay.
@@ -30,7 +34,7 @@ LIMIT_MESSAGES = {
     "overflow": "an integer has more than 61 bits, which the compiled engine cannot hold",
     "depth": "the evaluation recurses too deeply",
     "memory": "there was not enough memory to evaluate it",
-    "foreign": "a value cannot be passed between the compiled engine and the interpreter",
+    "unsendable": "a value cannot be passed between the compiled engine and the interpreter",
 }
 
 
@@ -68,14 +72,16 @@ def replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | No
 
 
 def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
+    # These are the violations after which the search went on. It no longer tested their predicates, and nor must we.
     for violation in answer.violations:
-        _examined(search, violation, unrepeatable)
+        _follow_to_check(search, violation, unrepeatable)
         search.findings.append(_finding(search, violation, unrepeatable))
         search.pending, search.is_checking = None, False
         search.dropped.append(_named(search, violation))
         search.predicates = compile_predicates(search.program, search.dropped)
     if answer.found is None:
         return
+    # Here the path ends with the state that was being expanded. Otherwise it ends with the one that was being checked.
     if answer.found in ("deadlock", "enumeration"):
         states = [_read(text, string_order(), search) for _, text in answer.path]
         follow(search, states, [ordinal for ordinal, _ in answer.path], len(states), unrepeatable)
@@ -84,16 +90,16 @@ def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | N
         _end_of_enumeration(search, answer, unrepeatable)
         return
     last = Found(answer.found, answer.index, answer.path)
-    _examined(search, last, unrepeatable)
-    if answer.found == "examination":
+    _follow_to_check(search, last, unrepeatable)
+    if answer.found == "check":
         if unrepeatable is None:
-            _examine(search)
+            _check_again(search)  # this raises the interpreter's error, unless only the compiled engine fails
         raise _failure(answer, unrepeatable)
     search.findings.append(_finding(search, last, unrepeatable))
     search.is_checking = False
 
 
-def _examined(search: SearchRecord, last: Found, unrepeatable: Unrepeatable | None) -> None:
+def _follow_to_check(search: SearchRecord, last: Found, unrepeatable: Unrepeatable | None) -> None:
     """Replay a counterexample, and set up `search` as if it were checking the invariants on the last state."""
     names = string_order()
     states = [_read(text, names, search) for _, text in last.path]
@@ -135,6 +141,7 @@ def follow(
 
 
 def _labels_found(search: SearchRecord, states: Sequence[State], ordinals: Sequence[int]) -> list[int]:
+    """Return the action number of each step, or -1 for the initial state. Raise AssertionError if a step is none."""
     problem = search.problem
     assert problem.init is not None and problem.next is not None
     labels: list[int] = []
@@ -146,7 +153,7 @@ def _labels_found(search: SearchRecord, states: Sequence[State], ordinals: Seque
             is_initial = _satisfies(search.program, problem.init, state)
             label = -1 if is_initial else _label_of(state, ordinal, search.program.compile_init(problem.init))
         else:
-            schedule.taken = taken[:position]
+            schedule.taken = taken[:position]  # a simulation may have tried only one action, and so must we
             label = _label_of(state, ordinal, successors, states[position - 1])
         if label is None:
             shown = search.program.show_state(state)
@@ -233,7 +240,7 @@ def _enumerated(search: SearchRecord, *, is_sampled: bool) -> list[tuple[State, 
     return list(all_found(compile_next(problem.next), state))
 
 
-def _examine(search: SearchRecord) -> None:
+def _check_again(search: SearchRecord) -> None:
     """Reproduce an evaluation error by checking the constraints and invariants on the successor `search.pending`.
 
     They are evaluated in the same order as during a search.
@@ -242,7 +249,7 @@ def _examine(search: SearchRecord) -> None:
     successor, before = search.pending[0], search.current_state
     predicates = search.predicates
     if predicates.constraints(successor) < 0 and (before is None or predicates.step_constraints(before, successor) < 0):
-        search.identity.number(successor, 0)
+        search.identity.number(successor, 0)  # evaluates the VIEW and the SYMMETRY, which may be what failed
     predicates.invariants(successor)
     if before is None:
         predicates.initial(successor)

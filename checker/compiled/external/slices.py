@@ -30,7 +30,6 @@ class SliceProcess(SearchProcess):
     """A child process. For each slice, call `expand`, `check`, `counts` and `new_states`, in this order."""
 
     def __init__(self, executable: Path, arguments: Mapping[str, object], answering: Answering | None) -> None:
-        self.records_graph, self.saving, self.has_printed = False, None, False
         self.answering = answering
         self._process = start_child(executable, {"mode": "slices", **arguments}, has_input=True)
         self.expanded = self.initial_bytes = self.memory_bytes = 0

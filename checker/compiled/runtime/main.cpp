@@ -1,4 +1,64 @@
 // The entry point of the search process: its arguments, progress reports and result.
+//
+// Theory of operation
+// ===================
+//
+// Each specification becomes one executable, which is this runtime linked with generated code. The generated code knows
+// TLA+ and nothing about searching: it fills in `SPECIFICATION` (values/specification.hpp) with functions for Init,
+// Next and the predicates. The runtime knows how to search, and nothing about any one specification. Python starts the
+// executable as a child process, and compiled/driver/__init__.py describes what the two say to each other.
+//
+// The argument `mode` selects what the process does:
+//
+//   search    breadth first in memory (search/search.cpp), or depth first (search/depth_first.cpp)
+//   slices    the evaluations of a search on disk, which Python directs (search/slices.cpp)
+//   simulate  random behaviours (search/simulation.cpp)
+//   hunt      guided random walks (hunt/)
+//
+// One rule shapes the breadth-first search: with any number of threads ("workers"), it must give the counts and the
+// counterexample that one thread would. Workers do race for states. But each generated state has a rank, which is the
+// moment at which one thread would have generated it, and whenever two discoveries compete, the lesser rank wins. So
+// the outcome of a level is known only once all workers have stopped, and the search proceeds level by level:
+//
+//   expand   Workers claim states of the level, and call Next on each (search/search.cpp).
+//   check    They fingerprint the successors, drop the known ones, and test the predicates
+//            (search/successor_checks.cpp). A new state enters the seen set (search/states.hpp) and the worker's part
+//            of the queue (search/frontier.hpp).
+//   advance  When all have stopped, the new states are put in the order of their ranks, and become the next level.
+//            Printed lines are released in that order too, and a checkpoint can be written.
+//
+// A state is forgotten once it has been expanded. Only its fingerprint remains, and a link that says "successor k of
+// state n". A counterexample is rebuilt by following those links from Init, and Python replays it in the interpreter.
+// That is also why an error here is only a `Fault` without a location: the replay finds the place and the message. For
+// temporal properties, the search also records the graph (search/graph.hpp), and then answers queries (liveness/).
+//
+// Threads
+// =======
+//
+// Worker 0 directs. The others run only inside `run_on`, whose barriers order their accesses with those of worker 0. So
+// most globals need no lock: worker 0 changes settings, counters and the sizes of arrays outside `run_on`, and inside
+// it each row of an array has one writer. A `__thread` variable belongs to one worker. What workers do share is
+// accessed with `__atomic` operations. A further thread prints the progress.
+//
+// Terms
+// =====
+//
+//   state     An array of `SPECIFICATION.words` values of type `V`. They are interned, so equal states have equal
+//             words.
+//   level     The states at one distance from Init. The initial states are level 1.
+//   position  A state's index within its level.
+//   number    A state's index among all states, in the order in which one thread would find them.
+//   ordinal   A successor's index among all that Next generates from one state.
+//   rank      The parent's position and the ordinal, in one word. Ranks sort a level's successors into "search order".
+//   label     The number of the action that took a step.
+//   inside    Said of a state or step that satisfies the constraints. One outside is checked, but not expanded.
+//   finding   A violation, a deadlock or an evaluation error.
+//   image     The successor that a step really computes. Under SYMMETRY or VIEW, another state may represent it.
+//   hits      The coverage counters.
+//   host      The Python process, when it evaluates an operator for this one (search/host_callbacks.hpp).
+//   ordered   Said of a search whose evaluations have side effects, such as TLCSet. It has one worker, which follows
+//             the interpreter's order exactly. It may evaluate nothing twice, so it keeps all states instead of
+//             rebuilding them.
 #include <pthread.h>
 #include <unistd.h>
 
@@ -47,15 +107,16 @@ void write_step(Text& text, u64 ordinal, const V* state) {
 // evaluation order matters (`is_ordered`). Each step is identified by its action label, instead of its position among
 // the successors.
 static void write_kept_path(Text& text, u64 number) {
-    std::vector<u64> way;
-    for (u64 at = number; at != NO_STATE; at = links[at].parent) way.push_back(at);
-    for (u64 i = way.size(); i-- > 0;) {
-        const Link& link = links[way[i]];
+    std::vector<u64> path;
+    for (u64 at = number; at != NO_STATE; at = links[at].parent) path.push_back(at);
+    for (u64 i = path.size(); i-- > 0;) {
+        const Link& link = links[path[i]];
         u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has no action label
-        write_step(text, label, &kept_states[way[i] * SPECIFICATION.words]);
+        write_step(text, label, &kept_states[path[i] * SPECIFICATION.words]);
     }
 }
 
+// Links hold no states, so this is the only way back to a state that has been expanded.
 void follow_path(const std::vector<u64>& ordinals, const std::function<void(u64, const V*)>& take) {
     std::vector<V> state;
     for (u64 i = 0; i < ordinals.size(); i++) {
@@ -66,10 +127,11 @@ void follow_path(const std::vector<u64>& ordinals, const std::function<void(u64,
         } else {
             try {
                 enumerate(state.data());
-            } catch (const Fault&) {
+            } catch (const Fault&) {  // Next may fail after it has generated the successor that we want
             }
             next = successors.states + u64(ordinals[i]) * SPECIFICATION.words;
         }
+        // The path does not exist. So it was stored by another program, whose Next has another order.
         if (successors.size <= (i == 0 ? 0 : ordinals[i])) reject_checkpoint();
         state.assign(next, next + SPECIFICATION.words);
         take(ordinals[i], state.data());
@@ -91,7 +153,8 @@ static void write_path(Text& text, u64 number, u64 rank, u32 label, const V* las
         write_kept_path(text, number);
     else
         write_found_path(text, number);
-    u64 ordinal = is_ordered() ? label : number == NO_STATE ? initial_ordinal(rank) : ordinal_of_rank(rank);
+    u64 ordinal = label;
+    if (!is_ordered()) ordinal = number == NO_STATE ? initial_ordinal(rank) : ordinal_of_rank(rank);
     if (last != nullptr) write_step(text, ordinal, last);
     text.add("]");
 }
@@ -99,9 +162,14 @@ static void write_path(Text& text, u64 number, u64 rank, u32 label, const V* las
 // --- statistics and traces for TLCGet --------------------------------------------------------------------------------
 
 static Statistics search_statistics() {
-    u64 found_states = distinct + level_size(), expanded = level_number == 0 ? 0 : level_base + current_position + 1;
-    return Statistics{in_order.generated, found_states, found_states - in_order.held - expanded, level_size() > 0,
-                   level_number == 0 ? level_size() : initial, 0, level_number};
+    u64 found_states = distinct + level_size();
+    u64 expanded = level_number == 0 ? 0 : level_base + current_position + 1;
+    return Statistics{.generated = in_order.generated,
+                      .distinct = found_states,
+                      .waiting = found_states - in_order.held - expanded,
+                      .is_filling = level_size() > 0,
+                      .initial = level_number == 0 ? level_size() : initial,
+                      .longest = level_number};
 }
 
 static void write_behaviour_of_search(Text& text) {
@@ -110,14 +178,13 @@ static void write_behaviour_of_search(Text& text) {
 }
 
 const char* name_of_finding(Found what) {
-    static const char* const names[] = {"invariant",   "initial",     "action", "deadlock",
-                                        "enumeration", "examination", "none"};
+    static const char* const names[] = {"invariant", "initial", "action", "deadlock", "enumeration", "check", "none"};
     return names[int(what)];
 }
 
 const char* name_of_fault(FaultKind kind) {
-    static const char* const names[FAULT_KINDS] = {"evaluation", "overflow", "memory",     "depth",        "disk",
-                                                   "layout",     "foreign",  "checkpoint", "contradiction", "string"};
+    static const char* const names[FAULT_KINDS] = {"evaluation", "overflow",   "memory",     "depth",         "disk",
+                                                   "layout",     "unsendable", "checkpoint", "contradiction", "string"};
     return names[int(kind)];
 }
 
@@ -201,17 +268,7 @@ static void write_result(Text& text, const Result& result) {
 static std::mutex output_lock;  // keeps progress lines out of the replies to graph queries
 static bool is_over;            // guarded by `output_lock`
 
-Counts counts_so_far() {
-    Counts counts{__atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED),
-                  __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + level_size(),
-                  __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED)};
-    for (const WorkerProgress& worker : done) {
-        counts.generated += __atomic_load_n(&worker.generated, __ATOMIC_RELAXED);
-        counts.expanded += __atomic_load_n(&worker.expanded, __ATOMIC_RELAXED);
-    }
-    return counts;
-}
-
+// This is also how the process notices that its parent has died: the write fails.
 static void print_progress() {
     flush_output();
     const auto [generated, found_states, expanded] = counts_so_far();
@@ -256,6 +313,7 @@ void start_constants() {
     SPECIFICATION.start();
 }
 
+// Run the search as worker 0. That is not the main thread, whose stack is too small for recursive definitions.
 static void* first_worker(void*) {
     static Text answer;
     bool moves_to_disk = false;
@@ -271,6 +329,7 @@ static void* first_worker(void*) {
             delete loader;
         }
         Result result = search();
+        // A full disk interrupts the search, so that it saves a checkpoint. Report the real reason now.
         if (std::strcmp(result.verdict, "incomplete") == 0) require_stored_queue();
         moves_to_disk = std::strcmp(result.verdict, "outgrown") == 0;
         merge_hits();
@@ -282,6 +341,7 @@ static void* first_worker(void*) {
     std::fwrite(answer.bytes, 1, answer.size, stdout);
     std::fflush(stdout);
     stop_holding_output();
+    // The process outlives its result if Python still needs its graph, or its states for the search on disk.
     if (is_recorded) serve_graph(options.workers);
     if (moves_to_disk) run_or_exit(serve_search);
     return nullptr;
@@ -331,7 +391,7 @@ static int search_main() {
                          number_argument("milliseconds_left"));
     start_helpers(options.workers);
     pthread_join(start_thread(first_worker, nullptr), nullptr);
-    _exit(0);
+    _exit(0);  // not `exit`, which would run destructors while the other threads are still alive
 }
 
 // Each argument has the form NAME=VALUE. compiled/driver/process.py passes them.

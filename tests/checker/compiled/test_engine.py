@@ -513,3 +513,21 @@ def test_the_generated_code_contains_the_specifications_names(tmp_path: Path) ->
     text = translation(problem(tmp_path, COUNTER_CONFIG + "INVARIANT Small"), Options())
     assert "// s[0] is x" in text
     assert "holds_Small" in text
+
+
+@pytest.mark.slow
+def test_an_unfinished_search_never_reports_an_empty_queue(tmp_path: Path) -> None:
+    """Each level has one state, so the search spends much of its time between two levels."""
+    text = "---- MODULE M ----\nEXTENDS Integers\nVARIABLE x\nInit == x = 0\nNext == x' = x + 1\n===="
+    queues = []
+
+    class Interrupting:
+        def progress(self, stats):
+            if stats.distinct:
+                queues.append(stats.queue)
+            if len(queues) == 6:
+                raise KeyboardInterrupt
+
+    result = CompiledEngine().check(problem(tmp_path, "INIT Init NEXT Next", text), Limits(), Interrupting())
+    assert result.verdict is Verdict.INCOMPLETE
+    assert min(*queues, result.stats.queue) > 0

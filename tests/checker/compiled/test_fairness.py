@@ -35,7 +35,7 @@ pytestmark = pytest.mark.usefixtures("compiler")
 
 PLACES = tuple(product(range(3), range(9)))
 PROPERTIES = 60
-ASKED = ("truths", "fair")
+ASKED = ("predicate", "fair")
 GRAPH = ("origins", "targets", "labels")
 
 

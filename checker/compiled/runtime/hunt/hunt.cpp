@@ -1,11 +1,15 @@
-// Directs the walks of a hunt.
+// Directs the walks of a hunt, which looks for violations that lie too deep for a breadth-first search.
 //
-// A walk gives each possible step a random delay, and takes the step with the least. Each walk draws its own way of
-// doing so (see `Scheduler`). Some walks start in an initial state, and most in a state of the archive (novelty.hpp).
+// Uniformly random steps seldom get far in a protocol: most enabled steps are timeouts, crashes and lost messages. Two
+// ideas counter that. Each walk draws its own bias (see `Scheduler`): it gives each possible step a random delay, and
+// takes the step with the least. And only some walks start in an initial state. Most start in a state of the archive,
+// which keeps the states that showed something new (novelty.hpp), so progress is not lost. The constants are heuristic:
+// they affect how soon a violation is found, and never whether a reported one is real.
 //
-// Workers run a round of walks at a time, and worker 0 then merges them in order. A phase is a series of rounds with
-// the same projections. The phases grow longer. After the last one the process ends, which frees the archive and the
-// interned values, and the parent starts another.
+// Workers run a round of walks at a time, and worker 0 then merges them in order, so the result does not depend on the
+// workers. A phase is a series of rounds in which the archive judges novelty by the same projections. The phases grow
+// longer. After the last one the process ends, which frees the archive and the interned values, and the parent starts
+// another.
 #include "hunt.hpp"
 
 #include <signal.h>
@@ -31,21 +35,21 @@ constexpr u64 MOST_IN_WALK = 1 << 16;  // generated states: they can grow withou
 constexpr u64 FIRST_PHASE_STEPS = 1 << 9, LAST_PHASE_STEPS = 1 << 18;
 constexpr u64 SMALLEST_ROUND = 8, LARGEST_ROUND = 512;
 constexpr u64 STEPS_FROM_START = 64, STEPS_FROM_NODE = 16, FRESH_ONE_IN = 64, LONGER_ONE_IN = 4;
-constexpr u32 KINDS = 1 << 12;
+constexpr u32 KINDS = 1 << 12;  // see `Choice`
 
 struct Walk {
     SplitMix64 random;
-    u32 start;
+    u32 start;  // a node of the archive, or NO_STATE for an initial state
     Trail trail = {};
     std::vector<u32> kinds = {};  // those that were enabled, once for each state
     std::vector<Sighting> seen = {};
 };
 
-static Trail starts;
+static Trail starts;  // the initial states; this is a list, and not a behaviour
 static Archive archive;
 static std::vector<Walk> walks;
 static std::vector<u64> changes;  // for each variable, the number of steps that changed it
-static u32 times_enabled[KINDS];
+static u32 times_enabled[KINDS];  // for each kind, the number of states in which it was enabled
 static std::atomic<u64> next_walk, generated, walk_count, longest;
 
 // --- one walk --------------------------------------------------------------------------------------------------------
@@ -65,7 +69,7 @@ static u64 additive_hash(V value) { return is_explicit(value) ? sum_of(object_of
 struct Scheduler {
     static constexpr u64 EVENTS = 1 << 10;
     SplitMix64& random;
-    const u64 salt = random.next();
+    const u64 salt = random.next();  // hashing with it gives each kind and event a random number for the whole walk
     // Half of the kinds are up to 512 times slower, so some walks have hardly any crashes or timeouts (swarm testing).
     const u64 slowdowns = random.below(2) == 0 ? 1 : 10;
     // A kind that is seldom enabled is likely to be taken.
@@ -76,9 +80,10 @@ struct Scheduler {
     const bool avoids_repeats = random.below(4) != 0;
     // The successors that are not taken are checked too.
     const bool checks_all = random.below(8) == 0;
-    u8 repeats[EVENTS] = {};
+    u8 repeats[EVENTS] = {};  // how often each event has happened
     std::vector<Choice> choices = {};
 
+    // Describe the successors of `before`, except those that change nothing.
     void list_choices(const V* before) {
         choices.clear();
         for (u32 i = 0; i < successors.size; i++) {
@@ -97,10 +102,13 @@ struct Scheduler {
     double delay_of(const Choice& choice) {
         const u64 of_kind = mix(salt + choice.kind), times = repeats[choice.event % EVENTS];
         const u64 penalty = avoids_repeats ? std::min<u64>(2 * times, 30) : 0;
-        const u64 doublings = (of_kind % 2 ? 0 : of_kind / 2 % slowdowns) + penalty;
+        const bool is_slow_kind = of_kind % 2 == 0;
+        const u64 doublings = (is_slow_kind ? of_kind / 2 % slowdowns : 0) + penalty;
         const u32 drawn = u32(keeps_delays ? place_term(times, salt + choice.event) : random.next());
         const u32 commonness = prefers_rare ? times_enabled[choice.kind] + 1 : 1;
-        return drawn / (0x1p32 - drawn) * double(u64(1) << doublings) * commonness;
+        // This is u / (1 - u) for a uniform u. It has no upper bound, so even the slowest kind can come first.
+        const double odds = drawn / (0x1p32 - drawn);
+        return odds * double(u64(1) << doublings) * commonness;
     }
 
     // Take the step with the least delay that satisfies the constraints. Return false if the walk ends.
@@ -110,6 +118,7 @@ struct Scheduler {
         list_choices(trail.last());
         for (const Choice& choice : choices)
             if (counts[choice.kind]++ == 0) walk.kinds.push_back(choice.kind);
+        // A kind with many instances, such as receiving any of many messages, should not win by their number.
         for (Choice& choice : choices) choice.delay = delay_of(choice) * counts[choice.kind];
         for (const Choice& choice : choices) counts[choice.kind] = 0;
         for (u64 i = 0; checks_all && i < choices.size() && !trail.has_failed(); i++) trail.admits(choices[i].ordinal);
@@ -206,6 +215,7 @@ static Trail hunt() {
     if (starts.size() == 0) return trail;
     find_anonymous_values(starts.state(0));
     changes.resize(SPECIFICATION.variables);
+    // The processes of one hunt take turns to run for one, two and four times as long.
     const u64 process = number_argument("process"), last_steps = LAST_PHASE_STEPS << process % 3;
     SplitMix64 random(number_argument("seed"), process);
     for (u64 steps = FIRST_PHASE_STEPS; steps <= last_steps; steps += steps / 4) {
@@ -217,7 +227,8 @@ static Trail hunt() {
 
 // --- sharing the time with a search ----------------------------------------------------------------------------------
 
-// A signal handler takes the rests, so that not even a long evaluation can exceed the share.
+// Walks that run beside a search get only a share of one processor. A timer interrupts them after some CPU time, and
+// its signal handler sleeps in proportion. So not even a long evaluation can exceed the share.
 static double first_share, started_at;
 
 static double seconds_now() {
@@ -239,6 +250,7 @@ static void rest(int) {
     errno = saved;
 }
 
+// Block or unblock the timer's signal for this thread. New threads inherit the mask, so only the walking thread rests.
 static void mask_rests(int how) {
     sigset_t signals;
     sigemptyset(&signals);
@@ -251,7 +263,7 @@ static void start_rests(u64 permille) {
     constexpr suseconds_t WORK_MICROSECONDS = 15'000;
     first_share = double(permille) / 1000;
     started_at = seconds_now();
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = rest;
     action.sa_flags = SA_RESTART;
     sigaction(SIGPROF, &action, nullptr);
@@ -289,6 +301,7 @@ static void report(const Trail& trail, bool is_last) {
     funlockfile(stdout);
 }
 
+// Run the hunt as worker 0. The main thread reports the progress.
 static void* direct(void*) {
     if (u64 permille = number_argument("permille")) start_rests(permille);
     run_or_exit([] {

@@ -1,4 +1,6 @@
-// Computes the features of states, and keeps the cells of their projections. No choice depends on an address.
+// Computes the features of states, and keeps the cells of their projections. novelty.hpp explains these terms.
+//
+// No choice may depend on an address, because a seed must give the same walks in every run.
 #include "novelty.hpp"
 
 #include <algorithm>
@@ -23,6 +25,7 @@ void find_anonymous_values(const V* state) {
     }
 }
 
+// Hash a value as if all anonymous model values were the same one. The result is cached by the value's address.
 static u64 anonymous_hash(V value) {
     if (tag_of(value) == MODEL && place_of(value) < known_names() && is_anonymous[place_of(value)]) return MODEL;
     if (!is_explicit(value)) return hash_of(value);
@@ -41,6 +44,7 @@ static u64 anonymous_hash(V value) {
     return sum;
 }
 
+// Hash only the sizes of the sets and sequences in a value.
 static u64 size_hash(V value) {
     if (is_kind(value, SET) || is_kind(value, SEQUENCE)) return object_of(value)->size;
     if (!is_kind(value, FUNCTION)) return anonymous_hash(value);
@@ -67,14 +71,19 @@ constexpr u32 GAP_RATIO = 10;  // on average, a tenth of the variables is skippe
 constexpr u32 TOURNAMENT = 32, ANCESTOR_ONE_IN = 4;
 
 void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
+    // Drop the projection with the most cells, which calls nearly everything new, and the oldest one.
     auto is_coarser = [](const Projection& a, const Projection& b) { return a.cells.size() < b.cells.size(); };
     for (u32 i = 0; i < RENEWED_PAIRS && !projections.empty(); i++) {
         projections.erase(std::max_element(projections.begin(), projections.end(), is_coarser));
         projections.erase(projections.begin());
     }
     std::vector<u64> order;  // the variables, with the slowest first, and those that never changed last
-    for (u32 i = 0; i < changes.size(); i++) order.push_back(std::min<u64>(changes[i] - 1, NO_STATE) << 32 | i);
+    for (u32 i = 0; i < changes.size(); i++) {
+        const u64 key = changes[i] == 0 ? NO_STATE : std::min<u64>(changes[i] - 1, NO_STATE);
+        order.push_back(key << 32 | i);  // the low half is the variable
+    }
     std::sort(order.begin(), order.end());
+    // A projection takes its variables from the front of that order, with random gaps. An unbiased one starts anywhere.
     while (projections.size() < PROJECTIONS && !order.empty()) {
         std::vector<u32> features;
         const bool is_unbiased = random.below(UNBIASED_ONE_IN) == 0;
@@ -108,10 +117,13 @@ std::vector<Sighting> Archive::sightings(const Trail& walk) const {
 }
 
 void Archive::add(u32 start, const Trail& walk, const std::vector<Sighting>& seen) {
-    u32 node = start, stored = start != NO_STATE;
+    // The walk's states become nodes only as far as some cell needs them. `node` is the last of them, and `stored` is
+    // their number. The first state of a walk from a node is stored already.
+    u32 node = start, stored = start == NO_STATE ? 0 : 1;
     for (const Sighting& one : seen) {
         Projection& projection = projections[one.projection];
         u32 number;
+        // A full projection gets no further cells.
         if (projection.cells.size() < MOST_CELLS)
             number = projection.keys.number(one.key);
         else if (!projection.keys.find(one.key, number))
@@ -124,7 +136,7 @@ void Archive::add(u32 start, const Trail& walk, const std::vector<Sighting>& see
         }
         Cell& cell = projection.cells[number];
         cell.visits++;
-        if (cell.node != NO_STATE && level(cell.node) <= level(start) + one.step) continue;
+        if (cell.node != NO_STATE && level(cell.node) <= level(start) + one.step) continue;  // it has a shallower state
         for (; stored <= one.step; stored++) {
             nodes.push_back({node, level(start) + stored});
             kept.add(walk.ordinals[stored], walk.state(stored));
@@ -138,6 +150,7 @@ u32 Archive::choose(SplitMix64& random) {
     if (projections.empty()) return NO_STATE;
     Projection& projection = projections[random.below(projections.size())];
     if (projection.cells.empty()) return NO_STATE;
+    // Draw a group first, so that a rare value of the first feature is as likely as a common one.
     auto draw = [&] {
         const std::vector<u32>& group = projection.groups[random.below(projection.groups.size())];
         return &projection.cells[group[random.below(group.size())]];
@@ -147,11 +160,13 @@ u32 Archive::choose(SplitMix64& random) {
         const double steps = level(cell->node);
         return steps * steps * (cell->choices + 1) * cell->visits;
     };
+    // Take the cheapest of a few random cells (tournament selection).
     Cell* best = draw();
     for (u32 i = 1; i < TOURNAMENT; i++)
         if (Cell* other = draw(); cost(other) < cost(best)) best = other;
     best->choices++;
     u32 node = best->node;
+    // Sometimes start a little earlier, so that the walk can take another turn.
     if (random.below(ANCESTOR_ONE_IN) == 0)
         for (u64 back = random.below(1 + random.below(level(node))); back > 0; back--) node = nodes[node].parent;
     return node;

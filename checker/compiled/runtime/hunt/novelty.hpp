@@ -1,7 +1,9 @@
 // Remembers the states that showed something new, so that walks can start from them.
 //
-// A feature is a hash of one variable, at some resolution. A projection combines a few features, and each of its values
-// is a cell. A cell keeps the shallowest state that had the value. Walks start from the cells that were seldom entered.
+// Nearly every state of a large model is new, so novelty is judged coarsely. A feature is a hash of one variable, at
+// some resolution. A projection combines a few features, say the terms and the sizes of the logs, and each of its
+// values is a cell. A cell keeps the shallowest state that had the value. Walks start from the cells that were seldom
+// entered. The kept states and their ancestors form a tree of nodes, from which a counterexample is read.
 #pragma once
 
 #include "../search/split_mix.hpp"
@@ -11,7 +13,8 @@
 // A step that changes the value of a projection.
 struct Sighting {
     u32 step, projection;
-    u64 key, group;
+    u64 key;    // the projection's new value
+    u64 group;  // the value of its first feature
 };
 
 // Let the features ignore the identity of the model values that index the variables of this state, such as servers.
@@ -27,7 +30,7 @@ public:
     // Keep what is new in a walk from the node `start`, which is NO_STATE for an initial state.
     void add(u32 start, const Trail& walk, const std::vector<Sighting>& seen);
 
-    std::vector<Sighting> sightings(const Trail& walk) const;
+    std::vector<Sighting> sightings(const Trail& walk) const;  // Any worker may call this; it changes nothing.
     u32 level(u32 node) const { return node == NO_STATE ? 1 : nodes[node].level; }
     void copy(u32 node, Trail& to) const { to.add(kept.ordinals[node], kept.state(node)); }
     void prepend_ancestors(u32 node, Trail& walk) const;
@@ -37,7 +40,9 @@ private:
         u32 parent, level;
     };
     struct Cell {
-        u32 node, visits, choices;
+        u32 node;
+        u32 visits;   // how often a walk has entered the cell
+        u32 choices;  // how often a walk was started from it
     };
     struct Projection {
         std::vector<u32> features;

@@ -1,7 +1,10 @@
 // Shortens a counterexample by delta debugging: it leaves out some steps, and imitates the later ones.
 //
-// The later states then differ, so a step is known by its action and by its marks, which are hashes of the places that
-// it changes and of their new values. A step that cannot be imitated is left out too.
+// The later states then differ, so a step cannot be repeated exactly. Instead it is known by its action and by its
+// marks, which are hashes of the places that it changes (such as `log[s1]`) and of their new values. To imitate it is
+// to take the successor of the same action that shares the most marks. A step that cannot be imitated is left out too.
+// The result counts only if it fails in the same way, so a poor imitation costs time, and never gives a false
+// counterexample.
 #include <algorithm>
 
 #include "stepping.hpp"
@@ -9,7 +12,7 @@
 namespace shortening {
 
 constexpr u64 MOST_WORK = 1 << 20;  // in states that are generated or copied
-constexpr u64 COMPARISON_WORK = 2;
+constexpr u64 COMPARISON_WORK = 2;  // comparing the marks of a successor counts as so many states
 
 using Marks = std::vector<u64>;
 
@@ -17,6 +20,7 @@ static u64 key_hash(const Object* object, u32 i) {
     return object->kind == FUNCTION ? object->domain->mixes[i] : object->kind == SET ? hash_of(object->items()[i]) : i;
 }
 
+// Mark a new value. A record also gets a mark for each field, so that a similar message shares most marks.
 static void mark_value(u64 place, V value, Marks& marks) {
     marks.push_back(pair_term(place, hash_of(value)));
     if (!is_expanded_function(value)) return;
@@ -27,6 +31,7 @@ static void mark_value(u64 place, V value, Marks& marks) {
 
 // Mark the elements or keys of `one` that `other` lacks.
 static void mark_missing(u64 place, const Object* one, const Object* other, Marks& marks) {
+    // The members of both are in the same order, so each search continues behind the last match.
     auto members = [](const Object* of) { return of->kind == FUNCTION ? of->domain->keys : of->items(); };
     const V *first = members(other), *end = first + other->size, *next = first;
     for (u32 i = 0; i < one->size; i++) {
@@ -38,6 +43,8 @@ static void mark_missing(u64 place, const Object* one, const Object* other, Mark
     }
 }
 
+// Mark the differences between two values, descending into functions that have the same domain. `place` is a hash of
+// the path from the variable to them.
 static void mark_changes(u64 place, V before, V after, Marks& marks) {
     if (same(before, after)) return;
     marks.push_back(place);
@@ -63,13 +70,14 @@ static Marks marks_of(const V* before, const V* after) {
     return marks;
 }
 
+// Return the similarity of two sorted lists, from 0 to 100.
 static u64 percent_shared(const Marks& a, const Marks& b) {
     u64 shared = 0;
     for (u64 i = 0, k = 0; i < a.size() && k < b.size();) {
         const u64 x = a[i], y = b[k];
-        shared += x == y;
-        i += x <= y;
-        k += y <= x;
+        if (x == y) shared++;
+        if (x <= y) i++;
+        if (y <= x) k++;
     }
     return shared == 0 ? 0 : 200 * shared / (a.size() + b.size());
 }
@@ -84,6 +92,8 @@ struct Shortener {
     std::vector<Move> moves = {};  // move i leads from state i of `best` to the next one
     u64 work = 0;
 
+    // Describe the steps of `best` from state `first` on. A trail has no action labels, so its states are expanded
+    // again.
     void learn_moves(u64 first) {
         moves.resize(first);
         for (u64 i = first; i + 1 < best.size(); i++) {
@@ -111,6 +121,7 @@ struct Shortener {
         trail.expand(trail.size());
     }
 
+    // Try `best` without `count` steps from state `first` on. Keep the result if it ends with the same finding.
     bool leave_out(u64 first, u64 count, u64 least) {
         Trail trail;
         for (u64 i = 0; i <= first; i++) trail.add(best.ordinals[i], best.state(i));
@@ -138,10 +149,14 @@ Trail shortened(Trail found) {
     constexpr u64 CLOSELY = 80, LOOSELY = 30;
     shortening::Shortener shortener{std::move(found)};
     shortener.learn_moves(0);
+    // Leave out ever shorter runs of steps, and start again as long as that helps.
     for (u64 before = ~u64(0); shortener.moves.size() < before;) {
         before = shortener.moves.size();
         for (u64 least : {CLOSELY, LOOSELY})
-            for (u64 count = shortener.moves.size(); count > 1;) shortener.pass(count = (count + 1) / 2, least);
+            for (u64 count = shortener.moves.size(); count > 1;) {
+                count = (count + 1) / 2;
+                shortener.pass(count, least);
+            }
     }
     return shortener.best;
 }

@@ -17,10 +17,10 @@ void Trail::add(u32 ordinal, const V* added) {
 }
 
 bool Trail::expand(u64 level) {
-    if (holds_output) take_output();
+    if (holds_output) take_output();  // drop what was printed
     release_deferred();
     level_of_state = level;
-    defers_interning = true;
+    defers_interning = true;  // a walk takes only one successor, and interned values are never freed
     try {
         enumerate(last());
         if (successors.size + composed == 0 && options.check_deadlock) found = Found::DEADLOCK;
@@ -36,7 +36,7 @@ bool Trail::expand(u64 level) {
 bool Trail::admits(u32 ordinal) {
     V* next = successor_at(ordinal);
     const V* before = last();
-    u64 unchanged = 0;
+    u64 unchanged = 0;  // see `unchanged_words`
     for (u32 i = 0; i < SPECIFICATION.words; i++) {
         next[i] = intern(next[i]);
         if (before != nullptr && i < 63) unchanged |= u64(same(before[i], next[i])) << i;
@@ -55,7 +55,7 @@ bool Trail::admits(u32 ordinal) {
             break;
         }
     } catch (const Fault& met) {
-        found = Found::EXAMINATION_FAULT;
+        found = Found::CHECK_FAULT;
         fault = met;
     }
     unchanged_words = 0;

@@ -1,4 +1,5 @@
-// Computes the strongly connected components of the behaviour graph.
+// Computes the strongly connected components of the behaviour graph, and from them the edges that lie on cycles. Only
+// those edges can be taken for ever, and in many models they are few.
 #include "edges.hpp"
 
 #include <algorithm>
@@ -21,9 +22,13 @@ static void find_components(EdgeFacts& facts) {
     const u64* starts = edges.starts.data();
     const u32* targets = edges.targets.data();
     u32 *rank = facts.components.data(), visited = 0, component = ~u32(0);
-    std::vector<u32> open;
-    std::vector<Visit> callers;
-    auto enter = [&](u32 state) { return Visit{starts[state], state, rank[state] = ++visited}; };
+    std::vector<u32> open;       // Tarjan's stack: the finished states whose component is incomplete
+    std::vector<Visit> callers;  // the depth-first path, which may be too long for recursion
+    auto enter = [&](u32 state) {
+        rank[state] = ++visited;
+        return Visit{starts[state], state, visited};
+    };
+    // Give a component its number. That is above all visit orders, so edges into it no longer lower any state's number.
     auto close = [&](u32 root) {
         for (u32 least = rank[root]; !open.empty() && rank[open.back()] >= least; open.pop_back()) {
             rank[open.back()] = component;
@@ -38,7 +43,9 @@ static void find_components(EdgeFacts& facts) {
     for (u32 start = u32(state_count); start-- > 0;) {
         if (rank[start] != 0) continue;
         for (Visit visit = enter(start);;) {
-            u64 end = starts[visit.state + 1] - 1;
+            // Follow the edges up to the next unvisited target, and keep the least number among the visited ones (the
+            // low link). After a return, the same edge is looked at again, and its target then counts as visited.
+            u64 end = starts[visit.state + 1] - 1;  // the stuttering edge does not matter
             u32 least = rank[visit.state];
             for (; visit.edge < end && rank[targets[visit.edge]] != 0; visit.edge++)
                 least = std::min(least, rank[targets[visit.edge]]);
@@ -71,13 +78,16 @@ static void index_sources(EdgeFacts& facts) {
     }
 }
 
+// Mark this worker's share of the edges whose two ends are in one component.
 static void mark_cycles(u32 worker) {
     const u32 *components = graph_facts.components.data(), *targets = edges.targets.data();
     const u64 words = graph_facts.cyclic.words.size();
     for (u64 word = words * worker / options.workers; word < words * (worker + 1) / options.workers; word++) {
         u64 lasts = graph_facts.lasts.words[word], source = graph_facts.sources[word], cyclic = 0;
-        for (u64 i = 0, count = std::min<u64>(64, edges.size() - word * 64); i < count; source += lasts >> i++ & 1)
+        for (u64 i = 0, count = std::min<u64>(64, edges.size() - word * 64); i < count; i++) {
             cyclic |= u64(components[targets[word * 64 + i]] == components[source]) << i;
+            source += lasts >> i & 1;
+        }
         graph_facts.cyclic.words[word] = cyclic;
     }
 }
@@ -85,6 +95,7 @@ static void mark_cycles(u32 worker) {
 const EdgeFacts& edge_facts() {
     if (are_facts_known) return graph_facts;
     complete_edges();
+    // These two tasks are independent, and neither can be divided.
     run_on(std::min(options.workers, 2u), [](u32 worker) {
         if (worker == 0) find_components(graph_facts);
         if (worker == 1 || options.workers == 1) index_sources(graph_facts);
@@ -93,7 +104,7 @@ const EdgeFacts& edge_facts() {
     if (keeps_all_steps || std::any_of(on_cycle.begin(), on_cycle.end(), [](u64 states) { return states != 0; }))
         run_on(options.workers, mark_cycles);
     else
-        graph_facts.cyclic = graph_facts.lasts;
+        graph_facts.cyclic = graph_facts.lasts;  // the stuttering edges are the only cycles
     are_facts_known = true;
     return graph_facts;
 }

@@ -11,13 +11,15 @@ struct BitArray {
     void set(u64 at) { words[at / 64] |= u64(1) << at % 64; }
 };
 
+// Edges are stored by source, without naming it. To find an edge's source, start from `sources`, and add the number of
+// bits that are set in `lasts` before the edge, within its group of 64.
 struct EdgeFacts {
     std::vector<u32> sources;     // the source state of every 64th edge
     std::vector<u32> components;  // the strongly connected component of each state
     BitArray lasts;               // marks the last edge of each state
     // Marks the edges within a strongly connected component; only these edges can be taken infinitely often.
     BitArray cyclic;
-    BitArray on_cycle;            // marks the states on a cycle that is not just a self-loop
+    BitArray on_cycle;  // marks the states on a cycle that is not just a self-loop
 };
 
 // Return each edge's source state, and which edges lie on cycles. The first call adds the missing stuttering edges to

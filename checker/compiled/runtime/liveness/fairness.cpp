@@ -1,10 +1,19 @@
-// Finds fair cycles among the strongly connected components of the product of the state graph and a tableau. It uses an
-// iterative Tarjan's algorithm with one number per node (Pearce, A Space-Efficient Algorithm for Finding Strongly
-// Connected Components, 2016).
+// Decides whether the behaviour graph has a fair behaviour that violates a temporal property, and finds one.
 //
-// A component has no fair cycle if none of its edges meets a condition that must hold infinitely often. Strong fairness
-// is a Streett pair: infinitely many "request" edges require infinitely many "response" edges. If a component has
-// requests but no response, the request edges are removed, and the rest of the component is searched again.
+// Python negates the property and splits it into branches (checker/liveness/). A branch consists of a tableau, which is
+// an automaton that reads a behaviour, and of conditions on the behaviour's loop. A node of the product pairs a state
+// with a tableau node. A violation is a path through the product into a cycle that meets all conditions. A cycle can
+// use all edges of its strongly connected component, so it is enough to test the components:
+//
+// - A component has no fair cycle if none of its edges meets a condition that must hold infinitely often (such as weak
+//   fairness), or if it leaves an eventuality of the tableau pending for ever.
+// - Strong fairness is a Streett pair: infinitely many "request" edges require infinitely many "response" edges. If a
+//   component has requests but no response, a fair cycle must avoid the requests. They are removed, and the rest of the
+//   component is searched again, as a `Part`.
+//
+// Components are found by an iterative Tarjan's algorithm with one number per node (Pearce, A Space-Efficient Algorithm
+// for Finding Strongly Connected Components, 2016). Most properties hold, so `EmptinessTest` first tries to show that
+// on all workers. Only if it fails does one `FairSearch` explore the product in a fixed order.
 #include "fairness.hpp"
 
 #include <sys/mman.h>
@@ -34,14 +43,15 @@ struct TableauNode {
 };
 
 struct FairBranch {
-    bool is_anywhere;
-    u32 eventualities;
+    bool is_anywhere;   // true if the tableau may start in any reachable state, and not only in an initial one
+    u32 eventualities;  // their number
     std::vector<TableauNode> nodes;
-    std::vector<u32> initial;
-    std::vector<const PredicateBits*> recurrent;
+    std::vector<u32> initial;                     // the tableau's initial nodes
+    std::vector<const PredicateBits*> recurrent;  // the conditions that must hold infinitely often
     std::vector<Pair> pairs;
 };
 
+// Decodes a branch from the numbers that driver/fairness.py sends. Each method returns false if they are malformed.
 class BranchReader {
 public:
     explicit BranchReader(const std::vector<u32>& numbers) : numbers(numbers) {}
@@ -146,14 +156,16 @@ private:
 
 using NodeNumbers = ByNode<u32>;
 
+// What the parallel test knows about a node: it is reachable from an initial node, or its component has a fair cycle.
 enum class Mark : u8 { NONE, REACHED, FAIR };
 
 // --- the product -----------------------------------------------------------------------------------------------------
 
-// Each node of the product graph is tagged with the number of the subgraph that it belongs to (`part_of`). Subgraphs
-// that must be searched again are numbered upwards from FIRST_PART. Components that contain a fair cycle are numbered
-// downwards from FAIR.
-enum : u32 { WHOLE = 0, EXAMINED = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
+// Each node of the product graph is tagged with the number of the subgraph that it belongs to (`part_of`). At first
+// that is WHOLE. The component being looked at is CURRENT, and one without a fair cycle is DONE. Subgraphs that must be
+// searched again are numbered upwards from FIRST_PART. Components that contain a fair cycle are numbered downwards from
+// FAIR.
+enum : u32 { WHOLE = 0, CURRENT = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
 
 // A strongly connected component that must be searched again, without the request edges of some Streett pairs.
 struct Part {
@@ -168,7 +180,7 @@ struct Frame {
     u32 node;            // the tableau node that is paired with `state`
     u32 edge;            // the index of the current edge among the state's edges
     u32 next_node : 31;  // which of the tableau node's successors is being visited, as an index
-    u32 is_root : 1;
+    u32 is_root : 1;     // 1 until an edge leads to a node that was visited earlier
 };
 
 constexpr u64 FEW_NODES = 1024;
@@ -267,9 +279,9 @@ private:
     NodeNumbers &index, &part_of;
     ByNode<Mark>& marks;
     std::vector<Frame> frames;
-    std::vector<u64> path;  // Tarjan's stack: finished nodes whose strongly connected component is incomplete
-    std::vector<Part> parts;
-    Part part{WHOLE, {}, {}};
+    std::vector<u64> path;     // Tarjan's stack: finished nodes whose strongly connected component is incomplete
+    std::vector<Part> parts;   // the subgraphs that wait to be searched again
+    Part part{WHOLE, {}, {}};  // the subgraph being searched
     u32 visited = 0;
     // Counters for numbering the subgraphs to search again, and the components that contain a fair cycle.
     u32 last_part = FIRST_PART, last_fair = FAIR;
@@ -279,7 +291,7 @@ private:
     // The fairness conditions and eventualities that no edge of the current component has met yet.
     std::vector<u32> missing, missing_eventualities;
     // For each Streett pair: whether the current component has a request edge, and whether it has a response edge.
-    std::vector<u8> requested, request_line;
+    std::vector<u8> requested, responded;
 
     bool holds(u32 node, u64 state) const {
         const PredicateBits* predicate = branch.nodes[node].holds;
@@ -313,6 +325,7 @@ private:
         return true;
     }
 
+    // Return true if the search can follow some edge from this node.
     bool has_edge(u32 node, u64 state) const {
         u64 first = facts.on_cycle[state] ? edges.starts[state] : edges.first_loop(state);
         for (u64 edge = first; edge < edges.starts[state + 1]; edge++)
@@ -332,6 +345,7 @@ private:
         return leads_to(edge, next_node, target) && part_of[target] == in;
     }
 
+    // Move the frame to its node's next successor within the current subgraph. Return false if there is none.
     bool advance(Frame& frame, u64& target) {
         const TableauNode& from = branch.nodes[frame.node];
         u64 start = edges.starts[frame.state], count = edges.starts[frame.state + 1] - start;
@@ -350,12 +364,13 @@ private:
         frames.push_back(Frame{state_of(node), tableau_node_of(node), 0, 0, 1});
     }
 
-    static void note(Frame& frame, u32& own, u32 other) {
+    static void lower_link(Frame& frame, u32& own, u32 other) {
         if (other >= own) return;
         own = other;
         frame.is_root = 0;
     }
 
+    // Run Tarjan's algorithm from a node, and judge each component as it is completed.
     void search_from(u64 start) {
         if (part_of[start] != part.number || index[start] != 0) return;
         enter(start);
@@ -366,7 +381,7 @@ private:
                 if (index[target] == 0)
                     enter(target);
                 else
-                    note(frame, index[node], index[target]);
+                    lower_link(frame, index[node], index[target]);
                 continue;
             }
             bool is_root = frame.is_root != 0;
@@ -376,22 +391,23 @@ private:
                 close_component(node);
             } else {
                 Frame& before = frames.back();
-                note(before, index[node_of(before.node, before.state)], index[node]);
+                lower_link(before, index[node_of(before.node, before.state)], index[node]);
             }
         }
     }
 
     // --- components --------------------------------------------------------------------------------------------------
 
-    // Examine a strongly connected component that the search has just completed. `root` is the node of the component
+    // Handle a strongly connected component that the search has just completed. `root` is the node of the component
     // that was visited first. It is the last node on the stack `path`.
     void close_component(u64 root) {
         u64 first = path.size() - 1;
         while (first > 0 && index[path[first - 1]] >= index[root]) first--;
         bool is_alone = path.size() - first == 1;
+        // Most components are single nodes, which need a closer look only if they can loop.
         if (!is_alone || (branch.nodes[tableau_node_of(root)].follows_itself && may_recur(state_of(root)))) {
-            for (u64 i = first; i < path.size(); i++) part_of[path[i]] = EXAMINED;
-            examine(first);
+            for (u64 i = first; i < path.size(); i++) part_of[path[i]] = CURRENT;
+            judge_component(first);
         } else {
             part_of[root] = DONE;
         }
@@ -408,15 +424,16 @@ private:
         return true;
     }
 
-    void examine(u64 first) {
+    // Decide whether the component from `path[first]` on is fair, unfair, or must be searched again.
+    void judge_component(u64 first) {
         bool has_edges = scan_component(path.data() + first, path.size() - first);
-        std::vector<u32> lacking;
+        std::vector<u32> lacking;  // the Streett pairs that have a request but no response
         for (u32 i = 0; i < branch.pairs.size(); i++)
-            if (requested[i] && !request_line[i]) lacking.push_back(i);
+            if (requested[i] && !responded[i]) lacking.push_back(i);
         if (!has_edges || !missing.empty() || !missing_eventualities.empty())
             for (u64 i = first; i < path.size(); i++) part_of[path[i]] = DONE;
         else if (lacking.empty())
-            keep(first);
+            mark_fair(first);
         else
             defer_component(first, lacking);
     }
@@ -425,7 +442,7 @@ private:
     bool scan_component(const u64* members, u64 count) {
         require_all();
         requested.assign(branch.pairs.size(), false);
-        request_line.assign(branch.pairs.size(), false);
+        responded.assign(branch.pairs.size(), false);
         bool has_edges = false;
         for (u64 i = 0; i < count; i++) has_edges |= scan_edges(members[i], count == 1);
         return has_edges;
@@ -441,27 +458,28 @@ private:
             has_edges = true;
             auto holds = [&](u32 condition) { return branch.recurrent[condition]->hold(state, edge); };
             missing.erase(std::remove_if(missing.begin(), missing.end(), holds), missing.end());
-            for (u32 i = 0; i < branch.pairs.size(); i++) scan_edges(i, state, edge);
+            for (u32 i = 0; i < branch.pairs.size(); i++) scan_pair(i, state, edge);
         }
         if (has_edges)
             for (u32 eventuality : from.fulfilled) remove(missing_eventualities, eventuality);
         return has_edges;
     }
 
-    void scan_edges(u32 number, u64 state, u64 edge) {
+    void scan_pair(u32 number, u64 state, u64 edge) {
         const Pair& pair = branch.pairs[number];
-        if (request_line[number]) return;
+        if (responded[number]) return;
         if (pair.response != nullptr && pair.response->hold(state, edge))
-            request_line[number] = true;
+            responded[number] = true;
         else if (!requested[number])
             requested[number] = is_requested(pair, state, edge);
     }
 
+    // Return true if an edge can be followed without leaving the current component.
     bool is_within(const TableauNode& from, u64 state, u64 edge) {
         if (!is_taken(from, state, edge)) return false;
         u64 target;
         for (u32 next_node : from.successors)
-            if (leads_to(edge, next_node, EXAMINED, target)) return true;
+            if (leads_to(edge, next_node, CURRENT, target)) return true;
         return false;
     }
 
@@ -469,7 +487,7 @@ private:
         from.erase(std::remove(from.begin(), from.end(), number), from.end());
     }
 
-    void keep(u64 first) {
+    void mark_fair(u64 first) {
         if (last_part == last_fair) throw Fault{FaultKind::MEMORY, TOO_LARGE};
         for (u64 i = first; i < path.size(); i++) {
             part_of[path[i]] = last_fair;
@@ -479,6 +497,7 @@ private:
         last_fair--;
     }
 
+    // Queue a component to be searched again, without the requests of the pairs in `lacking`.
     void defer_component(u64 first, const std::vector<u32>& lacking) {
         if (last_part == last_fair) throw Fault{FaultKind::MEMORY, TOO_LARGE};
         Part made{last_part++, {path.begin() + i64(first), path.end()}, part.avoided};
@@ -506,7 +525,7 @@ private:
             for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++) {
                 if (is_within ? !is_taken(from, state, edge) : !leaves(from, state, edge)) continue;
                 for (u32 next_node : from.successors) {
-                    if (!leads_to(edge, next_node, target) || (is_within && part_of[target] != EXAMINED)) continue;
+                    if (!leads_to(edge, next_node, target) || (is_within && part_of[target] != CURRENT)) continue;
                     if (is_goal(node, edge, target)) {
                         for (; at != NO_PLACE; at = before[at]) way.push_back(order[at]);
                         way.push_back(target);
@@ -538,7 +557,7 @@ private:
         part = Part{part_of[start], {start}, {}};
         auto avoided = avoided_in.find(part.number);
         if (avoided != avoided_in.end()) part.avoided = avoided->second;
-        part_of[start] = EXAMINED;
+        part_of[start] = CURRENT;
         for (u64 at = 0; at < part.members.size(); at++) {
             u64 node = part.members[at], state = state_of(node), target;
             const TableauNode& from = branch.nodes[tableau_node_of(node)];
@@ -546,7 +565,7 @@ private:
                 if (!is_taken(from, state, edge)) continue;
                 for (u32 next_node : from.successors) {
                     if (!leads_to(edge, next_node, part.number, target)) continue;
-                    part_of[target] = EXAMINED;
+                    part_of[target] = CURRENT;
                     part.members.push_back(target);
                 }
             }
@@ -563,11 +582,11 @@ private:
         for (u32 eventuality : branch.nodes[tableau_node_of(node)].fulfilled)
             remove(missing_eventualities, eventuality);
         for (u32 i = 0; i < branch.pairs.size(); i++)
-            if (request_line[i] && branch.pairs[i].response->hold(state, edge)) request_line[i] = false;
+            if (responded[i] && branch.pairs[i].response->hold(state, edge)) responded[i] = false;
     }
 
     u64 unmet() const {
-        u64 pairs = u64(std::count(request_line.begin(), request_line.end(), true));
+        u64 pairs = u64(std::count(responded.begin(), responded.end(), true));
         return missing.size() + missing_eventualities.size() + pairs;
     }
 
@@ -579,7 +598,7 @@ private:
             for (u32 other : missing_eventualities)
                 if (eventuality == other) return true;
         for (u32 i = 0; i < branch.pairs.size(); i++)
-            if (request_line[i] && branch.pairs[i].response->hold(state, edge)) return true;
+            if (responded[i] && branch.pairs[i].response->hold(state, edge)) return true;
         return false;
     }
 
@@ -604,6 +623,7 @@ public:
             meet(node, edge);
             return true;
         };
+        // Walk to the nearest edge that meets a further condition, until all are met. Then close the cycle.
         while (unmet() > 0) follow({way.back()}, true, goal, way);
         follow({way.back()}, true, [&](u64, u64, u64 target) { return target == start; }, way);
         std::vector<u32> found;

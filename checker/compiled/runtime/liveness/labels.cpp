@@ -1,4 +1,8 @@
 // Tests whether a state has a step whose action label is in a given set.
+//
+// Fairness needs `<<A>>_v` and `ENABLED <<A>>_v`. If Next enumerates all of A, the recorded steps already answer both,
+// which saves evaluating A again. But a step that violates a constraint has no edge, and still makes A enabled. For a
+// state with such "lost" steps, Next may have to be evaluated again.
 #include "labels.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "edges.hpp"
 
 struct LabelSet {
-    std::vector<u8> has;      // indexed by action label: true if the label belongs to this set of labels
+    std::vector<u8> has;  // indexed by action label: true if the label belongs to this set of labels
     // A quick filter: each label in the set has its bit (`bit_of_label`) set here, but other labels may match too.
     u64 bits = OTHER_LABELS;
 };

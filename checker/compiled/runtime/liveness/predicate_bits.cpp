@@ -1,4 +1,9 @@
-// Evaluates predicates on all states or all edges of the behaviour graph, 64 at a time.
+// Evaluates predicates on all states or all edges of the behaviour graph, and keeps one bit for each.
+//
+// The search for fair cycles (fairness.cpp) may visit a state many times, so it only reads these bits. Python sends a
+// predicate as a small formula (`PredicateForm`), whose leaves are compiled TLA+ expressions or facts about the graph.
+// The formula is evaluated on 64 items at a time, as a bit mask. Each part is given the mask of the items for which it
+// is still needed. So `A /\ B` never evaluates B where A is FALSE, where B might have no value.
 #include "predicate_bits.hpp"
 
 #include <algorithm>
@@ -15,8 +20,8 @@
 // --- predicates ------------------------------------------------------------------------------------------------------
 
 enum class PredicateForm : u32 {
-    ALL,  // a conjunction; encoded as the number of conjuncts, then the conjuncts
-    ANY,
+    ALL,      // a conjunction; encoded as the number of conjuncts, then the conjuncts
+    ANY,      // a disjunction, encoded likewise
     NOT,      // a negation; followed by the negated predicate
     STORED,   // a reference to a predicate that was evaluated earlier; followed by that predicate's number
     CHANGES,  // true on an edge that changes at least one of the listed variables
@@ -45,6 +50,7 @@ struct Predicate {
     u32 memo;  // for a compiled predicate (form TEST), the index of its result cache in each worker
 };
 
+// Decodes a predicate from the numbers that driver/fairness.py sends. Each method returns false if they are malformed.
 class PredicateReader {
 public:
     u32 tests = 0;
@@ -124,6 +130,7 @@ bool PredicateReader::predicate(Predicate& read, bool of_edges) {
 // The cache is bypassed for a while if it seldom hits.
 class TestMemo {
 public:
+    // Return the row for a key. Its first word is the result, or UNKNOWN, which the caller must then replace.
     u64* find(const u64* key, u32 width) {
         if (UNLIKELY(misses >= rows)) grow(width);
         u64 hash = 0;
@@ -149,9 +156,9 @@ public:
     }
 
 private:
-    std::vector<u64> table;  // each row holds a cached result, followed by the state words that are its key
-    u64 rows = 0, misses = 0;
-    u32 hits = 0, missed = 0, bypass_left = 0;
+    std::vector<u64> table;    // each row holds a cached result, followed by the state words that are its key
+    u64 rows = 0, misses = 0;  // `misses` counts since the table last grew
+    u32 hits = 0, missed = 0, bypass_left = 0;  // `hits` and `missed` count since the hit rate was last checked
 
     COLD void grow(u32 width) {
         misses = 0;
@@ -170,12 +177,12 @@ struct Evaluation {  // the data that workers share while they evaluate one pred
     const Predicate& predicate;
     const EdgeFacts& facts;
     PredicateBits& results;
-    u64 size;  // the number of states or edges
-    u32 tests;
-    u64 next;
-    u64 failed;  // the first state or edge on which the evaluation failed
-    Fault fault;
-    SpinLock lock;
+    u64 size;              // the number of states or edges
+    u32 tests;             // the number of compiled predicates in the formula
+    u64 next = 0;          // the first state or edge that no worker has claimed
+    u64 failed = ~u64(0);  // the first state or edge on which the evaluation failed
+    Fault fault = {};
+    SpinLock lock = {};
 };
 
 class Evaluator {  // evaluates a predicate on one worker
@@ -215,6 +222,7 @@ public:
             }
             case PredicateForm::CYCLIC: return wanted & facts.cyclic.words[first / 64];
             case PredicateForm::CHANGES:
+                // In such a graph, only a state's last edge is a self-loop. Every other edge changes some variable.
                 if (!keeps_all_steps) wanted &= ~facts.lasts.words[first / 64];
                 if (!keeps_all_steps && predicate.words.size() == SPECIFICATION.words) return wanted;
                 return each(wanted, [&] { return differs_at(state, edges.end_of(state, edge), predicate.words); });
@@ -246,8 +254,10 @@ private:
 
     void find_sources() {
         u64 lasts = facts.lasts.words[first / 64];
-        for (u32 i = 0, source = facts.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1)
+        for (u32 i = 0, source = facts.sources[first / 64]; i < 64; i++) {
             sources[i] = source;
+            source += lasts >> i & 1;  // after a state's last edge come those of the next state
+        }
         knows_sources = true;
     }
 
@@ -255,14 +265,15 @@ private:
     u64 edges_from(const BitArray& states) const {
         u64 lasts = facts.lasts.words[first / 64], found = 0, done = 0;
         for (u64 source = facts.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
-            u64 until_last = lasts ^ (lasts - 1);
-            found |= (until_last ^ done) & -u64(states[source]);
+            u64 until_last = lasts ^ (lasts - 1);  // the bits up to the lowest one in `lasts`, or all if there is none
+            found |= states[source] ? until_last ^ done : 0;
             done = until_last;
-            lasts &= lasts - 1;
+            lasts &= lasts - 1;  // clears the lowest bit
         }
         return found;
     }
 
+    // Evaluate `holds_here` on each wanted item, with `state` and `edge` set to it.
     template <class Test>
     u64 each(u64 wanted, Test holds_here) {
         if (is_of_edges && !knows_sources) find_sources();
@@ -289,6 +300,7 @@ private:
         return row[0] == HOLDS;
     }
 
+    // Decompress only the words that the predicate reads, into `before` and `after`.
     void load(const Predicate& predicate) {
         if (loaded != state || loaded_for != &predicate)
             for (u32 word : predicate.words) before[word] = recorded_states.at(state, word);
@@ -377,7 +389,7 @@ static BitArray by_target(const BitArray& bits) {
         std::sort(row.begin(), row.end());
         for (u64 i = 0; i < row.size(); i++) {
             if (row[i].second) sorted.set(count);
-            count += i + 1 == row.size() || row[i + 1].first != row[i].first;
+            if (i + 1 == row.size() || row[i + 1].first != row[i].first) count++;
         }
     }
     return sorted;
@@ -400,7 +412,7 @@ bool serve_predicate(u32 workers, u64 number, const std::vector<u32>& asked) {
     PredicateBits results{of_edges != 0, {}};
     u64 size = results.of_edges ? edges.size() : state_count;
     results.bits.assign(size);
-    Evaluation evaluation{predicate, facts, results, size, reader.tests, 0, size, Fault{FaultKind::EVALUATION, ""}, {}};
+    Evaluation evaluation{predicate, facts, results, size, reader.tests};
     evaluate(evaluation, workers);
     if (evaluation.failed < size) {
         u64 state = results.of_edges ? edges.state_of(evaluation.failed) : evaluation.failed;

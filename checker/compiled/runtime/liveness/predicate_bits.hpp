@@ -16,6 +16,6 @@ const PredicateBits& predicate_bits(u32 number);
 // Drop all evaluated predicates and cached facts about edges. Call this before the graph grows.
 void clear_predicate_bits();
 
-// Handle the query `truths NUMBER COUNT`: evaluate the predicate that `asked` encodes, and store it under `number`.
+// Answer the query `predicate NUMBER COUNT`: evaluate the predicate that `asked` encodes, and store it under `number`.
 bool serve_predicate(u32 workers, u64 number, const std::vector<u32>& asked);
 bool serve_bits(u32 number);  // Handle the query `bits NUMBER 0`: send a predicate's value on each state or edge.

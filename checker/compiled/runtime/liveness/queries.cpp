@@ -1,5 +1,12 @@
-// Answers the parent Python process's queries about the behaviour graph.  A query is a line `WHAT NUMBER COUNT`. The
-// reply is a line `{"bytes":N}` followed by N bytes. Numbers are 32 bits wide.
+// Answers the parent Python process's queries about the behaviour graph.
+//
+// A query is a line `WHAT NUMBER COUNT`, followed by COUNT numbers of 32 bits if it needs data. The reply is a line
+// `{"bytes":N}` followed by N bytes, or a line `{"failed":…}` after an evaluation error. A malformed query ends the
+// process. `serve` lists the queries, which fall into three groups:
+//
+//   predicate, bits, fair  Look for a violating behaviour here (driver/fairness.py).
+//   states, steps          Evaluate a compiled predicate for a search that Python makes (driver/behaviours.py).
+//   the others             Export the graph, its states, or statistics.
 #include "queries.hpp"
 
 #include <pthread.h>
@@ -48,15 +55,15 @@ static bool answer_components(u32 variable) {
 // --- predicates on states and steps ----------------------------------------------------------------------------------
 
 struct Question {
-    u32 test;
+    u32 test;  // the number of the compiled predicate
     bool of_steps;
-    std::vector<u32> states;  // the states to test or, when testing steps, the source state of each step
-    std::vector<u32> ends;    // when testing steps, the successor state of each step, as a number from `Edges::end_of`
     std::vector<u8> results;
-    u64 next;
-    u64 failed;  // the first state or step on which the evaluation failed
-    Fault fault;
-    pthread_mutex_t lock;
+    std::vector<u32> states = {};  // the states to test or, when testing steps, the source state of each step
+    std::vector<u32> ends = {};    // when testing steps, the successor of each, as a number from `Edges::end_of`
+    u64 next = 0;                  // the first item that no worker has claimed
+    u64 failed = ~u64(0);          // the first state or step on which the evaluation failed
+    Fault fault = {};
+    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 };
 
 constexpr u64 PER_TURN = 256;
@@ -88,7 +95,7 @@ static void answer_items(Question& question) {
                 question.results[item] = is_true(question, item, state.data(), next_state.data());
             } catch (const Fault& fault) {
                 note_failure(question, item, fault);
-                size = 0;
+                size = 0;  // ends both loops
             }
         }
     }
@@ -117,8 +124,7 @@ static bool read_numbers(std::vector<u32>& numbers, u64 count) {
 // Evaluate a compiled predicate on `count` states or steps, which are read from standard input. A state is given by its
 // number. Steps are given as all their source states, then all their successors (numbers from `Edges::end_of`).
 static bool serve_test(u32 workers, u32 test, u64 count, bool of_steps) {
-    Question question{test, of_steps, {}, {}, std::vector<u8>(count), 0, ~u64(0), Fault{FaultKind::EVALUATION, ""},
-                      PTHREAD_MUTEX_INITIALIZER};
+    Question question{.test = test, .of_steps = of_steps, .results = std::vector<u8>(count)};
     if (!read_numbers(question.states, count)) return false;
     if (of_steps && !read_numbers(question.ends, count)) return false;
     answer_question(question, workers);
@@ -159,7 +165,8 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     std::vector<u32> asked;
     if (std::strcmp(what, "states") == 0) return serve_test(workers, u32(number), count, false);
     if (std::strcmp(what, "steps") == 0) return serve_test(workers, u32(number), count, true);
-    if (std::strcmp(what, "truths") == 0) return read_numbers(asked, count) && serve_predicate(workers, number, asked);
+    if (std::strcmp(what, "predicate") == 0)
+        return read_numbers(asked, count) && serve_predicate(workers, number, asked);
     if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
     if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);

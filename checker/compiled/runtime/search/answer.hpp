@@ -7,7 +7,9 @@
 #include "../values/text.hpp"
 #include "search.hpp"
 
-enum class Found : u8 { INVARIANT, INITIAL, ACTION, DEADLOCK, ENUMERATION_FAULT, EXAMINATION_FAULT, NONE };
+// INITIAL is a property of the initial states, and ACTION one of steps. An ENUMERATION_FAULT is an error in Init or
+// Next. A CHECK_FAULT is an error in a predicate, a constraint or the VIEW.
+enum class Found : u8 { INVARIANT, INITIAL, ACTION, DEADLOCK, ENUMERATION_FAULT, CHECK_FAULT, NONE };
 
 const char* name_of_finding(Found what);
 void add_number_field(Text& text, const char* name, u64 statistic);

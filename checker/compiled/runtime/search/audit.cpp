@@ -1,4 +1,8 @@
 // Derives the states of a checkpoint again and compares them with the stored ones.
+//
+// The audit is a small breadth-first search on one worker, which expands only the chosen states. A state's ancestors
+// are always chosen too, because the checkpoint has no states of earlier levels: they must be generated from Init. The
+// links say which successor of which state each stored state is, and `next` walks through them in step with the search.
 #include "audit.hpp"
 
 #include <algorithm>
@@ -17,6 +21,7 @@ static void confirm(bool is_as_stored) {
 
 class Audit {
 public:
+    // Choose all states if `full`. Otherwise choose the first one, and an even sample of the others.
     explicit Audit(bool full) : is_full(full), is_chosen(distinct, full), visited(1 + extra_words()) {
         choose_path(0);
         for (u64 state = 0; state < distinct; state += distinct / SAMPLED_STATES + 1) choose_path(distinct - 1 - state);
@@ -28,7 +33,7 @@ public:
         std::vector<V> state(SPECIFICATION.words);
         for (u64 number = 0, level_end = 0; number < level_base; number++) {
             if (!is_chosen[number]) continue;
-            if (number >= level_end) {
+            if (number >= level_end) {  // keep TLCGet("level") right
                 level_of_state++;
                 level_end = next;
             }
@@ -57,18 +62,22 @@ private:
     // Regenerate a state's successors and compare them with those in the checkpoint. The parent links (`links`) must be
     // sorted by parent, with the initial states first.
     void expand(u32 parent, const V* before) {
-        while (next < distinct && u32(links[next].parent + 1) < u32(parent + 1)) next++;
+        // Skip the children of the states that were not chosen.
+        if (parent != NO_STATE)
+            while (next < distinct && (links[next].parent == NO_STATE || links[next].parent < parent)) next++;
         auto has_child = [&] { return next < distinct && links[next].parent == parent; };
         enumerate(before);
         generated += successors.size + composed;
+        // A deadlock would have ended the stored search.
         confirm(before == nullptr || successors.size + composed > 0 || !options.check_deadlock);
         targets.clear();
         labels.clear();
         is_checking_successor = true;
         for (u64 i = 0; i < successors.size; i++) {
             u64 number = has_child() && links[next].ordinal == i ? next++ : NO_STATE;
+            // Init may be huge, so a sample skips the initial states that it does not need.
             if (is_full || before != nullptr || (number != NO_STATE && is_chosen[number]))
-                examine(before, rank_of_state(before == nullptr ? 0 : parent, i), number);
+                compare_successor(before, rank_of_state(before == nullptr ? 0 : parent, i), number);
         }
         is_checking_successor = false;
         confirm(!has_child());
@@ -79,7 +88,7 @@ private:
     // Check one regenerated successor against the checkpoint. `rank` encodes the successor's parent and its position
     // among that parent's successors. `number` is the successor's state number if the checkpoint says that this step
     // reached it first, and NO_STATE otherwise.
-    void examine(const V* before, u64 rank, u64 number) {
+    void compare_successor(const V* before, u64 rank, u64 number) {
         const V* state = successors.states + ordinal_of_rank(rank) * SPECIFICATION.words;
         const u32 label = successors.labels[ordinal_of_rank(rank)];
         const bool is_new = number != NO_STATE;
@@ -95,13 +104,16 @@ private:
         confirm(satisfies_predicates(before, state, rank, label, is_new || !is_inside));
         if (is_full && before != nullptr) {
             generated_by[label]++;
-            found_by[label] += is_new;
+            if (is_new) found_by[label]++;
         }
         if (is_new && is_chosen[number]) take(number, state, label);
     }
 
+    // Return a state's id in the restored seen set, which must have it.
     StateId stored_id(const V* state, u64 number) {
         StateKey known = key_of_state(state);
+        // An older checkpoint hashes a VIEW under SYMMETRY in another way (see `hashes_orbits`). The first state shows
+        // that, and the resumed search then keeps to the old way.
         if (number == 0 && of_earlier_level(known) == NO_ID) {
             hashes_orbits = false;
             known = key_of_state(state);
@@ -109,6 +121,7 @@ private:
         StateId id = of_earlier_level(known);
         confirm(id != NO_ID);
         if (is_full) {
+            // The state must be new to the audit exactly where the checkpoint says that it was first reached.
             std::vector<u64> key(1 + extra_words(), known.fingerprint);
             std::copy_n(known.words, extra_words(), key.begin() + 1);
             u32 count = visited.count;
@@ -117,6 +130,7 @@ private:
         return id;
     }
 
+    // Queue a chosen state for the audit. If it belongs to the last level, the checkpoint has it, so compare instead.
     void take(u64 number, const V* state, u32 label) {
         if (number < level_base)
             queue.insert(queue.end(), state, state + SPECIFICATION.words);

@@ -1,7 +1,9 @@
-// Serialises a block of states, so that any process of the same program can read it.
+// Serialises a block of states, so that any process of the same program can read it. A search on disk stores and
+// exchanges its states in this form.
 //
-// A block is a header followed by variable-length integers, one for each word of each state. A scalar is its own word.
-// An object is written in full at its first occurrence in the block, and by number afterwards.
+// A block is a header followed by variable-length integers (LEB128), one for each word of each state. A scalar is its
+// own word. An object is written in full at its first occurrence in the block, and by number afterwards. The number
+// stands where the address would, plus one, because 0 announces a new object.
 #pragma once
 
 #include <string>
@@ -25,7 +27,10 @@ public:
 
     void add(const V* state) {
         for (u32 i = 0; i < SPECIFICATION.words; i++) {
-            same(state[i], previous[i]) ? put(AS_BEFORE) : put_value(state[i]);
+            if (same(state[i], previous[i]))
+                put(AS_BEFORE);
+            else
+                put_value(state[i]);
             previous[i] = state[i];
         }
         count++;
@@ -69,8 +74,10 @@ public:
         const u64 words = SPECIFICATION.words;
         for (V* state = states; count-- > 0; state += words) {
             reset(arena);
-            for (V* word = state; word != state + words; word++)
-                if (u64(*word = get_value()) == AS_BEFORE) *word = *(word - words);
+            for (V* word = state; word != state + words; word++) {
+                const V value = get_value();
+                *word = u64(value) == AS_BEFORE ? *(word - words) : value;
+            }
         }
     }
 

@@ -1,4 +1,11 @@
 // Saves and restores a search at the boundary between two levels. checkpoint.hpp describes the file.
+//
+// A search can be asked to save itself at any time, but within a level its tables depend on how far each worker has
+// come. So a checkpoint always describes the last boundary, and the level that was under way is explored again.
+//
+// The program that resumes a checkpoint may come from another release, or from other options. It may number the actions
+// and the coverage counters differently, so Python sends a `Renumbering`. If even that cannot translate them,
+// `renumbering.recomputes` is set, and the audit (audit.hpp) counts them again.
 #include <algorithm>
 #include <utility>
 
@@ -14,12 +21,13 @@
 // during a level.
 struct Boundary {
     u64 level;
-    std::vector<u64> hits;
-    Registers registers;  // the TLCSet registers; used only if evaluation order matters
+    std::vector<u64> hits;  // the coverage counters
+    Registers registers;    // the TLCSet registers; used only if evaluation order matters
 };
 
 static Boundary boundary;
 
+// The order of the parts is the file format, which released checkpoints have. `restore_search` mirrors it.
 static void save(Saver& saver) {
     for (u64 statistic : {boundary.level, level_base, level_count, generated_before, distinct, initial})
         saver.put(statistic);
@@ -39,8 +47,8 @@ static void save(Saver& saver) {
 // Convert a checkpoint's per-action state counts to the current numbering of action labels. Leave the counts at 0 if
 // `audit_search` will recompute them.
 static void renumber_counts() {
-    const bool lacks_points = renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2;
-    renumbering.recomputes |= lacks_points || generated_by.size() != SPECIFICATION.labels;
+    if (renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2) renumbering.recomputes = true;
+    if (generated_by.size() != SPECIFICATION.labels) renumbering.recomputes = true;
     for (std::vector<u64>* counts : {&generated_by, &found_by}) {
         std::vector<u64> stored = std::exchange(*counts, std::vector<u64>(SPECIFICATION.labels));
         if (renumbering.recomputes) continue;
@@ -48,40 +56,58 @@ static void renumber_counts() {
     }
 }
 
+// Set the coverage counters. A full audit has evaluated everything again, so its own counts are the right ones.
 static void restore_hits() {
     merge_hits();
     if (renumbering.recomputes || !renumbering.has_hits) return;
-    for (u64 i = 0; i < boundary.hits.size(); i++) all_hits[2 * renumbering.points[i / 2] + i % 2] = boundary.hits[i];
+    for (u64 stored = 0; stored < boundary.hits.size() / 2; stored++)  // a point has counters for TRUE and FALSE
+        std::copy_n(&boundary.hits[2 * stored], 2, &all_hits[2 * renumbering.points[stored]]);
 }
 
-void restore_search(Loader& loader) {
+static void restore_counts(Loader& loader) {
     for (u64* statistic : {&level_number, &level_base, &level_count, &generated_before, &distinct, &initial})
         *statistic = loader.get();
-    __atomic_store_n(&progress_base.generated_before, generated_before, __ATOMIC_RELAXED);
-    __atomic_store_n(&progress_base.expanded_before, level_base, __ATOMIC_RELAXED);
     for (std::vector<u64>* statistics : {&boundary.hits, &generated_by, &found_by, &initial_before})
         loader.get_items(*statistics);
     renumber_counts();
-    loader.get_items(boundary.registers.kept);
     in_order.generated = generated_before;
+    __atomic_store_n(&progress_base.generated_before, generated_before, __ATOMIC_RELAXED);
+    __atomic_store_n(&progress_base.expanded_before, level_base, __ATOMIC_RELAXED);
+}
+
+// Restore what leads back to earlier states, for counterexamples.
+static void restore_paths(Loader& loader) {
     loader.get_items(links);
-    kept_states.resize(loader.get());
-    // If evaluation has side effects, the stored states cannot be checked by generating them again.
-    if (is_ordered() ? renumbering.recomputes || kept_states.size() != distinct * SPECIFICATION.words
-                     : !kept_states.empty())
-        reject_checkpoint();
-    restore_registers(boundary.registers.kept);
-    if (is_ordered())
-        for (u64 state = initial; state < distinct; state++) links[state].ordinal = current_label(links[state].ordinal);
-    loader.get_values(kept_states.data(), kept_states.size());
+    // An ordered search has side effects, so it cannot generate a state again. It therefore stores all states, and no
+    // audit can recompute its counts. Any other search stores none.
+    const u64 words = is_ordered() ? distinct * SPECIFICATION.words : 0;
+    if (loader.get() != words) reject_checkpoint();
+    if (!is_ordered()) return;
+    if (renumbering.recomputes) reject_checkpoint();
+    kept_states.resize(words);
+    loader.get_values(kept_states.data(), words);
+    // Its links hold action labels instead of ordinals.
+    for (u64 state = initial; state < distinct; state++) links[state].ordinal = current_label(links[state].ordinal);
+}
+
+// Queue the stored level as if it had just been found, with each state's position as its rank.
+static void restore_queue(Loader& loader) {
     std::vector<V> state(SPECIFICATION.words);
     for (u64 position = 0; position < level_count; position++) {
         loader.get_values(state.data(), SPECIFICATION.words);
-        log_state(Origin{position, 0, 0}, state.data());
+        log_state(Origin{.rank = position, .label = 0, .id = NO_ID}, state.data());
     }
     begin_level(~u64(0));
-    take_segments([](u64, const Origin&) {});
+    take_segments([](u64, const Origin&) {});  // the links of these states are restored already
     end_level();
+}
+
+void restore_search(Loader& loader) {
+    restore_counts(loader);
+    loader.get_items(boundary.registers.kept);
+    restore_paths(loader);
+    restore_registers(boundary.registers.kept);
+    restore_queue(loader);
     restore_seen(loader);
     restore_violations(loader);
     if (is_recorded) restore_graph(loader);
@@ -100,6 +126,7 @@ void save_now() {
 }
 
 void reach_boundary() {
+    // A search that outgrows memory continues on disk from its last boundary, so it needs one too.
     if (!is_saved && !can_spill()) return;
     merge_hits();
     take_boundary();

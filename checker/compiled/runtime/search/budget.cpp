@@ -45,6 +45,7 @@ u64 peak_memory() {
 }
 
 // Estimate the memory for finishing a level, which cannot be interrupted and reallocates the seen set and the links.
+// The factors are bytes for each old state and for each new one.
 static u64 level_end_bytes() {
     return 8 * __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + 24 * level_size();
 }
@@ -52,7 +53,7 @@ static u64 level_end_bytes() {
 [[noreturn]] COLD static void exit_over_budget(unsigned long long needed) {
     flush_output();
     const Counts counts = counts_so_far();
-    flockfile(stdout);
+    flockfile(stdout);  // it stays locked, so that this line is the last
     std::printf("{\"verdict\":\"failed\",\"fault\":\"memory\",\"what\":\"over budget\",\"extent\":[%llu,%llu,%llu]}\n",
                 needed, (unsigned long long)counts.distinct, (unsigned long long)counts.expanded);
     std::fflush(stdout);
@@ -61,7 +62,7 @@ static u64 level_end_bytes() {
 
 // Enforce the limits, assuming that `more` bytes are about to be used.
 static void check_budget(u64 more) {
-    peak_memory();
+    peak_memory();  // updates the peak
     u64 needed = resident_bytes() + more;
     if (memory_limit != 0 && needed > memory_limit) exit_over_budget(needed);
     if (can_spill() && needed + level_end_bytes() > spill_limit) interrupted = has_outgrown = true;

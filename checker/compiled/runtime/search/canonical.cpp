@@ -1,4 +1,9 @@
-// Finds a state's canonical permutation by individualisation and refinement, as nauty does for graphs.
+// Finds a state's canonical permutation by individualisation and refinement, as nauty does for graphs (McKay and
+// Piperno, Practical graph isomorphism II, 2014). Trying all n! permutations would be too slow.
+//
+// The aim is to put the "points" (the symmetric model values, such as servers) in an order that depends only on their
+// roles in the state. Two symmetric states then get the same hash. If s2 is the leader and s1 and s3 are followers with
+// equal logs, hashing tells s2 from the others, and the order of s1 and s3 does not matter.
 //
 // The points of one set that share a colour form a "cell", and the colour is the number of points in the set's earlier
 // cells. A point's signature is the hash of the coloured state with that point marked. Sorting by signature splits the
@@ -14,15 +19,19 @@
 
 namespace canonical {
 
-constexpr u32 MAX_POINTS = 32, MARKED = 15;  // see interpreted/symmetry_group.py
+// A colour has four bits, and a `Colouring` 128. interpreted/symmetry_group.py keeps larger groups away from this code.
+constexpr u32 MAX_POINTS = 32;
+constexpr u32 MARKED = 15;  // the colour that singles out one point; no point has it otherwise
 constexpr u64 WORD_FACTOR = 0xe7037ed1a0b428dbu;
 constexpr int HASH_CACHE_BITS = 15, PROFILE_CACHE_BITS = 12;
 
 typedef u32 Points;  // a bit for each point
 
+// `for (Points left = all; left != 0; left = rest_of(left))` visits each point as `first_of(left)`.
 static u32 first_of(Points points) { return u32(__builtin_ctz(points)); }
 static Points rest_of(Points points) { return points & (points - 1); }
 static u32 colour_of(Colouring colouring, u32 point) { return u32(colouring >> 4 * point) & 15; }
+// Return the colouring in which one point has this colour, and all others have 0. Add it to raise that point's colour.
 static Colouring painted(u32 point, u32 colour) { return Colouring(colour) << 4 * point; }
 static Points set_of(u32 point) { return SPECIFICATION.symmetric[point].set; }
 
@@ -41,12 +50,13 @@ struct Profile {
     } of[MAX_POINTS];
 };
 
+// One worker's caches and lookup tables.
 struct Tables {
     KnownHash hashes[1 << HASH_CACHE_BITS];
     Profile profiles[1 << PROFILE_CACHE_BITS];
-    Colouring unpermuted;
+    Colouring unpermuted;  // the identity permutation
     u32 colour_bits[256];  // for eight points, the bits that their colours occupy
-    Points* by_place;
+    Points* by_place;      // for each model value, its point, or 0
 };
 
 static __thread Tables* tables;
@@ -64,6 +74,7 @@ COLD static void make_tables() {
 
 static Points find_points(Object* object);
 
+// Return the points that occur in a value. An object caches them, shifted left and with a 1 that means "known".
 INLINED static Points points_in(V v) {
     if (!is_pointer(v))
         return tag_of(v) == MODEL && place_of(v) < SPECIFICATION.permuted_places ? tables->by_place[place_of(v)] : 0;
@@ -96,6 +107,7 @@ static u64 hash_state(const V* state, Colouring colouring) {
     return sum;
 }
 
+// Return true if exchanging the points `a` and `b` leaves the value unchanged.
 static bool are_twins(V v, u32 a, u32 b) {
     Colouring plain = tables->unpermuted;
     u32 change = colour_of(plain, a) ^ colour_of(plain, b);
@@ -108,6 +120,7 @@ static const Profile& profile_of(V v) {
     profile.value = v;
     for (u32 point = 0; point < SPECIFICATION.symmetric_count; point++) {
         u32 signature = profile.of[point].signature = u32(coloured_hash(v, painted(point, MARKED)));
+        // Being twins is an equivalence, so the first earlier twin knows all the others.
         u32 twin = first_of(set_of(point));
         while (twin < point && !(profile.of[twin].signature == signature && are_twins(v, twin, point))) twin++;
         Points twins = (twin < point ? profile.of[twin].twins : 0) | 1u << point;
@@ -127,6 +140,7 @@ public:
 
     Labelling run() {
         u32 count = SPECIFICATION.symmetric_count;
+        // The first signatures come from the cached profiles of the variables. They usually settle the order.
         for (u32 point = 0; point < count; point++) whole.of[point] = {0, set_of(point)};
         for (u32 i = 0; i < SPECIFICATION.words; i++) {
             if (points_in(state[i]) == 0) continue;
@@ -136,7 +150,8 @@ public:
                 whole.of[point].twins &= profile.of[point].twins;
             }
         }
-        return least(refined(split(Partition{0, ~Points(0) >> (MAX_POINTS - count)})));
+        const Partition one_colour{.colouring = 0, .tied = ~Points(0) >> (MAX_POINTS - count)};
+        return least(refined(split(one_colour)));
     }
 
 private:
@@ -157,22 +172,26 @@ private:
         for (Points cell; old.tied != 0; old.tied &= ~cell) {
             cell = cell_of(old, first_of(old.tied));
             for (Points left = cell; left != 0; left = rest_of(left)) {
-                u32 point = first_of(left), own = whole.of[point].signature, smaller = 0, earlier = 0;
-                Points alike = 0;
+                const u32 point = first_of(left), own = whole.of[point].signature;
+                u32 smaller = 0;   // the points of the cell that have a smaller signature
+                u32 earlier = 0;   // those with the same signature and a smaller number
+                Points alike = 0;  // all with the same signature
+                // The comparisons are unpredictable, so they are counted without branches.
                 for (Points others = cell; others != 0; others = rest_of(others)) {
                     u32 other = first_of(others), signature = whole.of[other].signature;
                     smaller += signature < own;
                     earlier += (signature == own) & (other < point);
                     alike |= Points(signature == own) << other;
                 }
-                bool is_tied = (alike & ~whole.of[point].twins) != 0;
-                result.tied |= Points(is_tied) << point;
+                const bool is_tied = (alike & ~whole.of[point].twins) != 0;
+                if (is_tied) result.tied |= 1u << point;
                 result.colouring += painted(point, smaller + (is_tied ? 0 : earlier));
             }
         }
         return result;
     }
 
+    // Split the cells until none changes. New colours can tell apart points that were alike before.
     Partition refined(Partition partition) {
         while (partition.tied != 0) {
             Colouring old = partition.colouring;
@@ -193,6 +212,7 @@ private:
         return cell_of(partition, best);
     }
 
+    // Put one point before the others of its cell ("individualise" it), and refine.
     Partition with_first(Partition partition, u32 point) {
         for (Points left = cell_of(partition, point) & ~(1u << point); left != 0; left = rest_of(left))
             partition.colouring += painted(first_of(left), 1);
@@ -200,14 +220,17 @@ private:
         return refined(partition);
     }
 
+    // Break all ties by taking the first point. This is quick, but not canonical.
     Labelling any(Partition partition) {
         while (partition.tied != 0) partition = with_first(partition, first_of(first_cell(partition)));
         return Labelling{hash_state(state, partition.colouring), partition.colouring};
     }
 
+    // Break the ties in all ways that can differ, and return the labelling with the least hash.
     Labelling least(const Partition& partition) {
         if (LIKELY(partition.tied == 0)) return any(partition);
         Labelling best{};
+        // One hash from each branch that was explored. Of several twins, only one needs a branch.
         u64 samples[MARKED], *end = samples;
         for (Points left = first_cell(partition); left != 0; left &= ~whole.of[first_of(left)].twins) {
             Partition branch = with_first(partition, first_of(left));
@@ -230,6 +253,7 @@ u64 coloured_hash(V v, Colouring colouring) {
     if (points == 0) return hash_of(v);
     if (!is_pointer(v)) {
         u32 point = first_of(points);
+        // A point is hashed as its set and its colour. The tag MARK keeps that apart from all real values.
         return mix((u64(set_of(point)) << 4 | colour_of(colouring, point)) << TAG_BITS | MARK);
     }
     // Only the colours of its own points matter, so a message has few entries in the cache.

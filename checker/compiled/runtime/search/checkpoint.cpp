@@ -58,11 +58,11 @@ void Saver::write(u64 word) {
 }
 
 void Saver::put(u64 word) {
-    if (!numbers_values) write(word);
+    if (!is_first_pass) write(word);
 }
 
 void Saver::put_bytes(const void* bytes, u64 size) {
-    if (numbers_values) return;
+    if (is_first_pass) return;
     const char* from = static_cast<const char*>(bytes);
     for (u64 i = 0; i < words_in(size); i++) {
         u64 word = 0;
@@ -82,6 +82,8 @@ u64 Saver::portable(V v) {
     return u64(number) << TAG_BITS;
 }
 
+// Write the kind and size, a function's domain, and the items. They are collected first, because `portable` writes the
+// objects among them, which must precede this one in the file.
 void Saver::write_object(const Object* object) {
     std::vector<u64> words(1, u64(object->kind) | u64(object->size) << 8);
     if (object->kind == FUNCTION) words.push_back(portable(value_of(object->domain->set)));
@@ -96,9 +98,9 @@ void Saver::put_values(const V* values, u64 count) {
     }
 }
 
-void Saver::end_values() {
+void Saver::end_first_pass() {
     write(NO_MORE_OBJECTS);
-    numbers_values = false;
+    is_first_pass = false;
 }
 
 void Saver::end() {
@@ -118,6 +120,7 @@ void reject_checkpoint() { exit_with_read_error("numbered in another way"); }
 
 Renumbering renumbering;
 
+// The input has the two flags, then an entry for each label, then one for each coverage point.
 bool read_renumbering() {
     std::vector<u32> words(2 + SPECIFICATION.labels + SPECIFICATION.points);
     if (std::fread(words.data(), sizeof(u32), words.size(), stdin) != words.size()) return false;
@@ -158,6 +161,7 @@ static bool has_valid_checksum(int file) {
     }
 }
 
+// The whole file is verified before any of it is used, so that damage cannot become a wrong count.
 Loader::Loader(const char* name) : file(open(name, O_RDONLY | O_CLOEXEC)) {
     if (file < 0) exit_with_read_error(std::strerror(errno));
     if (!has_valid_checksum(file)) exit_with_read_error("damaged");
@@ -196,20 +200,21 @@ void Loader::get_bytes(void* bytes, u64 size) {
     }
 }
 
-V Loader::here(u64 word) const {
+V Loader::decoded(u64 word) const {
     if (!is_pointer(V{word})) return V{word};
     if (word >> TAG_BITS >= objects.size()) reject_checkpoint();
     return objects[word >> TAG_BITS];
 }
 
 void Loader::get_values(V* values, u64 count) {
-    for (u64 i = 0; i < count; i++) values[i] = here(get());
+    for (u64 i = 0; i < count; i++) values[i] = decoded(get());
 }
 
 void Loader::get_names() {
     for (u64 count = get(); count > 0; count--) {
         std::vector<char> text;
         get_items(text);
+        // An audit that recomputes everything creates the strings itself.
         if (!renumbering.recomputes) string_of(text.data(), text.size());
     }
 }
@@ -255,7 +260,7 @@ void start_checkpoints(const char* chosen, u64 milliseconds, const std::string& 
     resumed_file = resumed;
     period = milliseconds;
     last_saved = started = now();
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = [](int) { interrupted = true; };
     action.sa_flags = SA_RESTART;
     sigaction(SIGINT, &action, nullptr);
@@ -289,17 +294,17 @@ static void save_names(Saver& saver) {
 }
 
 // Write a checkpoint to a path. Return an errno value, or 0.
-static int written(const std::string& place, void (*save)(Saver&)) {
+static int write_file(const std::string& place, void (*save)(Saver&)) {
     int file = open(place.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     if (file < 0) return errno;
     Saver saver(file);
-    saver.numbers_values = false;
+    saver.is_first_pass = false;  // the header and the strings come before the objects, and are written once
     saver.put_bytes(header.data(), header.size());
     saver.put(now() - started);
     save_names(saver);
-    saver.numbers_values = true;
+    saver.is_first_pass = true;
     save(saver);
-    saver.end_values();
+    saver.end_first_pass();
     save(saver);
     saver.end();
     if (close(file) != 0 && saver.error == 0) saver.error = errno;
@@ -307,17 +312,17 @@ static int written(const std::string& place, void (*save)(Saver&)) {
 }
 
 // Replace the checkpoint file atomically. Return an errno value, or 0.
-static int replaced(void (*save)(Saver&)) {
+static int replace_file(void (*save)(Saver&)) {
     make_folders();
     std::string place = folder + "/search.checkpoint", made = folder + "/.search.checkpoint.new";
-    int error = written(made, save);
+    int error = write_file(made, save);
     if (error == 0 && std::rename(made.c_str(), place.c_str()) != 0) error = errno;
     if (error != 0) unlink(made.c_str());
     return error;
 }
 
 void save_checkpoint(void (*save)(Saver&), const char* refusal) {
-    int error = *refusal == 0 ? replaced(save) : 0;
+    int error = *refusal == 0 ? replace_file(save) : 0;
     last_saved = now();
     std::printf("{\"checkpoint\":\"%s\"}\n", error == 0 ? refusal : std::strerror(error));
     if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited

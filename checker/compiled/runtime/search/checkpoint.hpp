@@ -1,8 +1,11 @@
-// Checkpoint files, from which another process can resume a search. The parent Python process manages their headers.  A
-// file has a header line that Python writes and reads, followed by 64-bit words: the elapsed time; the strings created
-// at run time; the objects that states refer to, children first; the data of each part of the search, with object
-// numbers in place of addresses; and a checksum.  A checkpoint always describes the end of a breadth-first level.
-// States found since then are in separate tables, and are found again after resuming.
+// Checkpoint files, from which another process can resume a search.
+//
+// A file has a header line that Python writes and reads, followed by 64-bit words: the elapsed time; the strings
+// created at run time; the objects that states refer to, children first; the data of each part of the search, with
+// object numbers in place of addresses; and a checksum.
+//
+// A checkpoint always describes the end of a breadth-first level (boundary.cpp). States found since then are in
+// separate tables, and are found again after resuming.
 #pragma once
 
 #include <atomic>
@@ -25,7 +28,7 @@ struct Checksum {
 // functions that the saved data points to. The second pass writes the data itself.
 class Saver {
 public:
-    bool numbers_values = true;
+    bool is_first_pass = true;
     int error = 0;  // an errno value; nothing is written after the first error
 
     explicit Saver(int file);
@@ -37,8 +40,8 @@ public:
         put(items.size());
         put_bytes(items.data(), items.size() * sizeof(*items.data()));
     }
-    void end_values();
-    void end();
+    void end_first_pass();
+    void end();  // Append the checksum, and wait until the file is on the disk.
 
 private:
     int file;
@@ -65,8 +68,8 @@ public:
         items.resize(get_count(sizeof(*items.data())));
         get_bytes(items.data(), items.size() * sizeof(*items.data()));
     }
-    void get_names();
-    void get_objects();
+    void get_names();    // Create the stored strings, in their order.
+    void get_objects();  // Intern the stored sets and functions, to which `get_values` then refers.
 
 private:
     int file;
@@ -77,7 +80,7 @@ private:
 
     void fill();
     u64 get_count(u64 item_bytes);  // Read an item count, and check it against the remaining size of the file.
-    V here(u64 word) const;
+    V decoded(u64 word) const;      // the inverse of `Saver::portable`
 };
 
 // End the process because the stored search does not match the current code. The parent Python process then starts the

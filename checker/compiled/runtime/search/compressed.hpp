@@ -1,6 +1,7 @@
-// Compressed storage for millions of states, with random access by state number.  States are stored in blocks. Each
-// word of a state is stored as its difference from the least value that this word has in the block, in as few bytes as
-// the block needs (frame-of-reference encoding).
+// Compressed storage for millions of states, with random access by state number.
+//
+// States are stored in blocks. Each word of a state is stored as its difference from the least value that this word has
+// in the block, in as few bytes as the block needs (frame-of-reference encoding).
 #pragma once
 
 #include "../values/rows.hpp"
@@ -13,6 +14,7 @@ public:
     INLINED V at(u64 number, u32 word) const {
         const Column* block = blocks[number / BLOCK];
         const Column& column = block[word];
+        // Always read 8 bytes and mask off the rest, which is faster than a copy of variable length.
         u64 distance;
         std::memcpy(&distance, bytes_of(block) + column.offset + number % BLOCK * column.bytes, sizeof distance);
         return V{column.least + ((distance & MASKS[column.bytes]) << column.shift)};
@@ -56,8 +58,8 @@ private:
     // The distance between two columns of an uncompressed block. A column holds the same word of every state in the
     // block. The distance is padded so that the columns fall into different CPU cache sets.
     static constexpr u64 STRIDE = BLOCK + 8;
-    static constexpr u64 MASKS[] = {0,            0xff,           0xffff,           0xffffff, 0xffffffff,
-                                    0xffffffffff, 0xffffffffffff, 0xffffffffffffff, ~u64(0)};
+    static constexpr u64 MASKS[] = {
+        0, 0xff, 0xffff, 0xffffff, 0xffffffff, 0xffffffffff, 0xffffffffffff, 0xffffffffffffff, ~u64(0)};
 
     // The header of one column, which holds the same word of every state in a block. A block consists of all its column
     // headers, followed by the data of each column.

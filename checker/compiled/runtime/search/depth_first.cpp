@@ -1,4 +1,8 @@
-// Only the stack and the path to the current state hold whole states. Of the others, the fingerprints remain.
+// Depth-first search on one worker, in the order of TLC with the queue StateDeque.
+//
+// All successors of a state are generated and checked. The new ones go on the stack `waiting`, so the last one is
+// expanded next. `path` leads from an initial state to the state being expanded, and is the counterexample if a check
+// fails. Only these two hold whole states. Of the others, the fingerprints remain.
 #include "depth_first.hpp"
 
 #include <algorithm>
@@ -35,8 +39,8 @@ struct Stack {
 static Stack waiting, path;
 static Numbering seen;
 static u64 generated, deepest;
-static bool is_cut;  // true if `max_states` has stopped the search
-static Finding last = NOTHING_FOUND;
+static bool is_cut;                         // true if `max_states` has stopped the search
+static Finding last = NOTHING_FOUND;        // what has ended the search
 static std::vector<u8> dropped[STEPS + 1];  // with `keeps_going`: a flag for each predicate that was violated
 static Text reported;                       // those violations, as JSON objects with leading commas
 
@@ -64,10 +68,14 @@ static bool store() {
     words[0] = key.fingerprint;
     std::copy_n(key.words, words.size() - 1, words.begin() + 1);
     const u32 unused = seen.count;
+    // A lack of memory here must not be taken for an error in a predicate.
     run_or_exit([] { seen.number(words.data()); });
     if (seen.count == unused) return false;
     deepest = std::max(deepest, path.size() + 1);
-    ++(parent() == nullptr ? initial : found_by[newest_label()]);
+    if (parent() == nullptr)
+        initial++;
+    else
+        found_by[newest_label()]++;
     return true;
 }
 
@@ -92,24 +100,31 @@ static bool require(PredicateKind kind) {
     return true;
 }
 
+// Check the newest state, and return true if the search goes on. An initial state is queued before its checks, and a
+// successor after them. That shows in the length of the queue at a violation, which must equal the interpreter's.
 static bool check_predicates() {
     CheckingScope checking;
     const bool is_inside = meets_constraints(parent(), newest()), is_new = is_inside && store();
     const bool is_known = is_inside && !is_new;
-    if (parent() != nullptr && !((is_known || require(INVARIANTS)) && require(STEPS))) return false;
+    if (parent() == nullptr) {
+        if (is_new) waiting.push({1, newest_ordinal()}, newest());
+        return is_known || (require(INVARIANTS) && require(INITIAL));
+    }
+    if (!is_known && !require(INVARIANTS)) return false;
+    if (!require(STEPS)) return false;
     if (is_new) waiting.push({path.size() + 1, newest_ordinal()}, newest());
-    return parent() != nullptr || is_known || (require(INVARIANTS) && require(INITIAL));
+    return true;
 }
 
 static bool check() {
-    is_cut = parent() == nullptr && is_full();
+    is_cut = parent() == nullptr && is_full();  // only Init is cut short; any other state is expanded completely
     if (is_cut) return false;
     generated++;
     if (parent() != nullptr) generated_by[newest_label()]++;
     try {
         return check_predicates();
     } catch (const Fault& fault) {
-        last.what = Found::EXAMINATION_FAULT;
+        last.what = Found::CHECK_FAULT;
         last.fault = fault;
         return false;
     }
@@ -126,7 +141,7 @@ static void expand_last() {
     } else if (parent() != nullptr && successors.size + composed == 0 && options.check_deadlock) {
         last.what = Found::DEADLOCK;
     }
-    add_progress(successors.size, parent() != nullptr);
+    add_progress(successors.size, parent() == nullptr ? 0 : 1);
     __atomic_store_n(&progress_base.level, deepest, __ATOMIC_RELAXED);
     __atomic_store_n(&progress_base.distinct, u64(seen.count), __ATOMIC_RELAXED);
 }
@@ -136,9 +151,11 @@ static void explore() {
     for (PredicateKind kind : {INVARIANTS, INITIAL, STEPS}) dropped[kind].resize(SPECIFICATION.predicate_counts[kind]);
     expand_last();
     begin_worker(0);
-    while (waiting.size() > 0 && last.what == Found::NONE && !is_exiting() && !(is_cut = is_full())) {
+    while (waiting.size() > 0 && last.what == Found::NONE && !is_exiting()) {
+        is_cut = is_full();
+        if (is_cut) return;
         const u64 top = waiting.size() - 1;
-        path.truncate(waiting.entries[top].level - 1);
+        path.truncate(waiting.entries[top].level - 1);  // back to that state's parent
         path.push(waiting.entries[top], waiting.state(top));
         waiting.truncate(top);
         expand_last();
@@ -168,7 +185,13 @@ static void write_answer(Text& text) {
     text.add("}\n");
 }
 
-static Statistics counts() { return Statistics{generated, seen.count, waiting.size(), false, initial, 0, deepest}; }
+static Statistics counts() {
+    return {.generated = generated,
+            .distinct = seen.count,
+            .waiting = waiting.size(),
+            .initial = initial,
+            .longest = deepest};
+}
 
 }  // namespace depth_first
 

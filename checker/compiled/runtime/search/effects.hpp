@@ -9,8 +9,8 @@ V print_and_return(V out, V v);  // Evaluate `Print(out, v)`.
 
 // One application of an operator whose reference implementation is in the parent Python process.
 struct HostCall {
-    u32 site;
-    bool sends_trace;
+    u32 site;          // the index in `Interface.sites`, which tells the parent the operator and its location
+    bool sends_trace;  // true if the operator may need the behaviour that leads to the current state
     const V* arguments;
     u32 count;
 };
@@ -19,7 +19,7 @@ V call_host(const HostCall& call);  // Ask the parent process; see host_callback
 
 template <class... Arguments>
 inline V host_callback(V (*evaluate)(const HostCall&), u32 site, bool sends_trace, Arguments... arguments) {
-    const V given[] = {arguments..., UNSET};
+    const V given[] = {arguments..., UNSET};  // an array must not be empty
     return evaluate(HostCall{site, sends_trace, given, sizeof...(arguments)});
 }
 
@@ -62,6 +62,7 @@ inline bool freeing_memory(Test test, Arguments... arguments) {
     const Arena before = arena;
     bool holds = test(arguments...);
     if (is_permanent) return holds;
+    // Go back to the old position, but keep the chunks that were added since.
     arena = Arena{before.bump, before.end, arena.first, before.current, arena.reserved};
     poison_unused(arena);
     epoch++;

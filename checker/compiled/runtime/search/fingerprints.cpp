@@ -1,5 +1,19 @@
-// State fingerprints. Under SYMMETRY, states are not permuted. For a small or irregular group, each interned value
-// caches its hash under every permutation. Otherwise canonical.cpp hashes the state under one permutation.
+// State fingerprints. fingerprints.hpp has the interface.
+//
+// A state's hash is a sum with one term for each word. So a successor's hash follows from its parent's, by exchanging
+// the terms of the words that the step assigns. Which functions do the work depends on the model:
+//
+//   neither SYMMETRY nor VIEW  `begin_fingerprint` and `finish_fingerprints`, for a batch of successors.
+//   SYMMETRY, small group      The state is not permuted. Each interned value caches its hash under every permutation,
+//                              and the fingerprint combines the state's hashes under all of them (`Sums`). An irregular
+//                              group is treated alike.
+//   SYMMETRY, large group      canonical.cpp finds one canonical permutation, and hashes the state under it.
+//   VIEW                       The VIEW is evaluated and hashed (`key_of_view`). With SYMMETRY too, TLC applies it to
+//                              the least permutation of the state. The VIEW need not be symmetric, so the counts agree
+//                              only if we pick the same one (`least_image`).
+//
+// In this file, an "image" is a value or state after a permutation, and a value is "moved" if some permutation changes
+// it. Released checkpoints hold fingerprints, so the results of these functions must not change.
 #include "fingerprints.hpp"
 
 #include <algorithm>
@@ -20,6 +34,7 @@ static u64 variable_term(u32 variable, u64 hash) { return mix(hash + (variable +
 #define FINGERPRINT_MASK ~u64(0)
 #endif
 
+// Turn a sum into a fingerprint. It must not be 0, which marks an empty slot.
 static u64 finished(u64 sum) {
     u64 hash = mix(sum) & FINGERPRINT_MASK;
     return hash == 0 ? 1 : hash;
@@ -29,6 +44,7 @@ static u64 finished(u64 sum) {
 
 static u64* const UNMOVED = reinterpret_cast<u64*>(8);  // marks a value whose hash is the same under all permutations
 
+// Return the hash of a scalar's image.
 static u64 atom_hash(V v, u32 permutation) {
     if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return mix(u64(v));
     return mix(u64(model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)])));
@@ -88,6 +104,7 @@ static void add_item(const Object* object, u32 item, u64* __restrict sums, u64& 
     for (u32 i = 0; i < count; i++) sums[i] += pair_term(key_mix(keys[i]), hashes == UNMOVED ? fixed : hashes[i]);
 }
 
+// Two workers may do this for the same object at once. They store equal results, so no lock is needed.
 NOINLINE static u64* compute_hashes(Object* object) {
     u64 count = SPECIFICATION.permutation_count, common = salt_of(object->kind);
     std::vector<u64> room(count);
@@ -128,6 +145,7 @@ static V permuted(V v, u32 permutation) {
     return image;
 }
 
+// Compare two values, and throw where TLC would fail to.
 static int compare_strictly(V a, V b) {
     met_incomparable = false;
     int order = compare(a, b);
@@ -149,6 +167,7 @@ struct SortedImage {
         permutation = by;
     }
 
+    // Return an element. The first one often decides a comparison, so the others are sorted only when they are needed.
     V at(u32 place) {
         auto is_before = [](V a, V b) { return compare(a, b) < 0; };
         if (place < sorted) return items[place];
@@ -167,11 +186,12 @@ struct ImageOrder {
     SortedImage one, other;
 
     int compare_images(V v, u32 permutation, u32 least) {
-        const Object* keys = is_kind(v, FUNCTION) ? object_of(v)->domain->set
-                             : is_kind(v, SET)    ? object_of(v)
-                                                  : nullptr;
+        // Sets are compared by their elements, and functions first by their keys.
+        const Object* keys = nullptr;
+        if (is_kind(v, SET)) keys = object_of(v);
+        if (is_kind(v, FUNCTION)) keys = object_of(v)->domain->set;
         if (keys != nullptr && keys->size > 1 && is_pointer(keys->items()[0])) {
-            if (one.permutation == least) std::swap(one, other);
+            if (one.permutation == least) std::swap(one, other);  // the last comparison has sorted that image
             one.load(keys, permutation);
             other.load(keys, least);
             for (u32 i = 0; i < keys->size; i++)
@@ -195,6 +215,7 @@ struct Minimisers {
     std::map<V, Minimisers> by_value;
 };
 
+// Return those of the permutations that give the least image of `v`.
 static std::vector<u32> minimisers_among(const std::vector<u32>& permutations, V v) {
     std::vector<u32> least;
     ImageOrder images{};
@@ -251,6 +272,7 @@ static u32 least_of_all(const V* state) {
 
 // Return the least of a state's symmetry permutations, in TLC's order of values.
 static const V* least_image(const V* state) {
+    // Narrowing compares other pairs of values than TLC does, so it is used only if no comparison can fail.
     bool may_narrow = has_canonical_states() && has_comparable_images(state);
     u32 least = may_narrow ? least_by_narrowing(state) : least_of_all(state);
     V* image = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
@@ -276,13 +298,13 @@ struct Sums {
     // Under SYMMETRY: caches what a variable's value adds to a state's hash; each row is (variable, value, one hash
     // term per permutation).
     u64* known_terms;
-    u64* components;    // under SYMMETRY: a copy of the state for which `terms` holds the per-variable hash terms
-    u64* recent;        // under SYMMETRY: caches the fingerprints of recent states; each row is (fingerprint, state)
+    u64* components;  // under SYMMETRY: a copy of the state for which `terms` holds the per-variable hash terms
+    u64* recent;      // under SYMMETRY: caches the fingerprints of recent states; each row is (fingerprint, state)
     u64 known_rows;
 };
 
 static __thread Sums sums;
-static __thread const V* before;  // the state whose hashes are cached in `sums`, or null
+static __thread const V* summed_state;  // the state whose hashes are cached in `sums`, or null
 
 constexpr u64 RECENT_ROWS = 1 << 12;
 constexpr u64 KNOWN_TERMS = 1 << 17;
@@ -363,6 +385,7 @@ static void add_up_alone(const V* state) {
     sums.of_state[0] = sum;
 }
 
+// Add the terms of the waiting assignments to the hash sums of their successors.
 NOINLINE static void add_changes() {
     u64* totals = successors.fingerprints;
     for (const Change *change = changes, *end = changes + change_count; change != end; change++)
@@ -371,6 +394,7 @@ NOINLINE static void add_changes() {
 }
 
 void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count) {
+    // Subtract the old terms now. The new ones are added later, by `add_changes`.
     u64 total = sums.of_state[0];
     const u64* terms = sums.terms;
     if (UNLIKELY(change_count >= MAX_CHANGES)) add_changes();
@@ -390,6 +414,7 @@ void finish_fingerprints() {
     for (u64 *sum = successors.fingerprints, *end = sum + successors.size; sum != end; sum++) *sum = finished(*sum);
 }
 
+// Compute `sums.of_state` and `sums.terms` for a state.
 static void add_up(const V* state) {
     u32 count = SPECIFICATION.permutation_count;
     if (sums.terms == nullptr) make_sums();
@@ -409,12 +434,12 @@ static void add_up(const V* state) {
 
 u64 fingerprint(const V* state) {
     if (has_canonical_states()) return finished(canonical_labelling(state).hash);
-    before = nullptr;
+    summed_state = nullptr;
     add_up(state);
     return fingerprint_of(sums.of_state);
 }
 
-void expect_successors() { before = nullptr; }
+void expect_successors() { summed_state = nullptr; }
 
 u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     u32 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
@@ -422,14 +447,14 @@ u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     // Actions that commute reach the same state twice in quick succession, so check a cache of recent states first.
     u64 hash = 0;
     for (u32 i = 0; i < words; i++) hash = (hash ^ u64(successor[i])) * SET_SALT;
-    u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);
+    u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);  // a fingerprint, followed by its state
     u64 difference = 0;
     for (u32 i = 0; i < words; i++) difference |= recent[i + 1] ^ u64(successor[i]);
     if (difference == 0 && recent[0] != 0) return recent[0];
     std::memcpy(recent + 1, successor, words * sizeof(V));
     if (has_canonical_states()) return recent[0] = fingerprint(successor);
-    if (before != state) add_up(state);
-    before = state;
+    if (summed_state != state) add_up(state);
+    summed_state = state;
     std::copy(sums.of_state, sums.of_state + count, sums.of_successor);
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (same(state[variable], successor[variable])) continue;

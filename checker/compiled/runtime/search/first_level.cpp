@@ -1,4 +1,8 @@
-// Explores the first level of a search. The chunks of Init (see initial.cpp) take the place of the states of a level.
+// Explores the first level of a search, by enumerating Init on all workers.
+//
+// Init is split into numbered chunks (see initial.cpp), which play the part that parent states play in later levels. An
+// initial state's rank is its chunk and its index within the chunk, and `generated_from` counts the states of each
+// chunk. So ranks, findings and the queue work as they do for any level. main.cpp defines these terms.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +13,7 @@
 
 // The units of work (chunks) of Init that one worker enumerates.
 struct alignas(64) InitialShare {
-    u64 next, end;                              // the chunks of Init that this worker has claimed but not started
+    u64 next, end;  // the chunks of Init that this worker has claimed but not started
     // For each finished chunk of Init: its number, and how many states it generated.
     std::vector<std::pair<u64, u64>> finished;
 };
@@ -40,6 +44,7 @@ static void claim_chunks(InitialShare& own) {
     begin_segment();
 }
 
+// Return this worker's next chunk, skipping those that an earlier pass has enumerated.
 static u64 claim_initial() {
     InitialShare& own = initial_shares[worker_index];
     for (;;) {
@@ -63,7 +68,7 @@ static void check_initial(u64 chunk, u64 ordinal) {
     add_pending(Expanded{nullptr, chunk, ordinal, 0, successors.size});
     run_or_exit(check_pending);  // an error in these checks must not be mistaken for an error in Init
     std::swap(arena, scratch);
-    epoch++;
+    epoch++;  // memo tables must not keep what is in `scratch`
 }
 
 static void finish_initial(u64 chunk, u64 found) {
@@ -73,11 +78,14 @@ static void finish_initial(u64 chunk, u64 found) {
 }
 
 static void expand_initial(u32) {
-    static const InitialWork work{claim_initial, check_initial,
-                                  [](u64 chunk, u64 ordinal, const Fault& fault) {
-                                      note_enumeration(Found::ENUMERATION_FAULT, chunk, ordinal, fault);
-                                  },
-                                  finish_initial, is_limit_reached};
+    auto fail = [](u64 chunk, u64 ordinal, const Fault& fault) {
+        note_enumeration(Found::ENUMERATION_FAULT, chunk, ordinal, fault);
+    };
+    static const InitialWork work{.claim = claim_initial,
+                                  .check = check_initial,
+                                  .fail = fail,
+                                  .finish = finish_initial,
+                                  .is_enough = is_limit_reached};
     join_round();
     initial_shares[worker_index].next = initial_shares[worker_index].end = 0;
     rank_of_buffer = 0;  // an Init that prints is not divided
@@ -88,6 +96,7 @@ static void expand_initial(u32) {
     merge_hits();
 }
 
+// Gather the workers' counts into `generated_from`, and sum them up in `initial_before`.
 static void count_initial() {
     for (InitialShare& share : initial_shares) {
         for (const auto& [chunk, found] : share.finished) {

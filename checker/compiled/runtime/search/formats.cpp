@@ -1,4 +1,7 @@
 // The operators of the modules Json, CSV, IOUtils and SVG that convert text, matching `interpreted/library/`.
+//
+// These are fast paths for the common cases. A `fault` here is not reported: `or_host` catches it and lets the Python
+// process evaluate the call, which gives either the value or the proper error.
 #include <algorithm>
 #include <charconv>
 #include <cstdlib>
@@ -29,7 +32,10 @@ static void add_json(Text& text, V v) {
             V key = key_of(object, i);
             if (tag_of(key) != tag_of(key_of(object, 0))) fault("two keys may have the same text");
             Text name;
-            tag_of(key) == STRING ? add_string(name, key) : show_value(name, key);
+            if (tag_of(key) == STRING)
+                add_string(name, key);
+            else
+                show_value(name, key);
             add_json_string(text, name.bytes, name.size);
             text.add(":");
         }
@@ -85,7 +91,9 @@ V nd_json_serialize(const HostCall& call) {
 static void add_template(Text& text, const Text& pattern, const Object* values) {
     u64 used = 0;
     for (char* at = pattern.bytes; at < pattern.bytes + pattern.size; at++) {
-        if (*at != '%' || *++at == '%') {
+        const bool is_directive = *at == '%';
+        if (is_directive) at++;
+        if (!is_directive || *at == '%') {
             text.add(at, 1);
         } else if (*at == 'n') {
             text.add("\n");
@@ -116,7 +124,10 @@ V csv_write_record(const HostCall& call) {
             if (is_header && !same(call.arguments[2], TRUE_VALUE)) continue;
             for (u32 i = 0; i < record->size; i++) {
                 if (i > 0) text.add(delimiter.bytes, delimiter.size);
-                is_header ? add_string(text, key_of(record, i)) : show_value(text, record->items()[i]);
+                if (is_header)
+                    add_string(text, key_of(record, i));
+                else
+                    show_value(text, record->items()[i]);
             }
             text.add("\n");
         }
@@ -149,7 +160,10 @@ static void add_svg_children(Text& text, V children) {
     const Object* object = object_of(as_function(children));
     for (u32 i = 0; i < object->size; i++) {
         V child = as_function(object->items()[i]);
-        is_kind(child, SEQUENCE) ? add_svg_children(text, child) : add_string(text, svg_markup(child));
+        if (is_kind(child, SEQUENCE))
+            add_svg_children(text, child);
+        else
+            add_string(text, svg_markup(child));
     }
 }
 
@@ -174,7 +188,10 @@ static V svg_markup(V element) {
     add_string(inner, apply(element, inner_text));
     for (const char* at = inner.bytes; at < inner.bytes + inner.size; at++) {
         bool is_tuple_bracket = (*at == '<' || *at == '>') && at[1] == *at;
-        is_tuple_bracket ? text.add(*++at == '<' ? "&lt;&lt;" : "&gt;&gt;") : text.add(at, 1);
+        if (is_tuple_bracket)
+            text.add(*at++ == '<' ? "&lt;&lt;" : "&gt;&gt;");
+        else
+            text.add(at, 1);
     }
     add_svg_children(text, apply(element, children));
     text.add("</");

@@ -1,4 +1,14 @@
 // The breadth-first state queue: each worker's list ("log") of new states, spilling to disk, and ordering a level.
+//
+// A log is divided in three independent ways:
+//
+//   block    A unit of memory, or of the worker's file.
+//   segment  The states that the worker found from one range of parents. They are in search order, and the ranges of
+//            different segments do not overlap. So sorting the segments sorts the level.
+//   span     What remains of a segment between the entries that are dropped as duplicates. `state_at` uses the spans to
+//            map a position in the level to a place in a log.
+//
+// A mistake here would silently lose or reorder states, so the order is verified whenever a level is put together.
 #include "frontier.hpp"
 
 #include <pthread.h>
@@ -37,6 +47,7 @@ struct Block {
     u64 offset;
 };
 
+// The start of a segment: the index of its first state in the log, and that state's rank.
 struct Start {
     u64 index;
     u64 rank;
@@ -46,7 +57,7 @@ struct alignas(64) Log {  // one worker's list of new states; no other worker wr
     std::vector<Block> blocks;
     // The start of each segment of this list; a segment is the states found from a run of consecutive parent states.
     std::vector<Start> starts;
-    bool is_at_start = true;
+    bool is_at_start = true;  // true if the next state begins a segment
     // The queue entries to drop, because the same state was also found earlier in the search order. An entry is
     // identified by its position in the search order (its rank). The entry itself may be in another worker's part of
     // the queue.
@@ -126,7 +137,8 @@ void require_stored_queue() {
     if (int error = __atomic_load_n(&write_error, __ATOMIC_RELAXED)) exit_with_file_error("written to", error);
 }
 
-// Record a failed write, and return false.
+// Record a failed write, and return false. With checkpoints, interrupt the search instead of ending the process: the
+// block is still in memory, so the search can be saved.
 COLD static bool fail_writing(int error) {
     __atomic_store_n(&write_error, error, __ATOMIC_RELAXED);
     if (!is_saved) require_stored_queue();
@@ -196,6 +208,7 @@ static void spill(Log& log, Block& block) {
 
 // --- writing ---------------------------------------------------------------------------------------------------------
 
+// Blocks start small, because many levels have only a few states.
 static void add_block(Log& log) {
     u64 most = std::max(FIRST_BLOCK, BLOCK_BYTES / (row_bytes() + bytes_of_origins(1)));
     u64 capacity = log.blocks.empty() ? FIRST_BLOCK : std::min(log.blocks.back().capacity * 4, most);
@@ -262,7 +275,7 @@ struct Span {
 
 static std::vector<Span> spans;
 static u64 logged_count;
-static u64 level_generation;
+static u64 level_generation;  // changes with each level, which invalidates the workers' caches below
 
 // A range of consecutive queued states that this worker accessed last, cached for fast lookup. The range lies within
 // one storage block of the queue.
@@ -365,9 +378,9 @@ struct OriginReader {
 struct LogSegment {
     u32 log;
     u64 start, end;
-    u64 rank;  // the position of the segment's first state in the search order (see states.hpp)
-    u64 position;
-    u64 count;
+    u64 rank;      // the position of the segment's first state in the search order (see states.hpp)
+    u64 position;  // the position of that state in the level
+    u64 count;     // the number of states that are not dropped
     // The index of this segment's first entry, if any, in the sorted list of duplicate states to drop from the queue.
     u64 superseded;
 };
@@ -415,14 +428,16 @@ u64 begin_level(u64 last_rank) {
     std::sort(segments.begin(), segments.end(),
               [](const LogSegment& a, const LogSegment& b) { return a.rank < b.rank; });
     if (!segments.empty()) shorten(segments.back(), last_rank);
-    u64 gone = 0;
+    // Count what each segment loses. Then its position in the level is known, and workers can take segments in
+    // parallel.
+    u64 next_dropped = 0;
     for (u64 i = 0; i < segments.size(); i++) {
         LogSegment& segment = segments[i];
-        u64 behind = i + 1 < segments.size() ? segments[i + 1].rank : rank_after(last_rank);
+        u64 end_rank = i + 1 < segments.size() ? segments[i + 1].rank : rank_after(last_rank);
         segment.position = logged_count;
-        segment.superseded = gone;
-        while (gone < superseded.size() && superseded[gone] < behind) gone++;
-        segment.count = segment.end - segment.start - (gone - segment.superseded);
+        segment.superseded = next_dropped;
+        while (next_dropped < superseded.size() && superseded[next_dropped] < end_rank) next_dropped++;
+        segment.count = segment.end - segment.start - (next_dropped - segment.superseded);
         logged_count += segment.count;
     }
     return logged_count;
@@ -434,29 +449,30 @@ u64 begin_level(u64 last_rank) {
 // list.
 static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 index) {
     bool extends_last = !found.empty() && found.back().log == log && found.back().end() == position &&
-                   found.back().start + found.back().count == index;
+                        found.back().start + found.back().count == index;
     if (!extends_last) found.push_back(Span{position, log, index, 0});
     found.back().count++;
 }
 
 // Give each state of a queue segment its position in the level, and call `each` on the state. Every state's rank (its
-// position in the search order) must be less than `behind`.
-static void take_segment(const LogSegment& segment, u64 behind, OriginReader& reader, std::vector<Span>& found,
+// position in the search order) must be less than `end_rank`.
+static void take_segment(const LogSegment& segment, u64 end_rank, OriginReader& reader, std::vector<Span>& found,
                          void (*each)(u64 position, const Origin& origin)) {
-    u64 position = segment.position, end = position + segment.count, gone = segment.superseded, least = segment.rank;
+    u64 position = segment.position, end = position + segment.count, next_dropped = segment.superseded,
+        least = segment.rank;
     for (u64 index = segment.start; index < segment.end; index++) {
         Origin origin = reader.at(segment.log, index);
         if (origin.rank < least) not_in_order();
         least = origin.rank + 1;
-        if (gone < superseded.size() && superseded[gone] == origin.rank) {
-            gone++;
+        if (next_dropped < superseded.size() && superseded[next_dropped] == origin.rank) {
+            next_dropped++;
             continue;
         }
         if (position == end) not_in_order();
         add_to_spans(found, position, segment.log, index);
         each(position++, origin);
     }
-    if (position != end || least > behind) not_in_order();
+    if (position != end || least > end_rank) not_in_order();
 }
 
 void take_segments(void (*each)(u64 position, const Origin& origin)) {
@@ -465,8 +481,8 @@ void take_segments(void (*each)(u64 position, const Origin& origin)) {
     for (;;) {
         u64 next = __atomic_fetch_add(&next_segment, 1, __ATOMIC_RELAXED);
         if (next >= segments.size()) break;
-        u64 behind = next + 1 < segments.size() ? segments[next + 1].rank : ~u64(0);
-        take_segment(segments[next], behind, reader, found, each);
+        u64 end_rank = next + 1 < segments.size() ? segments[next + 1].rank : ~u64(0);
+        take_segment(segments[next], end_rank, reader, found, each);
     }
     pthread_mutex_lock(&spans_lock);
     merge_in(spans, found, [](const Span& a, const Span& b) { return a.position < b.position; });
@@ -485,6 +501,7 @@ static void check_spans() {
 
 void end_level() {
     check_spans();
+    // The origins have become links, so only the states are still needed.
     for (Log* log : level_logs)
         for (Block& block : log->blocks) free_origins(block);
 }

@@ -1,4 +1,16 @@
-// Records the behaviour graph of a search.
+// Records the behaviour graph of a search. graph.hpp describes the result.
+//
+// Edges are stored in one array, sorted by source. A worker cannot write there while it explores: it knows neither how
+// many edges the earlier states have, nor the final numbers of the targets. So a level is recorded in three steps:
+//
+//   record_steps  Each worker appends the steps of its states to a log of its own. An entry ("cell") has a target's id
+//                 and an action label. The cell END_OF_STEPS ends a state, and NO_ID is a step that violates a
+//                 constraint.
+//   plan_edges    After the level, worker 0 sorts the segments of all logs, and gives each its range of edges.
+//   add_level     The workers translate the segments into edges, in parallel.
+//
+// A step that violates a constraint gets no edge. But it shows that its action is enabled, which fairness must know, so
+// its label is kept in `lost`.
 #include "graph.hpp"
 
 #include <algorithm>
@@ -25,12 +37,17 @@ static Rows<u64> lost;
 void start_graph(bool wants_all_steps) {
     is_recorded = true;
     keeps_images = SPECIFICATION.permutation_count > 1 || SPECIFICATION.view != nullptr;
+    // Under SYMMETRY or VIEW, two steps with one target may have different images. The audit of a checkpoint compares
+    // all steps.
     keeps_all_steps = wants_all_steps || keeps_images || is_saved;
     edges.starts.resize(1);
     edges.starts[0] = 0;
 }
 
-u64 lost_labels(u64 state) { return state >= expanded_count ? OTHER_LABELS : state < lost.size() ? lost[state] : 0; }
+u64 lost_labels(u64 state) {
+    if (state >= expanded_count) return OTHER_LABELS;
+    return state < lost.size() ? lost[state] : 0;
+}
 
 u64 Edges::state_of(u64 edge) const {
     return u64(std::upper_bound(starts.data(), starts.data() + starts.size(), edge) - starts.data()) - 1;
@@ -59,19 +76,20 @@ void complete_edges() {
 // A marker that ends one state's steps in a worker's list of steps. The marker later becomes that state's stuttering
 // edge.
 constexpr StateId END_OF_STEPS = RESERVED_ID;
-constexpr u64 SEGMENT_CELLS = 1 << 12;
+constexpr u64 SEGMENT_CELLS = 1 << 12;  // segments are kept short, so that the workers can share them evenly
 
 struct StepLog;
 
 // The steps from a run of consecutive states, as a range of entries in one worker's list of steps.
 struct StepSegment {
     StepLog* log;
-    u64 position, states;
-    u64 start, end;
-    u64 first_image;
+    u64 position;     // the position in the level of the first source state
+    u64 start, end;   // the range of cells in the log
+    u64 first_image;  // the index in `log->images` of the first word of the first step's image
+    u64 states = 0;   // the number of source states
     // The number of graph edges that these steps become; a step that violates a constraint gets no edge.
-    u64 edge_count;
-    u64 first_edge;
+    u64 edge_count = 0;
+    u64 first_edge = 0;  // set by `plan_edges`
 };
 
 // A small cache that detects most duplicate steps. A duplicate has the same source, target and action label as an
@@ -105,10 +123,15 @@ struct alignas(64) StepLog {
     std::vector<StepSegment> segments;
     RecentSteps recent;
 
+    // Return the segment for the steps of the state at `position`. Start a new one unless the state continues the last.
     StepSegment& segment_for(u64 position) {
         const StepSegment* last = segments.empty() ? nullptr : &segments.back();
         if (last == nullptr || last->position + last->states != position || last->end - last->start >= SEGMENT_CELLS)
-            segments.push_back(StepSegment{this, position, 0, targets.size(), targets.size(), images.size(), 0, 0});
+            segments.push_back({.log = this,
+                                .position = position,
+                                .start = targets.size(),
+                                .end = targets.size(),
+                                .first_image = images.size()});
         return segments.back();
     }
 };
@@ -128,21 +151,28 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
     StepSegment& segment = log.segment_for(position);
     log.targets.resize(segment.end + count + 1);
     log.labels.resize(segment.end + count + 1);
-    StateId *to = log.targets.data() + segment.end, own = level_ids[position];
+    StateId* to = log.targets.data() + segment.end;
     const Labels::Cursor to_labels = log.labels.from(segment.end);
+    const StateId source = level_ids[position];
     const bool keeps_all = keeps_all_steps;
     const u32 origin = log.recent.next_origin();
     u64 size = 0, first_loop = count;
     for (u64 i = 0; i < count; i++) {
-        const u32 target = to[size] = targets[i], label = labels[i];
+        const u32 target = targets[i], label = labels[i];
+        const bool is_loop = target == source, is_repeated = log.recent.repeats(origin, target, label);
+        first_loop = std::min(first_loop, is_loop ? i : count);
+        // Write each step, and let the next one overwrite it if it is not needed. A branch would be unpredictable.
+        to[size] = target;
         to_labels.set(size, label);
-        first_loop = std::min(first_loop, target == own ? i : count);
-        size += keeps_all | !((target == own) | log.recent.repeats(origin, target, label));
+        size += keeps_all || !(is_loop || is_repeated) ? 1 : 0;
     }
-    u64 outside = std::count(to, to + size, NO_ID);
+    const u64 outside = std::count(to, to + size, NO_ID);
+    // The stuttering edge stands in for the self-loops, so it takes the label of the first.
     to[size] = END_OF_STEPS;
-    to_labels.set(size++, first_loop == count || keeps_images ? no_label() : labels[first_loop]);
-    log.targets.resize(segment.end += size);
+    to_labels.set(size, first_loop == count || keeps_images ? no_label() : labels[first_loop]);
+    size++;
+    segment.end += size;
+    log.targets.resize(segment.end);
     segment.edge_count += size - outside;
     segment.states++;
     if (keeps_images) log_images(log, count, targets, states);
@@ -160,7 +190,6 @@ static bool has_lost_steps;  // true if a step of the level just explored violat
 
 void expect_states(u64 count) {
     state_numbers.resize(id_limit());
-    state_numbers[NO_ID] = state_numbers[END_OF_STEPS] = NO_STATE;
     level_ids.resize(count);
     parent_labels.resize(state_count + count);
 }
@@ -176,7 +205,8 @@ void record_state(u64 position, const Origin& origin) {
 static void shorten(StepSegment& segment, u64 position, u64 steps) {
     StateId* cells = segment.log->targets.data();
     u64 end = segment.start;
-    for (u64 at = segment.position; at < position; end++) at += cells[end] == END_OF_STEPS;
+    for (u64 at = segment.position; at < position; end++)
+        if (cells[end] == END_OF_STEPS) at++;
     for (; steps > 0 && cells[end] != END_OF_STEPS; steps--) end++;
     cells[end] = END_OF_STEPS;
     segment.log->labels.set(end, no_label());
@@ -185,6 +215,7 @@ static void shorten(StepSegment& segment, u64 position, u64 steps) {
     segment.edge_count = segment.end - segment.start - u64(std::count(cells + segment.start, cells + end, NO_ID));
 }
 
+// If a step of this level violates a constraint, extend `lost` to the states below the number `end`.
 static void plan_lost_labels(u64 end) {
     auto loses = [](const StepSegment& segment) { return segment.edge_count != segment.end - segment.start; };
     has_lost_steps = std::any_of(segments.begin(), segments.end(), loses);
@@ -193,6 +224,10 @@ static void plan_lost_labels(u64 end) {
     lost.resize(end);
     std::fill(lost.data() + known, lost.data() + level_start, 0);
 }
+
+// Return the index of an edge among the steps of this level. Each earlier state has one edge that is no step, and each
+// step of an earlier level has an image.
+static u64 step_in_level(u64 state, u64 edge) { return edge - state - images.size(); }
 
 // Sort the recorded steps that come before `rank` in the search order, and allocate graph edges for them.
 //
@@ -222,7 +257,7 @@ static void plan_edges(u64 rank) {
     expanded_count = level_start + std::min(position, cut);
     resize_edges(level_start + position, edge);
     plan_lost_labels(level_start + position);
-    if (keeps_images) level_images.resize(edge - level_start - position - images.size());
+    if (keeps_images) level_images.resize(step_in_level(level_start + position, edge));
 }
 
 static void add_edges(const StepSegment& segment) {
@@ -230,14 +265,14 @@ static void add_edges(const StepSegment& segment) {
     const Labels::Cursor from_labels = segment.log->labels.from(0), labels = edges.labels.from(0);
     const u32* numbers = state_numbers.data();
     u32* targets = edges.targets.data();
-    u64 *ends = edges.starts.data() + 1, state = level_start + segment.position, edge = segment.first_edge;
+    u64 state = level_start + segment.position, edge = segment.first_edge;
     for (u64 cell = segment.start, end = segment.end; cell < end; cell++) {
-        StateId id = cells[cell];
-        u32 is_last = id == END_OF_STEPS;
-        targets[edge] = numbers[id] & (u32(state) | (is_last - 1));
-        labels.set(edge, from_labels[cell]);
-        ends[state] = edge += id != NO_ID;
-        state += is_last;
+        const StateId id = cells[cell];
+        if (id == NO_ID) continue;  // the step violates a constraint
+        const bool is_stuttering = id == END_OF_STEPS;
+        targets[edge] = is_stuttering ? u32(state) : numbers[id];
+        labels.set(edge++, from_labels[cell]);
+        if (is_stuttering) edges.starts[++state] = edge;
     }
 }
 
@@ -245,15 +280,14 @@ static void add_lost_labels(const StepSegment& segment) {
     u64 state = level_start + segment.position, labels = 0;
     for (u64 cell = segment.start; cell < segment.end; cell++) {
         StateId id = segment.log->targets[cell];
-        labels |= bit_of_label(segment.log->labels[cell]) & -u64(id == NO_ID);
-        lost[state] = labels;
-        labels &= -u64(id != END_OF_STEPS);
-        state += id == END_OF_STEPS;
+        if (id == NO_ID) labels |= bit_of_label(segment.log->labels[cell]);
+        if (id == END_OF_STEPS) lost[state++] = std::exchange(labels, 0);
     }
 }
 
+// Put pointers to a segment's images at their places in `level_images`.
 static void list_images(const StepSegment& segment) {
-    const V** to = level_images.data() + (segment.first_edge - level_start - segment.position - images.size());
+    const V** to = level_images.data() + step_in_level(level_start + segment.position, segment.first_edge);
     const V* image = segment.log->images.data() + segment.first_image;
     for (u64 i = 0; i < segment.edge_count - segment.states; i++) to[i] = image + i * SPECIFICATION.words;
 }
@@ -312,11 +346,21 @@ static std::vector<u32> by_state(Of of) {
     return column;
 }
 
-std::vector<u32> step_origins() { return by_step([](u64 state, u64) { return state; }); }
-std::vector<u32> step_targets() { return by_step([](u64, u64 edge) { return edges.targets[edge]; }); }
-std::vector<u32> step_labels() { return by_step([](u64, u64 edge) { return edges.labels[edge]; }); }
-std::vector<u32> state_parents() { return by_state([](u64 state) { return links[state].parent; }); }
-std::vector<u32> state_labels() { return by_state([](u64 state) { return parent_labels[state]; }); }
+std::vector<u32> step_origins() {
+    return by_step([](u64 state, u64) { return state; });
+}
+std::vector<u32> step_targets() {
+    return by_step([](u64, u64 edge) { return edges.targets[edge]; });
+}
+std::vector<u32> step_labels() {
+    return by_step([](u64, u64 edge) { return edges.labels[edge]; });
+}
+std::vector<u32> state_parents() {
+    return by_state([](u64 state) { return links[state].parent; });
+}
+std::vector<u32> state_labels() {
+    return by_state([](u64 state) { return parent_labels[state]; });
+}
 
 Components::Components(u32 first_word, u32 words) : values(words) {
     std::vector<u64> key(words);
@@ -328,6 +372,8 @@ Components::Components(u32 first_word, u32 words) : values(words) {
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
+// Ids are not saved. Each state's key is, so that `restore_ids` can find the state in the seen set and give it a new
+// id. The states are saved word by word, as a list of that word's distinct values and an index into it for each state.
 void save_graph(Saver& saver) {
     saver.put(level_start);
     saver.put(state_count);
@@ -341,7 +387,7 @@ void save_graph(Saver& saver) {
         saver.put_items(components.of_states);
         saver.put_items(components.of_images);
     }
-    if (saver.numbers_values) return;
+    if (saver.is_first_pass) return;  // the remaining arrays refer to no objects
     for (auto column : {step_origins, step_targets, step_labels, state_parents, state_labels})
         saver.put_items(column());
 }
@@ -392,6 +438,8 @@ static void restore_states(Loader& loader) {
     restore(images, words == 0 ? 0 : of_images[0].size(), of_images);
 }
 
+// The file lists only the steps, so add each state's stuttering edge. Only the states before `level_start` are
+// expanded.
 static void restore_edges(Loader& loader) {
     const std::vector<u32> origins = loaded_column(loader), targets = loaded_column(loader),
                            labels = loaded_labels(loader);
@@ -409,6 +457,7 @@ static void restore_edges(Loader& loader) {
     if (edges.starts[level_start] != edges.size())
         throw Fault{FaultKind::CONTRADICTION, "the stored steps are not sorted by source state"};
     expanded_count = level_start;
+    // The file does not say which steps violated a constraint, so assume that any may have.
     lost.resize(level_start);
     std::fill_n(lost.data(), lost.size(), OTHER_LABELS);
 }
@@ -428,6 +477,7 @@ void restore_graph(Loader& loader) {
 bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels) {
     const u64 first = edges.starts[state];
     if (edges.stuttering(state) - first != targets.size()) return false;
+    // Go backwards, so that the stuttering edge ends up with the label of the first self-loop.
     for (u64 i = targets.size(); i-- > 0;) {
         u64 target = targets[i] == NO_ID ? state : state_numbers[targets[i]];
         if (edges.targets[first + i] != target || (!relabels && edges.labels[first + i] != labels[i])) return false;

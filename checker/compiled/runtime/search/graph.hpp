@@ -1,12 +1,17 @@
-// The behaviour graph: the states of a search and the steps between them, in the order of a single-worker search.
+// The behaviour graph: the states of a search and the steps between them, in the order of a single-worker search. It is
+// recorded only for temporal properties, `--why` and `--dump`. main.cpp defines the terms.
+//
 // While a level is explored, a step refers to its target by a temporary id (see states.hpp). Once the level is
 // complete, every state has its number, and the steps become edges.
+//
+// Every state may stutter, so each has one more edge than it has steps. That explains an idiom: the edge `edge` of the
+// state `state` is step number `edge - state`, because each earlier state has one edge that is no step.
 #pragma once
 
 #include "compressed.hpp"
 #include "states.hpp"
 
-extern bool is_recorded;
+extern bool is_recorded;  // true if the search records the graph
 // With SYMMETRY or VIEW, a step's real successor (its "image") may differ from the stored state, so it is recorded too.
 extern bool keeps_images;
 extern bool keeps_all_steps;  // if true, duplicate steps and self-loops are recorded too
@@ -49,7 +54,7 @@ inline u32 no_label() { return SPECIFICATION.labels; }
 // Record all steps from the state at `position` in the current level. A target is NO_ID if the step violates a
 // constraint.
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* images);
-StateId id_at(u64 position);
+StateId id_at(u64 position);  // Return the id of a state of the level being expanded.
 
 // Add a completed breadth-first level to the behaviour graph, in three phases. First call `expect_states`. Then call
 // `record_state` for each new state, from any worker. Finally call `record_level`, which turns the steps up to
@@ -79,7 +84,7 @@ struct Edges {
     // Return the first edge of `state` that can be a self-loop. Unless the graph records all steps (`keeps_all_steps`),
     // only the state's last edge can be one.
     u64 first_loop(u64 state) const { return keeps_all_steps ? starts[state] : stuttering(state); }
-    u64 state_of(u64 edge) const;
+    u64 state_of(u64 edge) const;  // Return the source of an edge.
     u64 end_of(u64 state, u64 edge) const;
 };
 

@@ -1,4 +1,4 @@
-// Sends requests to the parent Python process and reads its replies.
+// Sends requests to the parent Python process, reads its replies, and caches them. host_callbacks.hpp has the format.
 #include "host_callbacks.hpp"
 
 #include <pthread.h>
@@ -27,8 +27,8 @@ static pthread_mutex_t host_lock = PTHREAD_MUTEX_INITIALIZER;
 void start_host_callbacks(const RunAccess& run, u64 milliseconds_left) {
     current_run = run;
     is_exit_asked_for = milliseconds_left == 0;
-    if (milliseconds_left == ~u64(0)) return;
-    struct sigaction action {};
+    if (milliseconds_left == ~u64(0)) return;  // there is no time limit
+    struct sigaction action{};
     action.sa_handler = [](int) { is_exit_asked_for = true; };
     action.sa_flags = SA_RESTART;
     sigaction(SIGALRM, &action, nullptr);
@@ -41,7 +41,7 @@ bool is_exiting() { return is_exit_asked_for; }
 static void add_search_position(Text& text, bool sends_trace) {
     Statistics now = current_run.statistics();
     add_number_field(text, "level", level_of_state);
-    add_number_field(text, "examining", is_checking_successor);
+    add_number_field(text, "checking", is_checking_successor);
     add_number_field(text, "in_step", in_step);
     add_number_field(text, "generated", now.generated);
     add_number_field(text, "distinct", now.distinct);
@@ -57,6 +57,7 @@ static void add_search_position(Text& text, bool sends_trace) {
     text.add("]");
 }
 
+// Strings compare in the order of their creation, so the host must learn of each new one before it compares any.
 static void report_new_strings() {
     static u64 reported;
     if (reported == made_names()) return;
@@ -107,6 +108,7 @@ void restore_registers(const std::vector<char>& kept) {
     if (!kept.empty()) request_registers(kept.data(), kept.size());
 }
 
+// Throw the fault that a reply names. The host keeps the real error, with its message and location.
 [[noreturn]] static void failed(const char* kind) {
     for (u8 i = 0; i < FAULT_KINDS; i++) {
         const char* name = name_of_fault(FaultKind(i));
@@ -137,10 +139,10 @@ constexpr u64 MAX_ANSWERS = 1 << 16;
 
 struct HostAnswer {
     Validity validity;
-    u64 writes;
+    u64 writes;  // the value of `file_writes` when the answer arrived
     Clock::time_point received;
     std::string text;
-    V interned;
+    V interned;  // the decoded answer, once it has been reused and interned
 };
 
 static thread_local std::unordered_map<std::string, HostAnswer> host_answers;
@@ -171,10 +173,11 @@ static V reused(HostAnswer& answer) {
 
 V call_host(const HostCall& call) {
     Text question;
-    question.add("{\"foreign\":");
+    question.add("{\"call\":");
     question.add(u64(call.site));
     question.add(",\"given\":\"");
     for (u32 i = 0; i < call.count; i++) write_unexpanded(question, call.arguments[i]);
+    // The site and the arguments identify a call. The position in the search is added only afterwards.
     std::string key(question.bytes, question.size);
     auto known = host_answers.find(key);
     if (known != host_answers.end() && is_valid(known->second)) return reused(known->second);
@@ -207,7 +210,8 @@ void begin_constant(u64 arena_bytes) {
     arena_limit = arena_bytes;
 }
 
-// Return true if a value can be sent without expanding it, and has at most `room` parts.
+// Return true if a value can be sent without expanding it, and has at most `room` parts. The kinds from COMBINED on
+// have no notation as a formula.
 static bool is_sendable(V v, i64& room) {
     if (!is_pointer(v)) return true;
     const Object* object = object_of(v);
@@ -219,7 +223,7 @@ static bool is_sendable(V v, i64& room) {
 
 void report_constant(V value) {
     i64 room = 2 * BUILT_LIMIT;  // the text has no shared parts, so the interpreter builds a larger value faster
-    if (!is_sendable(value, room)) throw Fault{FaultKind::FOREIGN, "a constant is lazy or too large"};
+    if (!is_sendable(value, room)) throw Fault{FaultKind::UNSENDABLE, "a constant is lazy or too large"};
     Text text;
     write_unexpanded(text, value);
     update_host();

@@ -1,7 +1,11 @@
-// Host callbacks: the parent Python process evaluates the operators that have no C++ implementation.  A request is one
-// line of JSON, which includes the search's depth and counts if evaluation order matters. The reply is one line: `=`
-// and a value; `*` and a value if the run must end before the next state is expanded; or `!` and the kind of error.
-// A letter before the value says how long the answer may be reused; see `Validity` in `driver/callbacks.py`.
+// Host callbacks: the parent Python process (the "host") evaluates the operators that have no C++ implementation.
+//
+// A request is one line of JSON, which includes the search's depth and counts if evaluation order matters. The reply is
+// one line: `=` and a value; `*` and a value if the run must end before the next state is expanded; or `!` and the kind
+// of error. A letter before the value says how long the answer may be reused; see `Validity` in `driver/callbacks.py`.
+//
+// The host owns the TLCSet registers, the random generator and the files. A round trip is slow, so this process caches
+// them and reports its changes late. Before any request, `update_host` makes the host's copy current.
 #pragma once
 
 #include <string>
@@ -30,7 +34,7 @@ V or_host(const HostCall& call, F fast_path) {
     return is_unset(value) ? call_host(call) : value;
 }
 
-void begin_worker(u64 number);                   // Switch to the registers of one of TLC's workers.
+void begin_worker(u64 number);  // Switch to the registers of one of TLC's workers.
 void forget_registers();
 void forget_file_answers();                      // Drop the cached answers that depend on the contents of files.
 void write_changed_registers(Text& text);        // Write the key and value of each register set since the last call.
@@ -40,9 +44,9 @@ void forget_random_words();
 
 // The statistics that TLCGet reports. They are exact if one worker searches in the interpreter's order (`is_ordered`).
 struct Statistics {
-    u64 generated, distinct, waiting;
-    bool is_filling;
-    u64 initial, behaviours, longest;
+    u64 generated = 0, distinct = 0, waiting = 0;
+    bool is_filling = false;  // true if the next level has a state already
+    u64 initial = 0, behaviours = 0, longest = 0;
     bool is_simulation = false;
     u64 own_behaviours = 0;  // the behaviours that the current one of TLC's workers has begun
 };

@@ -13,6 +13,7 @@
 
 __thread InitialPass initial_pass;
 
+// Thrown to leave the generated code of Init, which has no other way to stop early.
 struct StopEnumeration {};
 
 static u32 divided_nesting;  // the depth of nested loops at which Init is split among workers, or 0 if it is not split
@@ -28,12 +29,13 @@ bool is_initial_divided() { return divided_nesting != 0; }
 
 // --- skipping the items of other workers -----------------------------------------------------------------------------
 
+// Check the states in the buffer. Init is still running, so its recursion depth must survive the checks.
 static void check_generated() {
     InitialPass& pass = initial_pass;
     u64 count = successors.size;
     if (count == 0) return;
     u32 was_depth = depth;
-    current_work->examine(pass.chunk, pass.found);
+    current_work->check(pass.chunk, pass.found);
     depth = was_depth;
     pass.found += count;
 }
@@ -44,6 +46,7 @@ static void end_chunk() {
     initial_pass.found = 0;
 }
 
+// In an ordered search, check each state as soon as it is generated, and stop at the first finding.
 static void check_at_once() {
     check_generated();
     if (in_order.noted == 0) return;
@@ -56,6 +59,7 @@ static void claim() {
     if (initial_pass.chunk == NO_CHUNK) throw StopEnumeration{};
 }
 
+// Begin the next work item. If it lies beyond this worker's chunk, claim another chunk, which may lie further ahead.
 static bool is_others_item() {
     InitialPass& pass = initial_pass;
     u64 chunk = pass.items++ / items_per_chunk;
@@ -68,6 +72,7 @@ static bool is_others_item() {
 
 bool skips_item() {
     if (initial_pass.mode == InitialMode::SHARED) return is_others_item();
+    // The mode is COUNTING: count the iteration without running its body.
     if (++initial_pass.items >= initial_pass.wanted) throw StopEnumeration{};
     return true;
 }
@@ -97,14 +102,22 @@ bool skips_state() {
             throw StopEnumeration{};
         }
     }
+    // A state that is generated outside the divided loops is a work item of its own.
     return pass.nesting < pass.divided && skips_item();
 }
 
 // --- passes ----------------------------------------------------------------------------------------------------------
 
+static void begin_pass(InitialMode mode, u32 divided) {
+    initial_pass = InitialPass{};
+    initial_pass.mode = mode;
+    initial_pass.divided = divided;
+}
+
 // Enumerate Init once in the given mode. Return false if the enumeration was stopped early.
 static bool pass_through(InitialMode mode, u32 divided, u64 wanted) {
-    initial_pass = InitialPass{mode, 0, divided, 0, wanted, 0, 0, 0};
+    begin_pass(mode, divided);
+    initial_pass.wanted = wanted;
     try {
         enumerate(nullptr);
         initial_pass.mode = InitialMode::WHOLE;
@@ -115,6 +128,8 @@ static bool pass_through(InitialMode mode, u32 divided, u64 wanted) {
     }
 }
 
+// Choose the outermost depth with enough iterations for all workers: whatever lies outside it is repeated by each
+// worker. That repetition would show in exact coverage and in side effects, so such an Init is not divided.
 void divide_initial(u32 workers) {
     divided_nesting = 0;
     items_per_chunk = 1;
@@ -142,7 +157,8 @@ bool share_initial(const InitialWork& work) {
     if (!is_initial_divided() && chunk > 0) return true;
     Fault met{FaultKind::EVALUATION, nullptr};
     try {
-        initial_pass = InitialPass{InitialMode::SHARED, 0, divided_nesting, 0, 0, chunk, 0, 0};
+        begin_pass(InitialMode::SHARED, divided_nesting);
+        initial_pass.chunk = chunk;
         if (is_ordered()) on_found = check_at_once;
         enumerate(nullptr);
     } catch (const StopEnumeration&) {

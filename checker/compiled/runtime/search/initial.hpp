@@ -12,13 +12,13 @@ struct InitialWork {
 
     // Checks a batch of initial states, held in the buffer `successors`. `ordinal` is the position of the batch's first
     // state within its chunk of Init.
-    void (*examine)(u64 chunk, u64 ordinal);
+    void (*check)(u64 chunk, u64 ordinal);
     void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // records an error that ended the enumeration
-    void (*finish)(u64 chunk, u64 found);
+    void (*finish)(u64 chunk, u64 found);  // called at the end of a chunk, with the number of its states
     bool (*is_enough)();  // called before each initial state is generated; returns true to stop the enumeration
 };
 
-void divide_initial(u32 workers);
+void divide_initial(u32 workers);  // Choose the depth of loops at which Init is split, if any.
 bool is_initial_divided();
 // Enumerate this worker's share of the initial states. Return true if the worker reached the end of Init.
 bool share_initial(const InitialWork& work);

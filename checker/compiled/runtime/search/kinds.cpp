@@ -13,7 +13,7 @@
 namespace {
 
 struct KindNode {
-    u32 kind = 0;
+    u32 kind = 0;  // 0 until the first value is seen
     std::unordered_map<u64, KindNode*> children;
 
     KindNode& child(u64 key) {
@@ -53,8 +53,9 @@ bool parts_fit(KindNode& node, const Object* object) {
     return true;
 }
 
+// Return true if a value agrees with the kinds at this node and below. Nodes without a kind adopt the value's.
 bool fits(KindNode& node, V v) {
-    if (is_untyped_model(v)) return true;
+    if (is_untyped_model(v)) return true;  // TLC can compare it with anything
     struct Fitting {
         const KindNode* node;
         V value;
@@ -63,7 +64,9 @@ bool fits(KindNode& node, V v) {
     static __thread Fitting known[1 << CACHE_BITS];
     Fitting& kept = known[(u64(v) ^ u64(&node) << 20) * SET_SALT >> (64 - CACHE_BITS)];
     if (kept.node == &node && same(kept.value, v)) return true;
-    u32 kind = u32(1 + tag_of(v) + ((is_pointer(v) ? is_function(v) : u8(model_type(v))) << 4));
+    // The tag alone tells neither sets from functions, nor model values of one type from those of another.
+    u32 variant = is_pointer(v) ? u32(is_function(v)) : u8(model_type(v));
+    u32 kind = 1 + u32(tag_of(v)) + (variant << 4);
     if (node.kind == 0) node.kind = kind;
     if (node.kind != kind || (is_pointer(v) && !parts_fit(node, object_of(v)))) return false;
     kept = Fitting{&node, v};

@@ -1,5 +1,10 @@
-// Compares the steps of mutants with those of the original specification. mutation/probe.py describes the method and
-// the file, and does the same for the interpreter.
+// Finds, in one search of the original specification, the mutants that need a search of their own. mutation/probe.py
+// does the same for the interpreter.
+//
+// All mutants are compiled into one program, and the last word of a state selects the active one (0 is the original).
+// In each state, the probe compares each mutant's successors with the original's. A mutant that never adds a step has
+// only behaviours of the original, so it cannot violate a safety property. The results go to a shared file, so that
+// they outlive a search that a mutant brings down.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -16,14 +21,24 @@ bool probes_mutants;
 
 namespace probing {
 
-enum Flag : u32 { DIFFERS = 1, NEEDS_SEARCH = 2, DEADLOCKS = 4, LEAVES_MODEL = 8 };
+enum Flag : u32 {
+    DIFFERS = 1,       // the mutant adds or removes a step that matters
+    NEEDS_SEARCH = 2,  // it adds such a step, or its evaluation fails
+    DEADLOCKS = 4,     // it leaves some state without successors
+    LEAVES_MODEL = 8,  // it adds a step that violates a constraint
+};
 
+// The shared file has a header, and then an entry for each mutant.
 struct Header {
-    u32 has_started, current, count;
+    u32 has_started;
+    u32 current;  // the mutant being evaluated, which is to blame if the process dies
+    u32 count;
 };
 
 struct Entry {
-    u32 number, focus, flags;
+    u32 number;
+    u32 focus;  // the first mutant that affects the same disjuncts of Next; only those need to be compared
+    u32 flags;
 };
 
 static Header* shared_file;
@@ -36,7 +51,8 @@ static bool open_file() {
     if (mapped == MAP_FAILED) exit_with_fault(Fault{FaultKind::DISK, "cannot map the file of mutants"});
     shared_file = static_cast<Header*>(mapped);
     shared_file->has_started = 1;
-    return probes_mutants = true;
+    probes_mutants = true;
+    return true;
 }
 
 // Values are interned, so equal states have equal words.
@@ -72,6 +88,8 @@ struct Steps {
     }
 };
 
+// The steps of the disjuncts in focus, and those of all of Next. The latter are generated only if the former differ:
+// another disjunct may take the very step that a mutant adds or removes.
 static Steps original, mutated, all_original, all_mutated;
 static bool has_all_original;
 
@@ -99,6 +117,7 @@ static u32 flags_in(const V* state, const Entry& entry) {
         if (matters(state, next, true)) return DIFFERS | NEEDS_SEARCH;
         flags |= LEAVES_MODEL;
     }
+    // A removed step can only show that the mutant differs, so look for one only while that is unknown.
     if (entry.flags & DIFFERS) return flags;
     bool has_all_mutated = false;
     for (const V* next : original.sorted()) {
@@ -112,7 +131,7 @@ static u32 flags_in(const V* state, const Entry& entry) {
 
 static void probe(const V* state) {
     static Successors buffer;
-    std::swap(successors, buffer);
+    std::swap(successors, buffer);  // the search's own successors are still waiting to be checked
     has_all_original = false;
     u32 focus = 0;
     bool is_needed = false;
@@ -131,7 +150,7 @@ static void probe(const V* state) {
         }
     }
     shared_file->current = mutant_focus = 0;
-    if (!is_needed) _exit(0);
+    if (!is_needed) _exit(0);  // all mutants need their own search, so nothing is left to find out
     std::swap(successors, buffer);
 }
 

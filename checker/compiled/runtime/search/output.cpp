@@ -1,4 +1,7 @@
-// Output is kept as items of a JSON array, each with a leading comma: [file, mode, text], where null means printing.
+// Collects what a search prints or writes to files, and sends it to the parent process. output.hpp explains its order.
+//
+// Output is kept as items of a JSON array, each with a leading comma: [file, mode, text], where null means printing. An
+// item may pass through three buffers: the worker's `held_output`, the level's `placed_output`, and the `outbox`.
 #include "output.hpp"
 
 #include <algorithm>

@@ -1,5 +1,8 @@
-// RandomElement and module Randomization. The parent process supplies the words of its generator in batches, and they
-// are used as Python's module `random` uses them. So both engines make the same choices.
+// RandomElement and module Randomization.
+//
+// Both engines must make the same choices for a seed. So the parent process supplies the words of its generator in
+// batches, and the functions here use them exactly as those of Python's module `random` do, odd thresholds included.
+// The parent is told how many words were used, and advances its generator by so many.
 #include <unordered_set>
 #include <utility>
 
@@ -16,6 +19,7 @@ void forget_random_words() {
     next_word = 0;
 }
 
+// Match `random.getrandbits`.
 static u64 random_bits(u32 count) {
     if (count > 32) {
         u64 low = random_bits(32);
@@ -29,12 +33,14 @@ static u64 random_bits(u32 count) {
     return random_words[next_word++] >> (32 - count);
 }
 
+// Match `random.randrange`.
 static u64 random_below(u64 bound) {
     if (bound == 0) fault("RandomElement of the empty set");
     for (;;)
         if (u64 drawn = random_bits(64 - __builtin_clzll(bound)); drawn < bound) return drawn;
 }
 
+// Match `random.random`.
 static double random_fraction() {
     u64 high = random_bits(27);
     return double(high << 26 | random_bits(26)) / double(u64(1) << 53);
@@ -52,6 +58,7 @@ V drawn_by_parts(const Object* set, V (*draw)(V)) {
     return value_of(made.object);
 }
 
+// Draw an element of a set. Sets of functions, records and tuples may be huge, so they are not expanded.
 static V drawn_element(V set) {
     if (!is_set(set)) not_a_set();
     const Object* object = object_of(set);
@@ -69,7 +76,7 @@ V random_element(const HostCall& call) {
 
 // Draw distinct elements like `random.sample`, which chooses between two methods by their memory use.
 static V sample_of(const Object* set, u64 size) {
-    u64 table = size > 5;
+    u64 table = size > 5 ? 1 : 0;  // Python's estimate of the size of a hash set is 21, plus this power of four
     while (table != 0 && table < 3 * size) table *= 4;
     Collector found;
     if (set->size <= 21 + table) {
@@ -94,7 +101,8 @@ i64 capped_cardinality(V set) {
         i64 range = capped_cardinality(parts[1]);
         for (i64 keys = std::min(cardinality(parts[0]), i64(60)); keys > 0; keys--) multiply(range);
     } else {
-        for (u32 i = object->kind == RECORD_SET; i < object->size; i++) multiply(capped_cardinality(parts[i]));
+        const u32 first = object->kind == RECORD_SET ? 1 : 0;  // skip the field names
+        for (u32 i = first; i < object->size; i++) multiply(capped_cardinality(parts[i]));
     }
     return count;
 }
@@ -105,6 +113,7 @@ V random_subset(const HostCall& call) {
         if (number(call.arguments[0]) < 0 || !is_set(set) || !is_finite(set)) return UNSET;
         i64 count = capped_cardinality(set), size = std::min(int_of(call.arguments[0]), count);
         if (is_kind(set, SET) || (size > 0 && count <= 2 * size)) return sample_of(ordered_set(set), size);
+        // The sample is less than half of a lazy set, so few draws are repeated. Draw until there are enough.
         V found = empty_set();
         while (i64 missing = size - object_of(found)->size) {
             Collector more;

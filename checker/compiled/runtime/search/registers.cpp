@@ -1,4 +1,8 @@
 // TLCGet and TLCSet: a write-back cache of the parent process's registers, and the statistics of the search.
+//
+// A register's value must outlive the scratch memory in which it was computed. Interning would achieve that, but
+// interned values are never freed, and a specification may set a register in every step. So each register has its own
+// buffer, which the next write reuses. A read copies the value out again, so that it survives that write.
 #include <map>
 #include <string_view>
 #include <utility>
@@ -10,10 +14,10 @@ struct Register {
     std::vector<u64> memory;  // holds the parts of `value` that are not interned, so that they can be freed
     u32 reads;                // since the last write
     u64 interned_at;          // the words of the last value that was interned for its size
-    bool is_reported;
+    bool is_reported;         // true if the parent process has this value
 };
 
-constexpr u32 READS_BEFORE_INTERNING = 100;
+constexpr u32 READS_BEFORE_INTERNING = 100;  // a value that is read so often is interned, which ends the copying
 // A growing value is interned whenever it has gained this many words and this fraction of its size. Its elements then
 // need no copies, and the memory that is never freed stays proportional to the largest value.
 constexpr u64 GROWTH_WORDS = 64, GROWTH_RATIO = 32;
@@ -39,7 +43,8 @@ static u64 words_to_copy(V v) {
 static V copy_to(u64*& room, V v) {
     if (is_canonical(v)) return v;
     const Object* from = object_of(v);
-    Object* made = new (std::exchange(room, room + HEADER_WORDS + from->size)) Object(*from);
+    Object* made = new (room) Object(*from);
+    room += HEADER_WORDS + from->size;
     made->flags = (from->flags & (UNORDERED | HASHED)) | (is_permanent ? PERMANENT : 0);
     if (from->kind != FUNCTION) made->expanded = nullptr;
     for (u32 i = 0; i < from->size; i++) {
@@ -49,6 +54,8 @@ static V copy_to(u64*& room, V v) {
     return value_of(made);
 }
 
+// A closure points into scratch memory, and cannot be copied. Serialising a value and reading it back expands all of
+// them.
 static V without_closures(V v) {
     if (is_fully_explicit(v)) return v;
     Text text;
@@ -88,7 +95,10 @@ V get_register_or_default(const HostCall& call) {
     if (is_canonical(stored.value)) return stored.value;
     u64* room = static_cast<u64*>(allocate(stored.memory.size() * sizeof(u64)));
     V value = copy_to(room, stored.value);
-    if (++stored.reads == READS_BEFORE_INTERNING && is_canonical(value = shared_constant(value))) stored.value = value;
+    if (++stored.reads == READS_BEFORE_INTERNING) {
+        value = shared_constant(value);
+        if (is_canonical(value)) stored.value = value;
+    }
     return value;
 }
 
@@ -99,7 +109,7 @@ static V statistic_named(std::string_view name, V otherwise) {
     if (now.is_simulation) return name == "diameter" ? integer(now.own_behaviours) : otherwise;
     if (name == "distinct") return integer(now.distinct);
     if (name == "queue") return integer(now.waiting);
-    if (name == "diameter") return integer(std::max<u64>(1, now.longest + now.is_filling));
+    if (name == "diameter") return integer(std::max<u64>(1, now.longest + (now.is_filling ? 1 : 0)));
     return otherwise;
 }
 

@@ -1,5 +1,5 @@
-// The options, the shared state and the result of a breadth-first search. docs/architecture.md says which thread owns
-// which global.
+// The options, the shared state and the result of a breadth-first search. main.cpp defines the terms, and says which
+// thread may change a global.
 #pragma once
 
 #include <vector>
@@ -21,14 +21,14 @@ u64 number_argument(const char* name);  // Return the value of the process's arg
 
 // The step by which a state was first reached.
 struct Link {
-    u32 parent;  // the parent's state number, or NO_STATE
-    u32 ordinal;
+    u32 parent;   // the parent's state number, or NO_STATE
+    u32 ordinal;  // the state's index among the parent's successors, or among the initial states
 };
 
 extern u64 level_base;    // the number of the first state of the level being expanded
 extern u64 level_number;  // the level being expanded: 1 for the initial states, 0 before they exist
-extern u64 distinct;
-extern u64 initial;  // the number of distinct initial states
+extern u64 distinct;      // the number of states in this level and the earlier ones; the next level is not counted yet
+extern u64 initial;       // the number of distinct initial states
 
 // For each action label: how many states the action generated, and how many of them were new.
 extern std::vector<u64> generated_by, found_by;
@@ -58,12 +58,10 @@ extern ProgressBase progress_base;
 extern WorkerProgress done[MAX_WORKERS];
 
 struct Result {
-    const char* verdict;
-    Finding finding;
-    u64 parent;  // the number of the parent of the state with the violation or error, or NO_STATE
-    u64 generated;
-    u64 depth;
-    u64 queue;
+    const char* verdict;  // one of `VERDICTS` in compiled/driver/answer.py
+    Finding finding = NOTHING_FOUND;
+    u64 parent = NO_STATE;  // the number of the state whose expansion led to the finding
+    u64 generated = 0, depth = 0, queue = 0;
 };
 
 // Called between levels. Pause if an early liveness check is due, answer the Python process's graph queries, and return
@@ -86,4 +84,4 @@ struct Counts {
     u64 generated, distinct, expanded;
 };
 
-Counts counts_so_far();  // Return approximate counts. Any thread may call this.
+Counts counts_so_far();  // Return the counts for a progress report. Any thread may call this.

@@ -1,5 +1,9 @@
-// Merges the steps of simulated behaviours into a behaviour graph. runs/sampled_steps.py explains the method, and
-// builds the same graph for the interpreter.
+// Merges the steps of simulated behaviours into a behaviour graph, so that temporal properties can be checked on them.
+// runs/sampled_steps.py builds the same graph for the interpreter.
+//
+// One check has a high fixed cost, so it covers many behaviours. Every path through the merged graph is a behaviour of
+// the model too, so a violation found there is real. Under a VIEW, states with the same view count as one. A step to
+// such a state then also leads back to earlier states of the behaviour with that view, which closes a loop.
 #pragma once
 
 #include "../values/numbering.hpp"
@@ -8,7 +12,7 @@
 
 class SampledSteps {
 public:
-    u64 visited = 0;
+    u64 visited = 0;  // the number of states added, including repeated ones
 
     void begin_behaviour() {
         previous = NO_STATE;
@@ -29,19 +33,25 @@ public:
         visited++;
     }
 
-    // Replace the recorded graph.
+    // Replace the recorded graph. Liveness checking expects the states to be numbered as by a breadth-first search,
+    // with the initial states first, and with links along shortest paths.
     void become_graph() const {
-        std::vector<u32> order, numbers(states.count, NO_STATE), reached;
-        links.resize(state_count = states.count);
+        std::vector<u32> order;                            // for each state of the graph, its number in `states`
+        std::vector<u32> numbers(states.count, NO_STATE);  // the inverse of `order`
+        std::vector<u32> reached;                          // the image of each step
+        state_count = states.count;
+        links.resize(state_count);
         auto discover = [&](u32 state, u32 parent) {
             if (numbers[state] != NO_STATE) return;
-            links[numbers[state] = u32(order.size())] = Link{parent, 0};
+            numbers[state] = u32(order.size());
+            links[numbers[state]] = Link{parent, 0};
             order.push_back(state);
         };
         for (u32 state : starts) discover(state, NO_STATE);
         initial = order.size();
         for (u32 origin = 0; origin < order.size(); origin++)
             for (const Step& step : steps[order[origin]]) discover(step.successor, origin);
+
         edges.starts.resize(state_count + 1);
         edges.targets.resize(state_count + known_steps.count);
         edges.labels.resize(edges.size());
@@ -59,7 +69,7 @@ public:
                 else if (step.target == order[origin])
                     loop_label = step.label;
             }
-            add_edge(origin, loop_label);
+            add_edge(origin, loop_label);  // the stuttering edge
             edges.starts[origin + 1] = edge;
         }
         store(recorded_states, order);
@@ -68,7 +78,9 @@ public:
 
 private:
     struct Step {
-        u32 successor, target, label;
+        u32 successor;  // the state that the step computes
+        u32 target;     // the state at which its edge ends; under a VIEW, it may be another with the same view
+        u32 label;
     };
     struct Alike {
         u32 first, last;
@@ -76,10 +88,11 @@ private:
 
     Numbering states{SPECIFICATION.words}, known_steps{2}, views{1};
     std::vector<std::vector<Step>> steps;  // by source state
-    std::vector<u32> starts;
-    std::vector<Alike> alike;  // for each view, the states of the current behaviour that have it
+    std::vector<u32> starts;               // the first state of each behaviour
+    std::vector<Alike> alike;  // for each view, the first and the last state of the current behaviour that have it
     u32 previous = NO_STATE;
 
+    // Add a step from the previous state, unless it is known.
     void add_step(Step step) {
         const u64 key[] = {previous, u64(step.successor) << 32 | step.target}, count = known_steps.count;
         if (known_steps.number(key) == count) steps[previous].push_back(step);

@@ -1,13 +1,18 @@
 // Level-synchronous, parallel breadth-first search. For any number of workers, it reports the same counts as the
-// interpreter, which expands states one by one in the order in which they were found.
+// interpreter, which expands states one by one in the order in which they were found. main.cpp explains how, and
+// defines the terms. Start reading at `search`, at the end of this file.
 //
 // Workers claim the states of a level in chunks, in order, and stop at a violation or an error. The earliest violation
 // or error is reported, unless its state turns out to be a duplicate. In that case it is discarded, and the workers
 // make another pass over the level.
+//
+// When a search ends within a level, workers have already run past the point at which one thread would have stopped. So
+// counts are kept by position (`generated_from`, `chunk_labels`), and the result adds up only those before that point.
 #include "run.hpp"
 
 #include <algorithm>
 #include <cstdlib>
+#include <mutex>
 #include <utility>
 
 #include "../values/closures.hpp"
@@ -42,15 +47,16 @@ COLD static void grow_successors() {
 
 FLATTENED void found(const V* state, const u32* step, V* values) {
     if (UNLIKELY(successors.size == successors.capacity)) grow_successors();
-    const u32 hit = step[1], count = step[2], *words = step + 3;
+    const u32 label = step[0], hit = step[1], count = step[2], *words = step + 3;
     u64 index = successors.size;
     V* successor = successors.states + index * SPECIFICATION.words;
     if (state != nullptr) copy_values(successor, state, SPECIFICATION.words);
     for (u32 i = 0; i < count; i++) successor[words[i]] = values[i] = intern_or_defer(values[i]);
+    // The vacuity warnings ask only whether this action ever changes the state, so compare only until it has.
     if (hit != NO_HIT && UNLIKELY(hits[hit] == 0))
         for (u32 i = 0; i < count; i++) hits[hit] |= !equal_values(successor[words[i]], state[words[i]]);
     if (is_hashing) begin_fingerprint(index, values, words, count);
-    successors.labels[index] = step[0];
+    successors.labels[index] = label;
     successors.size = index + 1;
     if (UNLIKELY(holds_output) && places_output) place_output(rank_of_buffer + index, Stage::ENUMERATION, 0);
     if (UNLIKELY(on_found != nullptr)) on_found();
@@ -73,10 +79,12 @@ Rows<u32> generated_from;
 static u64 taken_before;  // states before this position were already claimed in an earlier pass over this level
 // How many successors each action generated, counted separately for each chunk of the level's states.
 static Rows<u32> chunk_labels;
-static u64 chunk_size;
+static u64 chunk_size;            // the number of consecutive states in a chunk
+static std::mutex progress_lock;  // held while a level's states move from `level_size` to `progress_base.distinct`
 
 // --- expanding -------------------------------------------------------------------------------------------------------
 
+// Append the successors of `state` to the buffer, or the initial states if it is null.
 static void enumerate_more(const V* state) {
     reset(arena);
     composed = 0;
@@ -92,6 +100,7 @@ void enumerate(const V* state) {
     enumerate_more(state);
 }
 
+// Generated code has no way to stop early, so an exception unwinds it.
 Fault enumerate_checking(const V* state, bool (*check)()) {
     struct Stopped {};
     static __thread bool (*current_check)();
@@ -113,11 +122,13 @@ Fault enumerate_checking(const V* state, bool (*check)()) {
     return met;
 }
 
+// With side effects, each successor must be checked before Next generates another, as in the interpreter.
 static Fault expand_in_order(u64 position, const V* state) {
     add_pending(Expanded{state, position, 0, 0, 0});
     return enumerate_checking(state, check_newest);
 }
 
+// Without side effects, successors can wait in the buffer. Checking many at once hides the latency of the seen set.
 INLINED static Fault expand_into_batch(u64 position, const V* state) {
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
@@ -138,6 +149,7 @@ INLINED static Fault expand_into_batch(u64 position, const V* state) {
 }
 
 u32 expand(u64 position, const V* queued) {
+    // The state is needed until its successors are checked, but `queued` is valid only until the next `state_at`.
     V* state = room_for_pending();
     copy_values(state, queued, SPECIFICATION.words);
     if (UNLIKELY(probes_mutants)) probe_mutants(state);
@@ -154,11 +166,27 @@ u32 expand(u64 position, const V* queued) {
 void add_progress(u64 generated, u64 expanded) {
     WorkerProgress& own = done[worker_index];
     __atomic_store_n(&own.generated, own.generated + generated, __ATOMIC_RELAXED);
-    __atomic_store_n(&own.expanded, own.expanded + expanded, __ATOMIC_RELAXED);
+    __atomic_store_n(&own.expanded, own.expanded + expanded, __ATOMIC_RELEASE);
+}
+
+Counts counts_so_far() {
+    std::lock_guard<std::mutex> held(progress_lock);
+    Counts counts{.generated = __atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED),
+                  .distinct = __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED),
+                  .expanded = __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED)};
+    for (const WorkerProgress& worker : done) {
+        counts.generated += __atomic_load_n(&worker.generated, __ATOMIC_RELAXED);
+        counts.expanded += __atomic_load_n(&worker.expanded, __ATOMIC_ACQUIRE);
+    }
+    // Read this last, so that it includes the successors of all states that count as expanded. Otherwise the queue
+    // could look empty, and an interrupted search would seem complete.
+    counts.distinct += level_size();
+    return counts;
 }
 
 static void expand_chunk(u64 start) {
     u64 end = std::min(start + chunk_size, level_count);
+    // A batch would go on evaluating after a violation, and exact coverage would show that.
     u64 most = SPECIFICATION.counts_all ? 1 : BATCH;
     // For each action label, the number of successors generated from the current chunk of states.
     static __thread u32* labels;
@@ -166,7 +194,7 @@ static void expand_chunk(u64 start) {
     u64 generated = 0, expanded = 0;
     for (u64 position = start; position < end; position++) {
         if (position > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted()) break;
-        if (generated_from[position] != NOT_EXPANDED) continue;
+        if (generated_from[position] != NOT_EXPANDED) continue;  // an earlier pass has expanded it
         if (is_ordered()) current_position = position;
         u64 before = successors.size;
         generated_from[position] = expand(position, state_at(position));
@@ -194,7 +222,7 @@ constexpr u64 PARTS_OF_REST = 4;
 // Claim a range of the level's states for this worker. Ranges shrink towards the end of the level, so that workers
 // finish together. If the workers stop early and make another pass over the level, they get the same ranges. So the
 // states of a range that are already expanded always form a prefix of it, and one worker expanded them all.
-static std::pair<u64, u64> claimed() {
+static std::pair<u64, u64> claim_range() {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), end;
     do {
         u64 left = start < level_count ? level_count - start : 0;
@@ -210,7 +238,7 @@ static void expand_level() {
     join_round();
     level_of_state = level_number;
     for (;;) {
-        auto [start, end] = claimed();
+        auto [start, end] = claim_range();
         if (start >= level_count || start > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted())
             return;
         begin_segment();
@@ -232,7 +260,7 @@ static void expand_together() {
 
 // --- levels ----------------------------------------------------------------------------------------------------------
 
-constexpr u64 WORTH_SHARING = 4096;
+constexpr u64 WORTH_SHARING = 4096;  // for fewer states, waking the other workers costs more than they save
 
 static u32 workers_for(u64 states) { return states < WORTH_SHARING ? 1 : options.workers; }
 
@@ -255,7 +283,6 @@ static void begin_exploring() {
     });
 }
 
-// Return the search-order position (rank) of the last state that `max_states` allows.
 u64 last_rank_wanted() {
     u64 wanted = options.max_states - distinct;
     std::vector<u64> ranks;
@@ -286,9 +313,7 @@ static u64 generated_before_position(u64 position) {
     return total;
 }
 
-bool is_expanded(u64 position) {
-    return position < generated_from.size() && generated_from[position] != NOT_EXPANDED;
-}
+bool is_expanded(u64 position) { return position < generated_from.size() && generated_from[position] != NOT_EXPANDED; }
 
 bool are_expanded_before(u64 end) {
     for (u64 position = 0; position < end; position++)
@@ -303,6 +328,7 @@ static bool is_explored(const Finding& finding) {
     return are_expanded_before(finding.what == Found::NONE ? end : std::min(end, parent_of_rank(finding.rank)));
 }
 
+// Expand the current level, and return its first finding.
 static Finding explore_level() {
     begin_exploring();
     for (taken_before = 0;; taken_before = std::max(taken_before, next_position)) {
@@ -318,13 +344,17 @@ static Finding explore_level() {
 
 // --- results ---------------------------------------------------------------------------------------------------------
 
-// Return the number of states generated up to a violation or error.
-u64 generated_until(const Finding& finding) {
-    u64 total = generated_before + generated_before_position(parent_of_rank(finding.rank));
-    bool is_of_parent = finding.what == Found::DEADLOCK || finding.what == Found::ENUMERATION_FAULT;
-    return total + ordinal_of_rank(finding.rank) + (is_of_parent ? 0 : 1);
+// Return true if a finding is about a generated state. A deadlock or an error in Next is about the expanded one.
+static bool is_of_successor(const Finding& finding) {
+    return finding.what != Found::DEADLOCK && finding.what != Found::ENUMERATION_FAULT;
 }
 
+u64 generated_until(const Finding& finding) {
+    u64 total = generated_before + generated_before_position(parent_of_rank(finding.rank));
+    return total + ordinal_of_rank(finding.rank) + (is_of_successor(finding) ? 1 : 0);
+}
+
+// Add the per-action counts of the level's first `chunks` chunks to the totals.
 static void count_labels(u64 chunks) {
     for (u64 chunk = 0; chunk < chunks; chunk++)
         for (u32 label = 0; label < SPECIFICATION.labels; label++)
@@ -334,19 +364,21 @@ static void count_labels(u64 chunks) {
 // For a level that ends early, count the states that each action generated before `rank` in the search order.
 static void count_labels_until(u64 rank, bool is_inclusive) {
     u64 position = parent_of_rank(rank), first = position / chunk_size * chunk_size;
+    u64 of_last = ordinal_of_rank(rank) + (is_inclusive ? 1 : 0);  // how many successors of the last state count
     count_labels(position / chunk_size);
     // If evaluation has side effects, Next must not be evaluated again. Count from the buffer `successors` instead,
     // which still holds the successors of the last expanded state.
     if (is_ordered()) {
-        for (u64 i = 0; i < ordinal_of_rank(rank) + is_inclusive; i++) generated_by[successors.labels[i]]++;
+        for (u64 i = 0; i < of_last; i++) generated_by[successors.labels[i]]++;
         return;
     }
+    // Counts exist only for whole chunks, so generate the successors in the last chunk again.
     for (u64 at = first; at <= position && at < level_count; at++) {
         try {
             enumerate(state_at(at));
-        } catch (const Fault&) {
+        } catch (const Fault&) {  // the error is already a finding, and the successors before it count
         }
-        u64 most = at < position ? successors.size : ordinal_of_rank(rank) + is_inclusive;
+        u64 most = at < position ? successors.size : of_last;
         for (u64 i = 0; i < successors.size && i < most; i++) generated_by[successors.labels[i]]++;
     }
 }
@@ -355,6 +387,7 @@ static u64 first_taken;  // the number of the first state of the newly filled le
 static u64 last_taken;   // the search-order position (rank) of the last state of the newly filled level
 static __thread u64* found_labels;
 
+// Record how the state at `position` in the new level was reached.
 static void take_state(u64 position, const Origin& origin) {
     Link& link = links[first_taken + position];
     if (first_taken + position + 1 == links.size()) last_taken = origin.rank;
@@ -393,7 +426,11 @@ static void advance(u64 last_rank) {
     u64 size = level_size(), taken = begin_level(last_rank);
     first_taken = links.size();
     links.resize(first_taken + taken);
-    begin_merging_level(last_rank);
+    {
+        std::lock_guard<std::mutex> held(progress_lock);
+        begin_merging_level(last_rank);  // this resets `level_size`
+        __atomic_store_n(&progress_base.distinct, distinct + taken, __ATOMIC_RELAXED);
+    }
     if (is_recorded) expect_states(taken);
     run_on(workers_for(size), take_states);
     end_level();
@@ -406,30 +443,32 @@ static void advance(u64 last_rank) {
     level_count = taken;
 }
 
-static bool is_enumerated_again(const Finding& finding) {
-    return finding.what != Found::DEADLOCK && finding.what != Found::ENUMERATION_FAULT;
+// Return the depth of the search after `advance`. An initial state counts even if a constraint excludes it.
+static u64 depth_reached(u64 generated) {
+    u64 levels = level_count > 0 ? level_number + 1 : level_number;
+    return levels == 0 && generated > 0 ? 1 : levels;
 }
 
 static Result result_of(const Finding& finding) {
-    Result result{"violation", finding, NO_STATE, generated_until(finding), 0, 0};
+    Result result{.verdict = "violation", .finding = finding, .generated = generated_until(finding)};
     u64 expanded = 0;
     if (level_number > 0) {
         u64 position = parent_of_rank(finding.rank);
         result.parent = level_base + position;
         expanded = result.parent + 1;
-        count_labels_until(finding.rank, is_enumerated_again(finding));
+        count_labels_until(finding.rank, is_of_successor(finding));
     }
     advance(finding.rank);
-    result.depth = std::max<u64>(result.generated > 0, level_number + (level_count > 0));
+    result.depth = depth_reached(result.generated);
     // The offending state is not counted as queued: a successor joins the queue only after it passes its checks.
-    bool is_held = level_number > 0 && is_enumerated_again(finding) && level_count > 0 && last_taken == finding.rank;
-    result.queue = distinct - expanded - is_held;
+    bool is_held = level_number > 0 && is_of_successor(finding) && level_count > 0 && last_taken == finding.rank;
+    result.queue = distinct - expanded - (is_held ? 1 : 0);
     return result;
 }
 
 static Result stopped(const char* verdict, u64 generated, u64 expanded) {
-    u64 reached = std::max<u64>(generated > 0, level_number + (level_count > 0));
-    return Result{verdict, NOTHING_FOUND, NO_STATE, generated, reached, distinct - expanded};
+    return {
+        .verdict = verdict, .generated = generated, .depth = depth_reached(generated), .queue = distinct - expanded};
 }
 
 static bool is_beyond_limit() {
@@ -472,7 +511,7 @@ Result search() {
     start_successor_checks();
     publish_level();
     Finding finding = NOTHING_FOUND;
-    if (distinct == 0) {
+    if (distinct == 0) {  // a resumed search has its initial states already
         if (is_saved) take_boundary();
         finding = explore_initial();
         if (is_interrupted()) return interrupted_result();
@@ -485,6 +524,7 @@ Result search() {
     while (level_count > 0) {
         reach_boundary();
         if (is_interrupted()) return interrupted_result();
+        // TLCSet("exit", TRUE) and a time limit end the search without a violation, as in TLC.
         if (is_exiting()) return stopped("pass", generated_before, level_base);
         if (is_beyond_limit()) {
             save_now();
@@ -498,6 +538,7 @@ Result search() {
         if (is_exiting() && finding.what == Found::NONE && expanded_until() < level_count)
             return cut_short("pass", expanded_until());
         if (is_limit_reached() && !is_exiting()) {
+            // A finding beyond the limit does not count: one worker would have stopped before it.
             u64 position = limit_position();
             if (position < level_count && (finding.what == Found::NONE || parent_of_rank(finding.rank) >= position)) {
                 save_now();

@@ -1,4 +1,5 @@
-// The search services that generated code calls: successor buffers, and the splitting of Init among workers.
+// The search services that generated code calls: successor buffers, and the splitting of Init among workers. main.cpp
+// explains the search as a whole, and defines its terms.
 #pragma once
 
 #include "../values/interning.hpp"
@@ -36,7 +37,7 @@ inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_
 
 // --- search context --------------------------------------------------------------------------------------------------
 
-extern __thread u64 level_of_state;  // the breadth-first level of the state being expanded, or 0 during Init
+extern __thread u64 level_of_state;          // the breadth-first level of the state being expanded, or 0 during Init
 extern __thread bool is_checking_successor;  // true while predicates are evaluated on a successor
 extern __thread bool in_step;  // true while an action predicate is evaluated; TLCGet then refers to the source state
 inline i64 level_now() { return i64(level_of_state + (is_checking_successor && !in_step)); }
@@ -51,24 +52,29 @@ void run_on(u32 workers, void (*body)(u32 worker));
 
 // --- initial states --------------------------------------------------------------------------------------------------
 
-enum class InitialMode : u8 { WHOLE, COUNTING, SHARED, SEEKING };
+enum class InitialMode : u8 {
+    WHOLE,     // generate all initial states
+    COUNTING,  // only count the iterations of the loops at one depth, to decide where to split Init
+    SHARED,    // generate the states of the iterations that this worker claims
+    SEEKING,   // generate one state, given its index
+};
 
 // Tracks one worker's progress through Init; see initial.cpp.
 struct InitialPass {
     InitialMode mode;
     u32 nesting;  // how many of Init's loops, such as the one for `x \in S`, are currently open
     u32 divided;  // the loop depth at which work is split among workers, or 0
-    u64 items;
+    u64 items;    // how many iterations at that depth have begun; when SEEKING, how many states
     // The meaning depends on the mode. While Init's loop iterations are counted (COUNTING), this is the count at which
     // to stop. While one initial state is being looked for (SEEKING), this is that state's index.
     u64 wanted;
-    u64 chunk;  // when workers share Init (mode SHARED), the number of the chunk of work being enumerated
-    u64 found;  // the number of initial states checked so far in the current chunk of Init
-    u32 deepest;
+    u64 chunk;    // when workers share Init (mode SHARED), the number of the chunk of work being enumerated
+    u64 found;    // the number of initial states checked so far in the current chunk of Init
+    u32 deepest;  // the greatest `nesting` so far
 };
 extern __thread InitialPass initial_pass;
-bool skips_item();
-bool skips_items(Each& each);
+bool skips_item();             // Begin an iteration, and return true if it is not this worker's.
+bool skips_items(Each& each);  // Do the same, and also move `each` past the next iterations that are not.
 bool skips_state();
 
 // A scope guard for a loop in Init, such as the one for `x \in S`. It tracks the nesting depth, and tells the loop
@@ -78,7 +84,7 @@ struct InitialLoop {
     InitialLoop() {
         InitialPass& pass = initial_pass;
         if (++pass.nesting > pass.deepest) pass.deepest = pass.nesting;
-        is_divided = pass.nesting == pass.divided && pass.mode >= InitialMode::COUNTING;
+        is_divided = pass.nesting == pass.divided && pass.mode != InitialMode::WHOLE;
     }
     ~InitialLoop() { initial_pass.nesting--; }
     bool skips() { return is_divided && skips_item(); }
@@ -93,7 +99,7 @@ inline bool skips_initial_state() { return initial_pass.mode != InitialMode::WHO
 extern u64* all_hits;  // the coverage counters of all workers, merged at the end of each level
 u64* no_hits();        // Allocate zeroed coverage counters.
 
-void start_constants();
+void start_constants();  // Decode the model's constants, and let the generated code build its tables.
 // Fill `successors` with the successors of `state`, or the initial states if it is null.
 void enumerate(const V* state);
 // Do the same, and call `check` after each successor until it returns false. Return the error of the enumeration, whose

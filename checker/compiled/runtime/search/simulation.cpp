@@ -1,8 +1,13 @@
 // Parallel random simulation.
 //
+// A behaviour starts in a random initial state. In each state, all successors are generated and checked, and one that
+// is "inside" (satisfies the constraints) is drawn. interpreted/simulation.py does the same, and both must draw the
+// same random numbers in the same order. With `action_count`, the actions are instead tried one at a time in random
+// order, until one has such a successor.
+//
 // A behaviour's random choices depend only on the seed and the behaviour's number. Workers simulate the behaviours in
 // batches, called rounds. The lowest-numbered behaviour with a violation or error is reported, and the statistics cover
-// the behaviours up to it.
+// the behaviours up to it. So the result does not depend on the number of workers.
 //
 // Interned values are never freed. If they take too much memory, the simulation ends between two rounds, and the parent
 // Python process continues it in a new process.
@@ -31,6 +36,7 @@
 
 constexpr u64 MAX_BYTES = u64(1) << 30;  // the limit on permanent memory per worker
 
+// One state of a behaviour, and the step that led to it.
 struct Visit {
     // The state's index among its parent's successors; if evaluation order matters, the action label instead.
     u64 ordinal;
@@ -40,15 +46,15 @@ struct Visit {
 };
 
 struct Behaviour {
-    u64 generated;
-    u64 length;
-    Found found;
-    int index;
-    Fault fault;
-    std::vector<Visit> path;  // the behaviour's states, kept for a violation, an error or temporal properties
-    std::string output;
-    u32 last_action = 0;  // the action that was being tried at a violation or error
-    u64 last_level = 0;  // the number of states, at most the depth limit; 0 if the behaviour was cut short
+    u64 generated = 0;
+    u64 length = 0;  // the number of states, including a successor that was only checked
+    Found found = Found::NONE;
+    int index = 0;  // the index of the violated predicate
+    Fault fault = {FaultKind::EVALUATION, ""};
+    std::vector<Visit> path = {};  // the behaviour's states, kept for a violation, an error or temporal properties
+    std::string output = {};       // what it printed; that is sent in the order of the behaviours
+    u32 last_action = 0;           // the action that was being tried at a violation or error
+    u64 last_level = 0;            // the number of states, at most the depth limit; 0 if the behaviour was cut short
 };
 
 static u64 first_behaviour, behaviour_count, most_steps, seed;
@@ -59,8 +65,9 @@ static __thread u32 current_action;
 static bool stops_at_first;  // true if a step ends at its first successor that satisfies the constraints
 static std::vector<Visit> initial_states;
 static std::vector<Behaviour> behaviours;  // the batch of behaviours that the workers are simulating
+// The number of the round's first behaviour, the index of the next one to claim, and that of the first with a finding.
 static u64 round_start, next_in_round, stop_in_round;
-static u64 kept_bytes;
+static u64 kept_bytes;  // the permanent memory of all workers
 static SampledSteps sampled_steps;
 
 // --- one state -------------------------------------------------------------------------------------------------------
@@ -70,8 +77,8 @@ static std::vector<V> copy_of(const V* state) { return std::vector<V>(state, sta
 static const V* found_state(u64 ordinal) { return successors.states + ordinal * SPECIFICATION.words; }
 
 static Visit visit_of(u64 ordinal) {
-    return Visit{is_ordered() ? successors.labels[ordinal] : ordinal, copy_of(found_state(ordinal)),
-                 current_action, successors.labels[ordinal]};
+    const u32 label = successors.labels[ordinal];
+    return Visit{is_ordered() ? label : ordinal, copy_of(found_state(ordinal)), current_action, label};
 }
 
 struct Verdict {
@@ -87,17 +94,19 @@ static Verdict first_violation(const V* before, const V* state) {
     return {Found::NONE, 0};
 }
 
-// End a behaviour with a violation or error. If `has_state` is true, first append successor number `ordinal` of the
-// current state to the behaviour.
-static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, u64 ordinal, bool has_state) {
+static void end_with(Behaviour& behaviour, Verdict verdict) {
     behaviour.found = verdict.found;
     behaviour.index = verdict.index;
-    behaviour.fault = fault;
     behaviour.last_action = current_action;
-    if (has_state) behaviour.path.push_back(visit_of(ordinal));
 }
 
-// The argument of a TLCDefer, and the flags that determine TLCGet("level") in it.
+static void end_with_fault(Behaviour& behaviour, Found found, const Fault& fault) {
+    end_with(behaviour, {found, 0});
+    behaviour.fault = fault;
+}
+
+// The argument of a TLCDefer, which is evaluated only if its successor is chosen. The flags determine TLCGet("level")
+// in it.
 struct Deferred {
     Thunk* effect;
     bool is_checking, in_step;
@@ -108,9 +117,9 @@ struct Choosing {
     Behaviour& behaviour;
     SplitMix64 generator;
     const V* before = nullptr;
-    u64 ordinal = 0;                    // the index of the successor being checked
-    std::vector<u64> inside = {};       // the indices of the successors that satisfy the constraints
-    Deferred latest = {};               // it belongs to the next successor, or to the one being checked
+    u64 ordinal = 0;                     // the index of the successor being checked
+    std::vector<u64> inside = {};        // the indices of the successors that satisfy the constraints
+    Deferred latest = {};                // it belongs to the next successor, or to the one being checked
     std::vector<Deferred> effects = {};  // for each successor
     std::vector<u32> action_order = std::vector<u32>(action_count);
 };
@@ -119,7 +128,9 @@ static __thread Choosing* choosing;
 
 V selected_action() { return integer(current_action + 1); }
 
-// The order in which `-generate` tries the elements of a set. It must match `Schedule.shuffled` in Python.
+// The order in which `-generate` tries the elements of a set. It must match `Schedule.shuffled` in Python. The elements
+// are visited from a random start with a random stride that is coprime to their number, which needs no memory. From a
+// set that is too large to expand, elements are drawn at random instead.
 struct Shuffled : Generator {
     static constexpr u64 MOST_DRAWS = 100000;
     V set, current;
@@ -195,16 +206,18 @@ static bool check_generated_state(u64 ordinal) {
     try {
         CheckingScope checking;
         if (Verdict verdict = first_violation(step.before, state); verdict.found != Found::NONE)
-            end_with(behaviour, verdict, Fault{FaultKind::EVALUATION, ""}, ordinal, true);
+            end_with(behaviour, verdict);
         else if (meets_constraints(step.before, state))
             step.inside.push_back(ordinal);
     } catch (const Fault& fault) {
-        end_with(behaviour, {Found::EXAMINATION_FAULT, 0}, fault, ordinal, true);
+        end_with_fault(behaviour, Found::CHECK_FAULT, fault);
     }
+    if (behaviour.found != Found::NONE) behaviour.path.push_back(visit_of(ordinal));
     if (may_defer) step.effects.push_back(std::exchange(step.latest, {}));
     return behaviour.found == Found::NONE;
 }
 
+// Return true if Next should go on to further successors.
 static bool check_newest_successor() {
     Behaviour& behaviour = choosing->behaviour;
     behaviour.generated++;
@@ -216,7 +229,7 @@ static void evaluate_next(Choosing& step) {
     step.latest = {};
     step.effects.clear();
     Fault met = enumerate_checking(step.before, check_newest_successor);
-    if (met.what != nullptr) end_with(step.behaviour, {Found::ENUMERATION_FAULT, 0}, met, 0, false);
+    if (met.what != nullptr) end_with_fault(step.behaviour, Found::ENUMERATION_FAULT, met);
 }
 
 // Generate and check the successors from which the next state is chosen. Return false after a violation or error.
@@ -229,13 +242,13 @@ static bool find_successors(Choosing& step) {
     if (probes_mutants) probe_mutants(step.before);
     if (action_order.empty()) evaluate_next(step);
     for (u64 i = 0; i < action_order.size() && step.inside.empty() && behaviour.found == Found::NONE; i++) {
+        // This is one step of a Fisher-Yates shuffle.
         std::swap(action_order[i], action_order[i + step.generator.below(action_order.size() - i)]);
         current_action = action_order[i];
         evaluate_next(step);
     }
     bool is_stuck = needs_inside ? step.inside.empty() : behaviour.generated == generated;
-    if (behaviour.found == Found::NONE && is_stuck && options.check_deadlock)
-        end_with(behaviour, {Found::DEADLOCK, 0}, Fault{FaultKind::EVALUATION, ""}, 0, false);
+    if (behaviour.found == Found::NONE && is_stuck && options.check_deadlock) end_with(behaviour, {Found::DEADLOCK, 0});
     return behaviour.found == Found::NONE;
 }
 
@@ -249,7 +262,7 @@ static bool run_deferred(Choosing& step) {
     try {
         chosen.effect->get();
     } catch (const Fault& fault) {
-        end_with(step.behaviour, {Found::ENUMERATION_FAULT, 0}, fault, 0, false);
+        end_with_fault(step.behaviour, Found::ENUMERATION_FAULT, fault);
     }
     return step.behaviour.found == Found::NONE;
 }
@@ -271,10 +284,6 @@ static u64 draw_successor(SplitMix64& generator, const std::vector<u64>& inside)
     return of_label[generator.below(of_label.size())];
 }
 
-static Behaviour nothing_yet() {
-    return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}, {}};
-}
-
 static void take_steps(Choosing& step) {
     std::vector<Visit>& path = step.behaviour.path;
     std::iota(step.action_order.begin(), step.action_order.end(), 0u);
@@ -288,13 +297,12 @@ static void take_steps(Choosing& step) {
         path.push_back(visit_of(step.ordinal));
     }
     if (!is_exiting()) step.behaviour.last_level = std::min<u64>(path.size(), most_steps);
-    if (!is_recorded) path.clear();
+    if (!is_recorded) path.clear();  // nothing was found, so nobody needs the states
 }
 
 static Behaviour simulate(u64 number) {
     if (number % behaviours_of_worker == 0) begin_worker(number / behaviours_of_worker);
-    Behaviour behaviour = nothing_yet();
-    behaviour.length = 1;
+    Behaviour behaviour{.length = 1};
     Choosing step{behaviour, SplitMix64(seed, number)};
     choosing = &step;
     take_steps(step);
@@ -304,12 +312,12 @@ static Behaviour simulate(u64 number) {
 
 // Generate all initial states, check them, and collect the distinct ones that satisfy the constraints.
 static Behaviour find_initial_states() {
-    Behaviour behaviour = nothing_yet();
+    Behaviour behaviour;
     Choosing step{behaviour, SplitMix64(seed, 0)};
     choosing = &step;
     Fault met = enumerate_checking(nullptr, [] { return true; });
     if (met.what != nullptr)
-        end_with(behaviour, {Found::ENUMERATION_FAULT, 0}, met, 0, false);
+        end_with_fault(behaviour, Found::ENUMERATION_FAULT, met);
     else
         behaviour.generated = successors.size;
     for (u64 i = 0; i < behaviour.generated && check_generated_state(i); i++) reset(arena);
@@ -326,7 +334,10 @@ static Behaviour find_initial_states() {
 
 static u64 behaviours_of_round() {
     constexpr u64 MOST = 256, MOST_KEPT_STEPS = 1 << 20;
-    return is_ordered() ? 1 : is_recorded ? std::clamp<u64>(MOST_KEPT_STEPS / (most_steps | 1), 1, MOST) : MOST;
+    if (is_ordered()) return 1;  // TLCGet must see the statistics of all earlier behaviours
+    if (!is_recorded) return MOST;
+    // The paths are kept until the round ends. `| 1` avoids a division by 0.
+    return std::clamp<u64>(MOST_KEPT_STEPS / (most_steps | 1), 1, MOST);
 }
 
 static void simulate_next(u32) {
@@ -336,6 +347,7 @@ static void simulate_next(u32) {
         behaviours[index] = simulate(round_start + index);
         behaviours[index].output = take_output();
         if (behaviours[index].found == Found::NONE) continue;
+        // Lower `stop_in_round` to this index. Earlier behaviours must still finish, since they may fail too.
         u64 stop = __atomic_load_n(&stop_in_round, __ATOMIC_RELAXED);
         while (index < stop &&
                !__atomic_compare_exchange_n(&stop_in_round, &stop, index, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) {
@@ -347,7 +359,7 @@ static void simulate_next(u32) {
 
 static void simulate_round() {
     u64 left = first_behaviour + behaviour_count - round_start;
-    behaviours.assign(std::min(behaviours_of_round(), left), nothing_yet());
+    behaviours.assign(std::min(behaviours_of_round(), left), Behaviour{});
     next_in_round = kept_bytes = 0;
     stop_in_round = ~u64(0);
     run_on(options.workers, simulate_next);
@@ -355,9 +367,9 @@ static void simulate_round() {
 
 struct Total {
     u64 generated;
-    u64 begun;
+    u64 begun;  // the number of behaviours
     u64 longest;
-    u64 lengths[3];  // the number of finished behaviours, the sum of their lengths, and that of the squares
+    u64 finished, length_sum, square_sum;  // the behaviours that were not cut short, for the mean and the variance
 };
 static Total statistics;
 
@@ -373,13 +385,13 @@ static void print_simulation_progress() {
     if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
-static void take(const Behaviour& behaviour) {
+static void add_to_statistics(const Behaviour& behaviour) {
     send_output(behaviour.output);
     statistics.generated += behaviour.generated;
     statistics.longest = std::max(statistics.longest, behaviour.length);
-    statistics.lengths[0] += behaviour.last_level != 0;
-    statistics.lengths[1] += behaviour.last_level;
-    statistics.lengths[2] += behaviour.last_level * behaviour.last_level;
+    if (behaviour.last_level != 0) statistics.finished++;
+    statistics.length_sum += behaviour.last_level;
+    statistics.square_sum += behaviour.last_level * behaviour.last_level;
 }
 
 // Let the parent process check the temporal properties on the sampled steps. Return false if one is violated.
@@ -387,7 +399,7 @@ static bool check_sampled_steps() {
     if (sampled_steps.visited == 0) return true;
     std::exchange(sampled_steps, {}).become_graph();
     const bool goes_on = pause_for_queries(state_count);
-    run_on(options.workers, [](u32) { take_output(); });
+    run_on(options.workers, [](u32) { take_output(); });  // drop what the queries printed
     return goes_on;
 }
 
@@ -399,7 +411,7 @@ static bool sample(Behaviour& behaviour) {
             sampled_steps.add(behaviour.path[i].state.data(), behaviour.path[i].label);
         } catch (const Fault& fault) {  // in the VIEW
             behaviour.path.resize(i + 1);
-            end_with(behaviour, {Found::EXAMINATION_FAULT, 0}, fault, 0, false);
+            end_with_fault(behaviour, Found::CHECK_FAULT, fault);
             return false;
         }
     }
@@ -409,7 +421,7 @@ static bool sample(Behaviour& behaviour) {
 // Simulate until all behaviours are done, one has a violation or error, or the memory limit is reached.
 static Behaviour simulate_all() {
     Behaviour initial = find_initial_states();
-    if (first_behaviour == 0) take(initial);
+    if (first_behaviour == 0) add_to_statistics(initial);  // otherwise an earlier process has counted Init
     if (initial.found != Found::NONE || initial_states.empty()) return initial;
     u64 end = first_behaviour + behaviour_count;
     for (round_start = first_behaviour; round_start < end; round_start += behaviours_of_round()) {
@@ -417,7 +429,7 @@ static Behaviour simulate_all() {
         simulate_round();
         for (Behaviour& behaviour : behaviours) {
             statistics.begun++;
-            take(behaviour);
+            add_to_statistics(behaviour);
             if (behaviour.found != Found::NONE || (is_recorded && !sample(behaviour))) return std::move(behaviour);
         }
         print_simulation_progress();
@@ -426,18 +438,25 @@ static Behaviour simulate_all() {
         if (kept_bytes > MAX_BYTES * options.workers && !is_ordered()) break;
     }
     check_sampled_steps();
-    return nothing_yet();
+    return Behaviour{};
 }
 
 // --- statistics and traces for TLCGet --------------------------------------------------------------------------------
 
 static Statistics simulation_statistics() {
-    const Behaviour* now = choosing == nullptr ? nullptr : &choosing->behaviour;
-    u64 generated = now == nullptr ? 0 : now->generated, length = now == nullptr ? 0 : now->length;
-    bool is_behaviour = now != nullptr && !now->path.empty();
-    return Statistics{statistics.generated + generated,       0, 0, false, 0, statistics.begun + is_behaviour,
-                   std::max(statistics.longest, length), true,
-                   is_behaviour ? statistics.begun % behaviours_of_worker + 1 : 0};
+    Statistics now{.generated = statistics.generated,
+                   .behaviours = statistics.begun,
+                   .longest = statistics.longest,
+                   .is_simulation = true};
+    if (choosing == nullptr) return now;
+    const Behaviour& current = choosing->behaviour;
+    now.generated += current.generated;
+    now.longest = std::max(now.longest, current.length);
+    if (!current.path.empty()) {  // otherwise Init is being evaluated
+        now.behaviours++;
+        now.own_behaviours = statistics.begun % behaviours_of_worker + 1;
+    }
+    return now;
 }
 
 static void write_behaviour_of_simulation(Text& text) {
@@ -456,6 +475,7 @@ static void add_list_field(Text& text, const char* name, const std::vector<u64>&
     text.add("]");
 }
 
+// Write which action was selected for each step. The interpreter needs that to repeat the behaviour.
 static void write_taken(Text& text, const Behaviour& behaviour, u32 last_action) {
     std::vector<u64> taken;
     for (u64 i = 1; i < behaviour.path.size(); i++) taken.push_back(behaviour.path[i].action);
@@ -464,7 +484,7 @@ static void write_taken(Text& text, const Behaviour& behaviour, u32 last_action)
 }
 
 static void write_history(Text& text, bool sends_trace) {
-    add_list_field(text, "lengths", {statistics.lengths, statistics.lengths + 3});
+    add_list_field(text, "lengths", {statistics.finished, statistics.length_sum, statistics.square_sum});
     if (sends_trace) write_taken(text, choosing->behaviour, current_action);
 }
 

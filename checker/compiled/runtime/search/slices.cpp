@@ -1,5 +1,17 @@
-// A slice is explored like a level of a search in memory. Its successors are only candidates, though, until the parent
-// process has looked them up on disk. The invariants are checked after that.
+// The child's side of a search on disk. compiled/external/search.py directs that search and owns its files.
+//
+// A level that does not fit in memory is cut into slices of consecutive states. A slice is explored like a level of a
+// search in memory. Its successors are only candidates, though, until the parent process has looked them up on disk.
+// The invariants are checked after that. For each slice, the parent sends these requests, in this order:
+//
+//   remember  Keep the last slice's candidates in this process's seen set, which is only a cache of the disk.
+//   expand    Read the slice, expand it, and send the sorted fingerprints of the candidates.
+//   check     Read which candidates are new. Check those, and send their ranks and the first finding.
+//   counts    Send the statistics up to a rank. Only the parent knows where in the slice the search ends.
+//   states    Send the new states, for the next level's queue.
+//
+// Before that, `initial` sends all that Init generates, and `skip` names a predicate that is already violated. `path`
+// rebuilds a counterexample. A long reply is a "stream": a series of frames that ends with an empty one.
 #include "slices.hpp"
 
 #include <unistd.h>
@@ -20,6 +32,7 @@
 
 namespace slices {
 
+// One block of the slice (blocks.hpp), and what expanding it generated.
 struct Input {
     u64 first, count;  // the positions of the block's states in the slice
     std::string body;
@@ -29,9 +42,9 @@ struct Input {
 
 static u64 block_states = 256;
 static std::vector<Input> inputs;
-static Rows<V> parents;
+static Rows<V> parents;                                 // the decoded states of the slice
 static std::vector<std::vector<RankedKey>> candidates;  // for each partition of the seen set, sorted by key
-static Rows<u64> new_ranks;
+static Rows<u64> new_ranks;                             // how each new state was reached, in search order
 static Rows<u32> new_labels;
 
 static V* parent_at(u64 position) { return parents.data() + position * SPECIFICATION.words; }
@@ -64,7 +77,10 @@ static void in_parallel(u64 count, const std::function<void(u64)>& body) {
     static std::atomic<u64> next;
     static u64 end;
     static const std::function<void(u64)>* task;
-    next = 0, end = count, task = &body;
+    // `run_on` takes a plain function, so the arguments pass through static variables.
+    next = 0;
+    end = count;
+    task = &body;
     run_on(count <= 1 ? 1 : options.workers, [](u32) {
         level_of_state = level_number;
         for (u64 number; (number = next++) < end;) (*task)(number);
@@ -75,7 +91,8 @@ static void in_parallel(u64 count, const std::function<void(u64)>& body) {
 
 static u64 blocks_for(u64 states) { return (states + block_states - 1) / block_states; }
 
-// Send the `count` states of the queue as a stream of blocks.
+// Send the `count` states of the queue as a stream of blocks. Workers encode several blocks at a time, as many as fit
+// in about BUFFERED_BYTES.
 static void send_queue(u64 count) {
     constexpr u64 BUFFERED_BYTES = 1 << 20;
     for (u64 first = 0, together = 1; first < blocks_for(count);) {
@@ -118,7 +135,12 @@ static void send_initial(u64, u64) {
     };
     auto fail = [](u64, u64, const Fault& fault) { note_enumeration(Found::ENUMERATION_FAULT, 0, 0, fault); };
     join_round();
-    share_initial(InitialWork{[] { return u64(0); }, add, fail, [](u64, u64) {}, [] { return false; }});
+    // Init is not divided here: it is one chunk, whose states are sent instead of being checked.
+    share_initial({.claim = [] { return u64(0); },
+                   .check = add,
+                   .fail = fail,
+                   .finish = [](u64, u64) {},
+                   .is_enough = [] { return false; }});
     send_output(take_output());
     if (writer.count > 0) send(writer.finish());
     end_stream();
@@ -133,13 +155,14 @@ static void send_initial(u64, u64) {
 
 static void skip(u64 kind, u64 index) {
     static u64 skipped_kind, skipped_index;
-    skipped_kind = kind, skipped_index = index;
+    skipped_kind = kind;
+    skipped_index = index;
     run_on(options.workers, [](u32) { skipped_predicates(PredicateKind(skipped_kind), 0)[skipped_index] = 1; });
 }
 
 // Level 0 holds the states that Init generates, unchecked and with duplicates. Each is its own only successor.
 static u32 expand_initial(u64 position) {
-    static const u32 step[] = {0, NO_HIT, 0};
+    static const u32 step[] = {0, NO_HIT, 0};  // a step that assigns nothing; see `found`
     reset(arena);
     found(parent_at(position), step, nullptr);
     add_pending(Expanded{nullptr, position, 0, successors.size - 1, successors.size});
@@ -193,6 +216,7 @@ static void expand_slice(u64 level, u64 blocks) {
     end_stream();
 }
 
+// Read a flag for each candidate, in the order in which they were sent, and take the known ones off the queue.
 static void drop_known() {
     std::vector<std::vector<u8>> are_new;
     for (const std::vector<RankedKey>& keys : candidates)
@@ -210,7 +234,10 @@ static void check_new(u64, u64) {
     new_ranks.resize(count);
     new_labels.resize(count);
     in_parallel(options.workers, [](u64) {
-        take_segments([](u64 at, const Origin& origin) { new_ranks[at] = origin.rank, new_labels[at] = origin.label; });
+        take_segments([](u64 at, const Origin& origin) {
+            new_ranks[at] = origin.rank;
+            new_labels[at] = origin.label;
+        });
     });
     end_level();
     in_parallel(blocks_for(count), [&](u64 block) {
@@ -232,6 +259,7 @@ static u64 count_generated(const Input& input, u64 end) {
         for (u32 label = 0; label < SPECIFICATION.labels; label++) generated_by[label] += input.generated_by[label];
         return input.generated;
     }
+    // The search ends before or within this block. Only totals are stored, so generate the successors again.
     u64 count = 0;
     for (u64 position = input.first; rank_of_state(position, 0) < end; position++) {
         if (level_number == 0) {
@@ -326,6 +354,7 @@ static void send_seen() {
     end_stream();
 }
 
+// Send each state's link as one word. The initial states get frames of their own.
 static void send_links() {
     std::vector<u64> words;
     for (u64 state = 0; state < distinct; state++) {
@@ -343,7 +372,11 @@ int slices_main() {
     start_budget(number_argument("memory_bytes"), 0);
     slices::block_states = number_argument("block_states");
     start_helpers(options.workers);
-    pthread_join(start_thread([](void*) -> void* { return run_or_exit(slices::serve), nullptr; }, nullptr), nullptr);
+    auto first_worker = [](void*) -> void* {
+        run_or_exit(slices::serve);
+        return nullptr;
+    };
+    pthread_join(start_thread(first_worker, nullptr), nullptr);
     _exit(0);
 }
 

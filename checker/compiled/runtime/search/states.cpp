@@ -1,4 +1,13 @@
 // The set of seen states. It has one hash table for earlier breadth-first levels, and one for the level being filled.
+//
+// Two tables let the large one be simple: it changes only between levels, so it needs neither synchronisation nor
+// ranks. Only the small one is written by several workers at once. Both use linear probing, in slots of 64-bit words:
+//
+//   earlier levels      fingerprint, [extra words], [id]
+//   level being filled  fingerprint, [extra words], [id], rank + 1
+//
+// A fingerprint of 0 marks an empty slot. The extra words exist with `--fingerprint 128` or `exact`, and the id only if
+// the graph is recorded.
 #include "states.hpp"
 
 #include <algorithm>
@@ -26,7 +35,8 @@ static u32 extra;
 // exact comparison, plus one word for the state's id if states have ids.
 static u32 payload_words;
 
-static StateId id_in(const u64* slot) { return payload_words == extra ? RESERVED_ID : StateId(slot[payload_words]); }
+static bool has_ids() { return payload_words != extra; }
+static StateId id_in(const u64* slot) { return has_ids() ? StateId(slot[payload_words]) : RESERVED_ID; }
 
 // A range of temporary state ids that one worker has reserved.
 struct IdRange {
@@ -41,7 +51,7 @@ u64 id_limit() { return ids_taken; }
 // Return the id for this worker's next new state, without consuming it.
 static StateId spare_id() {
     constexpr u64 TOGETHER = 256;
-    if (payload_words == extra) return RESERVED_ID;
+    if (!has_ids()) return RESERVED_ID;
     if (UNLIKELY(own_ids.next == own_ids.end)) {
         u64 first = __atomic_fetch_add(&ids_taken, TOGETHER, __ATOMIC_RELAXED);
         if (first + TOGETHER >= ~StateId(0)) throw Fault{FaultKind::MEMORY, "too many states for the behaviour graph"};
@@ -68,6 +78,8 @@ static void for_parts(F body) {
 
 u64 part_of(u64 fingerprint) { return fingerprint >> (64 - part_bits); }
 
+// Return the slot at which probing starts. Scaling the fingerprint to the capacity, instead of taking a remainder,
+// keeps the slots in the order of their fingerprints.
 static u64 slot_in(u64 capacity, u64 fingerprint) {
     return u64((unsigned __int128)(fingerprint << part_bits) * capacity >> 64);
 }
@@ -77,7 +89,7 @@ static u64 slot_in(u64 capacity, u64 fingerprint) {
 // different state at any time.
 INLINED static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerprint, const u64* words, bool& is_known) {
     u64 *slot = slots + slot_in(capacity, fingerprint) * width, *end = slots + capacity * width;
-    for (;; slot = slots) {
+    for (;; slot = slots) {  // wrap around; a table is never full, so this ends
         for (; LIKELY(slot != end); slot += width) {
             u64 found = __atomic_load_n(slot, __ATOMIC_ACQUIRE);
             is_known = found != 0;
@@ -191,7 +203,7 @@ void for_earlier_states(const std::function<void(const u64* known, StateId id)>&
 // partition, but may use a different number of partitions. So also save the sizes for the finest possible split, from
 // which the sizes for any other split can be summed.
 void save_seen(Saver& saver) {
-    if (saver.numbers_values && !are_extra_words_values()) return;
+    if (saver.is_first_pass && !are_extra_words_values()) return;  // fingerprints refer to no objects
     std::vector<u64> counts(MAX_PARTS);
     for_seen([&](const u64* known) { counts[known[0] >> (64 - MAX_PART_BITS)]++; });
     saver.put_items(counts);
@@ -296,9 +308,9 @@ struct LevelTable {
     // A serial number that is unique to this hash table and level. Workers reserve free slots in advance, and use this
     // number to detect that a reservation belongs to an older table.
     u64 serial;
-    LevelTable* smaller;
+    LevelTable* smaller;       // the table that this one replaced; it is freed at the end of the level
     alignas(64) u64 reserved;  // the number of slots that workers have reserved, whether filled yet or not
-    alignas(64) u64 slots[8];
+    alignas(64) u64 slots[8];  // the allocation continues for `capacity` slots
 };
 
 constexpr u64 MOVED = u64(1) << 63;  // a flag set in a hash table slot once its entry has moved to a larger table
@@ -309,6 +321,7 @@ struct alignas(64) Added {
 };
 
 // The number of free slots of a table that are reserved for this worker.
+// Counting each insertion in one shared counter would make the workers fight over its cache line.
 struct Allowance {
     u64 serial;
     u64 left;
@@ -327,7 +340,7 @@ static u32 adders;  // the number of workers; the progress thread may call `leve
 
 void start_states(u32 workers, bool gives_ids) {
     extra = extra_words();
-    payload_words = extra + gives_ids;
+    payload_words = gives_ids ? extra + 1 : extra;
     __atomic_store_n(&adders, workers, __ATOMIC_RELAXED);
     while (part_count() < u64(workers) * 8 && part_bits < MAX_PART_BITS) part_bits++;
     start_frontier(workers, gives_ids);
@@ -368,7 +381,8 @@ static bool grow_level_table(u64 part, LevelTable* table) {
     if (level_tables[part] != table) return false;
     u64 size = 0, capacity = table == nullptr ? 0 : table->capacity;
     LevelTable* made = new_level_table(next_level_capacity(capacity));
-    for (u64 i = 0; i < capacity; i++) size += move_slot(table->slots + i * level_slot_width(), made);
+    for (u64 i = 0; i < capacity; i++)
+        if (move_slot(table->slots + i * level_slot_width(), made)) size++;
     made->reserved = size;
     made->smaller = table;
     __atomic_store_n(&level_tables[part], made, __ATOMIC_RELEASE);
@@ -443,7 +457,7 @@ static Novelty lower_rank(u64* slot, u64 rank, bool& is_moved) {
         is_moved = (known & MOVED) != 0;
         if (is_moved || known <= rank + 1) return Novelty::LATER;
     } while (!__atomic_compare_exchange_n(rank_in(slot), &known, rank + 1, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
-    supersede_state(known - 1);
+    supersede_state(known - 1);  // the state is already queued at its old rank
     return Novelty::EARLIER;
 }
 
@@ -460,7 +474,7 @@ static bool claim_slot(u64* slot, const StateKey& known, Origin& origin) {
         return false;
     GIVE_WAY;
     for (u32 i = 0; i < extra; i++) slot[i + 1] = known.words[i];
-    if (payload_words != extra) slot[payload_words] = own_ids.next++;
+    if (has_ids()) slot[payload_words] = own_ids.next++;
     __atomic_store_n(slot, known.fingerprint, __ATOMIC_RELEASE);
     return true;
 }
@@ -477,12 +491,15 @@ static Novelty put_in(LevelTable* table, const StateKey& known, Origin& origin, 
             return lower_rank(slot, origin.rank, is_moved);
         }
         if (claim_slot(slot, known, origin)) return Novelty::NEW;
+        // Either the table has grown, or another worker has taken the slot. In that case, wait for its fingerprint and
+        // probe again, because it may be inserting this very state.
         is_moved = __atomic_load_n(rank_in(slot), __ATOMIC_RELAXED) == MOVED;
         if (is_moved) return Novelty::LATER;
         for (Backoff backoff; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) backoff.wait();
     }
 }
 
+// Insert a state into its partition, which grows as needed.
 static Novelty put_rank(u64 part, const StateKey& known, Origin& origin) {
     for (;;) {
         LevelTable* table = __atomic_load_n(&level_tables[part], __ATOMIC_ACQUIRE);
@@ -508,10 +525,12 @@ Novelty add_state(const StateKey& known, Origin& origin, const V* state) {
 bool is_found_at(u64 fingerprint, u64 rank) {
     LevelTable* table = level_tables[part_of(fingerprint)];
     if (table == nullptr) return false;
-    u64 at = slot_in(table->capacity, fingerprint);
-    for (u64* slot; *(slot = table->slots + at * level_slot_width()) != 0; at = at + 1 == table->capacity ? 0 : at + 1)
+    // With extra words, several states can have this fingerprint. The rank tells them apart.
+    for (u64 at = slot_in(table->capacity, fingerprint);; at = (at + 1) % table->capacity) {
+        u64* slot = table->slots + at * level_slot_width();
+        if (slot[0] == 0) return false;
         if (slot[0] == fingerprint && rank_of(slot) == rank) return true;
-    return false;
+    }
 }
 
 u64 rank_found(u64 fingerprint, const u64* words) {
@@ -553,12 +572,13 @@ std::vector<RankedKey> sorted_level_keys(u64 part) {
     if (level_tables[part] == nullptr) return keys;
     note_allocation(level_tables[part]->reserved * sizeof(RankedKey));
     keys.reserve(level_tables[part]->reserved);
-    for_level_slots(part, [](u64) {}, [&](u64* slot) {  // an insertion sort, since the slots are nearly in order
+    auto insert = [&](u64* slot) {  // an insertion sort, since the slots are nearly in order
         const RankedKey key{slot[0], extra == 0 ? 0 : slot[1], rank_of(slot)};
         RankedKey* at = &keys.emplace_back();
         for (; at != keys.data() && key < at[-1]; at--) *at = at[-1];
         *at = key;
-    });
+    };
+    for_level_slots(part, [](u64) {}, insert);
     return keys;
 }
 
@@ -584,6 +604,7 @@ static void renew_level_table(u64 part, u64 size) {
     }
 }
 
+// Move one partition of the new level into the table of earlier levels. No other worker touches either partition.
 static void merge_part(u64 part) {
     if (level_tables[part] == nullptr) return;
     u64 size = 0, count = 0;
@@ -605,10 +626,7 @@ static void merge_part(u64 part) {
 void begin_merging_level(u64 last_rank) {
     last_merged_rank = last_rank;
     next_part = 0;
-    for (u32 worker = 0; worker < adders; worker++)
-        __atomic_store_n(&added[worker].states, 0, __ATOMIC_RELAXED);
+    for (u32 worker = 0; worker < adders; worker++) __atomic_store_n(&added[worker].states, 0, __ATOMIC_RELAXED);
 }
 
-void merge_level() {
-    for_parts(merge_part);
-}
+void merge_level() { for_parts(merge_part); }

@@ -1,8 +1,9 @@
 // The seen set. It consists of a table of earlier levels, which is read-only while a level is explored, and a table of
-// the level being filled, which also stores the least rank at which each state was found.  A rank packs the parent's
-// position in its level and the state's position among the parent's successors into one word. Ranks give the order in
-// which a single worker would generate states. The discovery with the least rank wins, whichever worker gets there
-// first. So counts, depth and counterexamples do not depend on the number of workers.
+// the level being filled, which also stores the least rank at which each state was found.
+//
+// A rank packs the parent's position in its level and the state's position among the parent's successors into one word.
+// Ranks give the order in which a single worker would generate states. The discovery with the least rank wins,
+// whichever worker gets there first. So counts, depth and counterexamples do not depend on the number of workers.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,16 @@
 // Checks successors in batches, and records violations and evaluation errors.
+//
+// Most successors are duplicates, and a lookup in the seen set misses the processor's cache. So `check_pending` takes a
+// whole batch through a series of filters, the cheapest first:
+//
+//   identify    Test the constraints, compute the fingerprint, and drop what is in this worker's small cache of recent
+//               fingerprints. Action properties are checked here, because they also apply to a step into a known state.
+//   drop_known  Drop what is in the seen set. The slots for the whole batch are prefetched first.
+//   admit       Add what is left to the seen set and the queue, and check the invariants.
+//
+// Where no evaluation can tell the difference, work is put off until a state has proved to be new: testing its
+// constraints, and interning its values. `start_successor_checks` decides that. An ordered search uses the same filters
+// on one successor at a time, and checks action properties last, as the interpreter does.
 #include "successor_checks.hpp"
 
 #include <pthread.h>
@@ -39,17 +51,17 @@ __thread bool tests_constraints_first;
 
 static void count_constraint_test(bool holds) {
     constraint_trial.tested++;
-    constraint_trial.outside += !holds;
+    if (!holds) constraint_trial.outside++;
 }
 
 // Decide, between two batches, whether this worker should test the constraints before interning.
 static void update_constraint_trial() {
     ConstraintTrial& own = constraint_trial;
     if (own.tested < TRIAL_LENGTH) return;
-    bool are_most = may_test_constraints_first && own.outside > own.tested / 2;
+    bool are_most_outside = may_test_constraints_first && own.outside > own.tested / 2;
     if (tests_constraints_first)
-        own.tests_left = are_most ? own.tests_left - std::min(own.tests_left, own.tested) : 0;
-    else if (are_most && interned_count - own.interned_before > own.tested / 2)
+        own.tests_left = are_most_outside ? own.tests_left - std::min(own.tests_left, own.tested) : 0;
+    else if (are_most_outside && interned_count - own.interned_before > own.tested / 2)
         own.tests_left = BYPASS_LOOKUPS;
     tests_constraints_first = own.tests_left != 0;
     own = ConstraintTrial{0, 0, interned_count, own.tests_left};
@@ -78,6 +90,7 @@ void stop_after(u64 position) {
     pthread_mutex_unlock(&findings_lock);
 }
 
+// Record a finding with a copy of its state, which is in a buffer that will be reused.
 static void note(Finding finding, const V* state) {
     if (state != nullptr) {
         intern_deferred(state);
@@ -93,7 +106,7 @@ static void note(Finding finding, const V* state) {
 }
 
 void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault) {
-    note(Finding{what, rank_of_state(position, ordinal), 0, 0, 0, false, 0, nullptr, fault}, nullptr);
+    note(Finding{.what = what, .rank = rank_of_state(position, ordinal), .fault = fault}, nullptr);
 }
 
 // --- checking --------------------------------------------------------------------------------------------------------
@@ -102,22 +115,24 @@ void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault)
 struct Candidate {
     const V* before;
     const V* state;
-    u64 rank;
-    u32 label;
-    bool is_inside;
-    bool is_known;  // true if the state was already found earlier in the search order
-    u64 fingerprint;
-    const u64* words;  // the words that identify the state besides its fingerprint, or null
-    u64 index;         // the state's index in the buffer `successors`
+    u64 rank = 0;
+    u32 label = 0;
+    bool is_inside = false;  // true if it satisfies the constraints, or if their test is put off
+    bool is_known = false;   // true if the state was already found earlier in the search order
+    u64 fingerprint = 0;
+    const u64* words = nullptr;  // the words that identify the state besides its fingerprint, or null
+    u64 index = 0;               // the state's index in the buffer `successors`
 };
 
 static bool has_any(PredicateKind kind) { return SPECIFICATION.predicate_counts[kind] != 0; }
 
+// Set `unchanged_words`, which lets generated code skip conjuncts that held in the parent. A search that continues
+// after violations cannot use that, because the parent may violate them.
 static void find_unchanged_words(const Candidate& candidate) {
     u64 unchanged = 0;
     if (!keeps_going && candidate.before != nullptr)
         for (u32 i = std::min(SPECIFICATION.words, 63u); i-- > 0;)
-            unchanged = 2 * unchanged + same(candidate.before[i], candidate.state[i]);
+            unchanged = unchanged << 1 | u64(same(candidate.before[i], candidate.state[i]));
     unchanged_words = unchanged;
 }
 
@@ -141,16 +156,14 @@ static bool is_inside(const Candidate& candidate) {
     return holds;
 }
 
-static Finding finding_of(Found what, const Candidate& candidate, u8 phase, int index) {
-    return Finding{what,
-                   candidate.rank,
-                   phase,
-                   index,
-                   candidate.label,
-                   phase == 0 && candidate.is_inside,
-                   candidate.fingerprint,
-                   nullptr,
-                   Fault{FaultKind::EVALUATION, ""}};
+static Finding finding_of(Found what, const Candidate& candidate, Phase phase, int index) {
+    return Finding{.what = what,
+                   .rank = candidate.rank,
+                   .phase = phase,
+                   .index = index,
+                   .label = candidate.label,
+                   .is_stored = phase == Phase::STATE && candidate.is_inside,
+                   .fingerprint = candidate.fingerprint};
 }
 
 // Return the index of the first violated predicate, or -1. If the search continues after violations, record each one
@@ -169,19 +182,17 @@ static int broken_predicate(PredicateKind kind, const Candidate& candidate, F te
 
 static void check_state(const Candidate& candidate) {
     find_unchanged_words(candidate);
-    int broken = broken_predicate(INVARIANTS, candidate, [&](const u8* skipped) {
-        return SPECIFICATION.invariants(candidate.state, skipped);
-    });
+    int broken = broken_predicate(
+        INVARIANTS, candidate, [&](const u8* skipped) { return SPECIFICATION.invariants(candidate.state, skipped); });
     unchanged_words = 0;
     if (broken >= 0) {
-        note(finding_of(Found::INVARIANT, candidate, 0, broken), candidate.state);
+        note(finding_of(Found::INVARIANT, candidate, Phase::STATE, broken), candidate.state);
         return;
     }
     if (candidate.before != nullptr) return;
-    broken = broken_predicate(INITIAL, candidate, [&](const u8* skipped) {
-        return SPECIFICATION.initial(candidate.state, skipped);
-    });
-    if (broken >= 0) note(finding_of(Found::INITIAL, candidate, 0, broken), candidate.state);
+    broken = broken_predicate(INITIAL, candidate,
+                              [&](const u8* skipped) { return SPECIFICATION.initial(candidate.state, skipped); });
+    if (broken >= 0) note(finding_of(Found::INITIAL, candidate, Phase::STATE, broken), candidate.state);
 }
 
 static void check_step(const Candidate& candidate) {
@@ -190,40 +201,42 @@ static void check_step(const Candidate& candidate) {
         return SPECIFICATION.steps(candidate.before, candidate.state, skipped);
     });
     in_step = false;
-    if (broken >= 0) note(finding_of(Found::ACTION, candidate, 1, broken), candidate.state);
+    if (broken >= 0) note(finding_of(Found::ACTION, candidate, Phase::STEP, broken), candidate.state);
 }
 
-bool is_in_model(const V* before, const V* state) {
-    return is_inside(Candidate{before, state, 0, 0, false, false, 0, nullptr, 0});
-}
+bool is_in_model(const V* before, const V* state) { return is_inside(Candidate{before, state}); }
 
 bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state) {
-    const Candidate candidate{before, state, rank, label, false, false, 0, nullptr, 0};
+    const Candidate candidate{before, state, rank, label};
     if (checks_state) check_state(candidate);
     if (before != nullptr) check_step(candidate);
     return findings.empty();
 }
 
-COLD static void note_fault(const Candidate& candidate, u8 phase, const Fault& fault) {
+COLD static void note_fault(const Candidate& candidate, Phase phase, const Fault& fault) {
+    // The exception has skipped the code that resets these.
     depth = 0;
     unchanged_words = 0;
     in_step = false;
-    Finding finding = finding_of(Found::EXAMINATION_FAULT, candidate, phase, 0);
+    Finding finding = finding_of(Found::CHECK_FAULT, candidate, phase, 0);
     finding.fault = fault;
     note(finding, candidate.state);
 }
 
+// Run `check`, and give what it prints its place in the output. If it fails, record the error and return false.
 template <class F>
-static bool without_fault(const Candidate& candidate, u8 phase, F examine) {
+static bool try_check(const Candidate& candidate, Phase phase, F check) {
     bool has_value = true;
     try {
-        examine();
+        check();
     } catch (const Fault& fault) {
         note_fault(candidate, phase, fault);
         has_value = false;
     }
-    bool is_stored = phase == 0 && candidate.is_inside;
-    note_output(candidate.rank, phase == 0 ? Stage::STATE : Stage::STEP, is_stored ? candidate.fingerprint : 0);
+    if (phase == Phase::STATE)
+        note_output(candidate.rank, Stage::STATE, candidate.is_inside ? candidate.fingerprint : 0);
+    else
+        note_output(candidate.rank, Stage::STEP);
     return has_value;
 }
 
@@ -258,14 +271,14 @@ void note_expanded(u64 position, u64 fingerprint) {
 
 // A batch of successors. They are looked up together, so that their table slots can be prefetched.
 struct Pending {
-    V* befores;
-    u64 size;
+    V* befores;  // copies of the expanded states
+    u64 size;    // the number of expanded states
     Expanded states[BATCH];
     u32 checked[128];  // a hash table of the indices of recent successors whose action properties were already checked
     u64 capacity;
     // `candidates`, `ids` and `recent_slots` each have room for all successors of the batch.
     Candidate* candidates;
-    StateId* ids;
+    StateId* ids;       // for the graph: the id of each successor, or NO_ID if it violates a constraint
     u32* recent_slots;  // each successor's slot in the cache of recent fingerprints, or Recent::SIZE if it has none
 };
 
@@ -304,6 +317,7 @@ INLINED static void fingerprint_candidate(Candidate& candidate) {
             candidate.fingerprint = fingerprint_of_symmetric_successor(candidate.before, candidate.state);
         }
     }
+    // The cache of recent fingerprints has no room for further words, so a longer key bypasses it.
     if (LIKELY(identity == Identity::WORD)) {
         candidate.is_known = recent.has(candidate.fingerprint);
         recent.add(candidate.fingerprint);
@@ -320,6 +334,7 @@ static void extend(u32*& column) {
     std::free(std::exchange(column, longer));
 }
 
+// Give the arrays of the batch as much room as the buffer `successors` has.
 static void start_pending() {
     if (pending.befores == nullptr)
         pending.befores = static_cast<V*>(new_rows(nullptr, BATCH, SPECIFICATION.words * sizeof(V) + 1));
@@ -348,11 +363,11 @@ static void expect_ids() {
 // duplicate, and still has the placeholder id AS_RECENT. So first go through the batch in order, and give each such
 // duplicate the id of its earlier occurrence.
 static void record_pending() {
-    StateId *ids = pending.ids, *recent_ids = recent.ids;
-    const u32* slots = pending.recent_slots;
+    StateId* ids = pending.ids;
     for (u64 i = 0, end = successors.size; i < end; i++) {
-        StateId id = ids[i], known = recent_ids[slots[i]];
-        recent_ids[slots[i]] = ids[i] = id & (known | -StateId(id != AS_RECENT));
+        StateId& cached = recent.ids[pending.recent_slots[i]];
+        const StateId id = ids[i], earlier = cached;
+        cached = ids[i] = id == AS_RECENT ? earlier : id;
     }
     for (u64 i = 0; i < pending.size; i++) {
         const Expanded& from = pending.states[i];
@@ -364,7 +379,7 @@ static void record_pending() {
 INLINED static Candidate candidate_at(const Expanded& from, u64 i) {
     u64 rank = rank_of_state(from.position, from.ordinal + i - from.first);
     const V* state = successors.states + i * SPECIFICATION.words;
-    return Candidate{from.before, state, rank, successors.labels[i], false, false, 0, nullptr, i};
+    return Candidate{.before = from.before, .state = state, .rank = rank, .label = successors.labels[i], .index = i};
 }
 
 // Test a successor against the constraints and compute its fingerprint. If the constraints need testing only on new
@@ -379,7 +394,7 @@ INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candida
         }
     } catch (const Fault& fault) {
         note_output(candidate.rank, Stage::CONSTRAINTS);
-        note_fault(candidate, 0, fault);
+        note_fault(candidate, Phase::STATE, fault);
         return false;
     }
     note_output(candidate.rank, Stage::CONSTRAINTS);
@@ -394,9 +409,14 @@ static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     u64 rank = rank_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
     for (u64 i = from.first; i < from.end; i++, rank++) {
         u64 fingerprint = all.fingerprints[i];
-        *end =
-            Candidate{from.before, all.states + i * words, rank, all.labels[i], true, false, fingerprint, nullptr, i};
-        end += !recent.has(fingerprint);
+        *end = Candidate{.before = from.before,
+                         .state = all.states + i * words,
+                         .rank = rank,
+                         .label = all.labels[i],
+                         .is_inside = true,
+                         .fingerprint = fingerprint,
+                         .index = i};
+        end += recent.has(fingerprint) ? 0 : 1;  // the next successor overwrites a duplicate
         recent.add(fingerprint);
     }
     return end;
@@ -408,15 +428,16 @@ static bool repeats_step(const Candidate& candidate) {
     if (!SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
     u64 hash = 0;
     for (u32 i = 0; i < SPECIFICATION.words; i++) hash = (hash ^ u64(candidate.state[i])) * 0x9e3779b97f4a7c15u;
-    u32& noted = pending.checked[hash >> 57];
+    u32& noted = pending.checked[hash >> 57];  // the top 7 bits
+    // The table is never cleared, so it only suggests where to look: so many places back in the buffer.
     u64 distance = candidate.index - std::exchange(noted, u32(candidate.index));
-    bool is_of_same_state = distance - 1 < ordinal_of_rank(candidate.rank);
-    return is_of_same_state && is_same_state(candidate.state - distance * SPECIFICATION.words, candidate.state);
+    bool has_same_parent = distance >= 1 && distance <= ordinal_of_rank(candidate.rank);
+    return has_same_parent && is_same_state(candidate.state - distance * SPECIFICATION.words, candidate.state);
 }
 
 INLINED static void check_step_once(const Candidate& candidate) {
     if (has_any(STEPS) && candidate.before != nullptr && !repeats_step(candidate))
-        without_fault(candidate, 1, [&] { check_step(candidate); });
+        try_check(candidate, Phase::STEP, [&] { check_step(candidate); });
 }
 
 // Check the action properties on the steps from one state. Append each successor that may be new to an array, starting
@@ -430,7 +451,7 @@ static Candidate* identify(const Expanded from, Candidate* end) {
     expect_successors();
     for (u64 i = from.first; i < from.end && identify_one(from, i, *end); i++) {
         check_step_once(*end);
-        end += !end->is_known;
+        if (!end->is_known) end++;
     }
     return end;
 }
@@ -458,7 +479,8 @@ static bool is_checked_once() {
     return !keeps_going && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
 }
 
-static Novelty novelty_of(const Candidate& candidate) {
+// Add a successor to the seen set and the queue. One outside the constraints is never stored, so it is always new.
+static Novelty store(const Candidate& candidate) {
     if (!candidate.is_inside) return Novelty::NEW;
     Origin origin{candidate.rank, candidate.label, NO_ID};
     Novelty novelty = add_state(StateKey{candidate.fingerprint, candidate.words}, origin, candidate.state);
@@ -466,25 +488,26 @@ static Novelty novelty_of(const Candidate& candidate) {
     return novelty;
 }
 
-static void examine(Candidate& candidate) {
+// Finish checking a successor that was in no table when it was looked up.
+static void admit(Candidate& candidate) {
     if (only_new_states_count) {
         if (!tests_constraints_first) intern_deferred(candidate.state);
         candidate.is_inside = false;  // if evaluating the constraints fails, the state counts as outside the model
-        if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
+        if (!try_check(candidate, Phase::STATE, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
         if (tests_constraints_first && candidate.is_inside) intern_deferred(candidate.state);
     }
-    Novelty novelty = novelty_of(candidate);
+    Novelty novelty = store(candidate);
     if (delays_state_checks && candidate.is_inside) return;
     if (is_ordered()) in_order.held = novelty == Novelty::NEW && candidate.is_inside && candidate.before != nullptr;
     if (novelty == Novelty::NEW || (novelty == Novelty::EARLIER && !is_checked_once()))
-        without_fault(candidate, 0, [&] { check_state(candidate); });
+        try_check(candidate, Phase::STATE, [&] { check_state(candidate); });
 }
 
 void check_new_state(const V* before, const V* state, u64 rank) {
-    const Candidate candidate{before, state, rank, 0, false, false, 0, nullptr, 0};
+    const Candidate candidate{before, state, rank};
     reset(arena);
     is_checking_successor = true;
-    without_fault(candidate, 0, [&] { check_state(candidate); });
+    try_check(candidate, Phase::STATE, [&] { check_state(candidate); });
     is_checking_successor = false;
 }
 
@@ -504,7 +527,7 @@ static void check_candidates(Candidate* first, Candidate* end) {
     if (interns_new_states_only && !tests_constraints_first)
         for (Candidate* candidate = first; candidate != end; candidate++)
             for_deferred(candidate->state, prefetch_interned);
-    for (Candidate* candidate = first; candidate != end; candidate++) examine(*candidate);
+    for (Candidate* candidate = first; candidate != end; candidate++) admit(*candidate);
 }
 
 V* room_for_pending() {
@@ -515,6 +538,7 @@ V* room_for_pending() {
 void add_pending(const Expanded& expanded) { pending.states[pending.size++] = expanded; }
 u64 pending_count() { return pending.size; }
 
+// Check one successor of an ordered search. Meanwhile, `in_order` tells TLCGet and Trace which one it is.
 static void check_in_order(const Expanded& from, u64 index) {
     in_order.noted = 0;
     in_order.generated++;
@@ -565,9 +589,12 @@ void check_pending() {
 
 void start_successor_checks() {
     hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1 && !is_ordered();
+    // Duplicates must be tested against the constraints too if the result depends on the step, or if a skipped test
+    // would show: in coverage, in printed lines, or because the search continues after a violation.
     bool tests_each_step = has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;
+    // An action property reads every successor, and generated code expects the values of a state to be interned.
     interns_new_states_only = only_new_states_count && !has_any(STEPS);
     may_test_constraints_first =
         !tests_each_step && !has_any(STEPS) && !keeps_images && (only_new_states_count || !hashes_steps);
@@ -584,7 +611,7 @@ void join_round() {
 }
 
 void settle_output(u64 last_rank) {
-    bool ends_at_state = !findings.empty() && findings[0].rank == last_rank && findings[0].phase == 0;
+    bool ends_at_state = !findings.empty() && findings[0].rank == last_rank && findings[0].phase == Phase::STATE;
     send_level_output(last_rank, ends_at_state ? Stage::STATE : Stage::STEP);
 }
 
@@ -596,10 +623,10 @@ static bool is_before(const Finding& a, const Finding& b) {
 // predicate is skipped after its first violation, and another worker may since have found an earlier violation.
 static bool fails_again(const Finding& finding, bool is_initial) {
     const V* before = is_initial ? nullptr : state_at(parent_of_rank(finding.rank));
-    Candidate candidate{before, finding.state, finding.rank, finding.label, false, false, 0, nullptr, 0};
+    Candidate candidate{before, finding.state, finding.rank, finding.label};
     is_checking_successor = true;
     try {
-        if (finding.phase == 1) {
+        if (finding.phase == Phase::STEP) {
             check_step(candidate);
         } else {
             if (is_inside(candidate) && SPECIFICATION.view != nullptr) key_of_view(candidate.state);
@@ -615,9 +642,10 @@ static bool fails_again(const Finding& finding, bool is_initial) {
     }
 }
 
+// Return true if a single worker would have made this finding too. It would not have checked a state that it had seen.
 static bool is_confirmed(const Finding& finding, bool is_initial) {
     if (finding.is_stored && !is_found_at(finding.fingerprint, finding.rank)) return false;
-    if (!keeps_going || finding.what != Found::EXAMINATION_FAULT || is_ordered()) return true;
+    if (!keeps_going || finding.what != Found::CHECK_FAULT || is_ordered()) return true;
     return fails_again(finding, is_initial);
 }
 
@@ -631,7 +659,6 @@ static void move_findings() {
 Finding first_finding(bool is_initial) {
     if (is_checked_once()) move_findings();
     std::sort(findings.begin(), findings.end(), is_before);
-    while (!findings.empty() && !is_confirmed(findings[0], is_initial))
-        findings.erase(findings.begin());
+    while (!findings.empty() && !is_confirmed(findings[0], is_initial)) findings.erase(findings.begin());
     return findings.empty() ? NOTHING_FOUND : findings[0];
 }

@@ -2,30 +2,31 @@
 //
 // A violation, deadlock or evaluation error is a "finding". The search reports the finding that a single worker would
 // meet first (the one with the least rank), so later states need not be checked. A finding is discarded if its state
-// turns out to be a duplicate of an earlier one.
+// turns out to be a duplicate of an earlier one. main.cpp defines "rank" and the other terms.
 #pragma once
 
 #include "answer.hpp"
 #include "states.hpp"
 
+// What was being checked. If one successor has two findings, that of the earlier phase is reported.
+enum class Phase : u8 { STATE, STEP };
+
 struct Finding {
-    Found what;
-    u64 rank;
-    // 0 if the violation or error comes from a state predicate, 1 if from an action property. This breaks ties between
-    // two errors on the same successor.
-    u8 phase;
-    int index;  // the index of the violated predicate
-    u32 label;  // the action label; used only if evaluation order matters
+    Found what = Found::NONE;
+    u64 rank = ~u64(0);
+    Phase phase = Phase::STATE;
+    int index = 0;  // the index of the violated predicate
+    u32 label = 0;  // the action label; used only if evaluation order matters
 
     // True if the offending state was added to the seen set. In that case, this violation or error is discarded if the
     // same state was also found earlier in the search order.
-    bool is_stored;
-    u64 fingerprint;
-    V* state;
-    Fault fault;
+    bool is_stored = false;
+    u64 fingerprint = 0;
+    V* state = nullptr;
+    Fault fault = {};
 };
 
-constexpr Finding NOTHING_FOUND{Found::NONE, ~u64(0), 0, 0, 0, false, 0, nullptr, Fault{}};
+constexpr Finding NOTHING_FOUND{};
 
 extern bool interns_new_states_only;  // true if no predicate reads a duplicate state, so duplicates need no interning
 
@@ -37,7 +38,8 @@ extern bool hashes_steps;
 extern u64 stop_position;  // the states after this position in the level need not be expanded
 
 void start_successor_checks();  // call once before a search
-void stop_after(u64 position);
+void stop_after(u64 position);  // Lower `stop_position`.
+// Record a deadlock, or an error in Init or Next after it has generated `ordinal` states.
 void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault);
 
 // A round is one pass in which the workers expand the states of a level in order. A violation or error ends the round.
@@ -54,7 +56,8 @@ Finding first_finding(bool is_initial);
 bool is_in_model(const V* before, const V* state);
 bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state);
 
-// If true, a state that is added to the level may yet turn out to be known. If it is not, call `check_new_state`.
+// True in a search on disk, where a state that is new to this process may yet be known. Its invariants then wait until
+// it has been looked up, and `check_new_state` checks them.
 extern bool delays_state_checks;
 void check_new_state(const V* before, const V* state, u64 rank);
 

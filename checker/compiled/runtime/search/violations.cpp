@@ -22,7 +22,7 @@ void start_violations() {
     keeps_going = true;
     for (u32 kind = 0; kind < PREDICATE_KINDS; kind++)
         for (u32 index = 0; index < SPECIFICATION.predicate_counts[kind]; index++)
-            first[kind].push_back(Violation{PredicateKind(kind), index, NOWHERE, 0, 0, 0, nullptr, false});
+            first[kind].push_back(Violation{.kind = PredicateKind(kind), .index = index, .rank = NOWHERE});
 }
 
 u8* skipped_predicates(PredicateKind kind, u64 rank) {
@@ -33,6 +33,7 @@ u8* skipped_predicates(PredicateKind kind, u64 rank) {
     if (!keeps_going) return skipped[kind];
     for (u32 index = 0; index < count; index++) {
         const Violation& known = first[kind][index];
+        // A violation at a later rank does not count: this state may violate the predicate too, and would come first.
         skipped[kind][index] = known.is_settled || __atomic_load_n(&known.rank, __ATOMIC_RELAXED) < rank;
     }
     return skipped[kind];
@@ -100,7 +101,7 @@ void restore_violations(Loader& loader) {
         if (known.state == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
         loader.get_values(known.state, SPECIFICATION.words);
         known.is_settled = true;
-        if (renumbering.recomputes) continue;
+        if (renumbering.recomputes) continue;  // the audit finds the violations again
         if (known.index >= first[known.kind].size()) reject_checkpoint();
         settled.push_back(first[known.kind][known.index] = known);
     }

@@ -8,14 +8,14 @@
 extern bool keeps_going;
 
 struct Violation {
-    PredicateKind kind;
-    u32 index;
-    u64 rank;    // the violating state's position in the search order of its level; see states.hpp
-    u64 parent;  // the number of the violating state's parent, or NO_STATE
-    u64 level;
-    u32 label;  // the action that led to the state
-    V* state;
-    bool is_settled;
+    PredicateKind kind = INVARIANTS;
+    u32 index = 0;
+    u64 rank = 0;    // the violating state's position in the search order of its level; see states.hpp
+    u64 parent = 0;  // the number of the violating state's parent, or NO_STATE
+    u64 level = 0;
+    u32 label = 0;  // the action that led to the state
+    V* state = nullptr;
+    bool is_settled = false;  // true once its level is finished; until then, an earlier violation may replace it
 };
 
 void start_violations();

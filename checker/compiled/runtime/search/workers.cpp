@@ -15,6 +15,7 @@ static u32 worker_total;
 __thread u32 worker_index;
 u64* all_hits;
 
+// One more counter is allocated, because `calloc` may return null for none.
 u64* no_hits() { return static_cast<u64*>(std::calloc(SPECIFICATION.points * 2 + 1, sizeof(u64))); }
 
 void merge_hits() {
@@ -62,7 +63,7 @@ void run_on(u32 workers, void (*body)(u32 worker)) {
     }
     work = body;
     working = workers;
-    barrier.wait(worker_total);
+    barrier.wait(worker_total);  // releases the helpers; those that are not needed go straight to the next barrier
     body(0);
     barrier.wait(worker_total);
 }

@@ -1,5 +1,5 @@
-// Sets stored as bits, with one bit for each possible element. A set takes one word, or several words of WORD_BITS bits
-// each.
+// Sets stored as bits, with one bit for each possible element. An element's "code" is the number of its bit. A set
+// takes one word, or several words of WORD_BITS bits each.
 #pragma once
 
 #include "value.hpp"
@@ -17,24 +17,33 @@ constexpr Bits<2> bits(u64 a, u64 b) { return Bits<2>{{a, b}}; }
 constexpr Bits<3> bits(u64 a, u64 b, u64 c) { return Bits<3>{{a, b, c}}; }
 constexpr Bits<4> bits(u64 a, u64 b, u64 c, u64 d) { return Bits<4>{{a, b, c, d}}; }
 
-#define EACH_WORD(expression)                                             \
-    {                                                                     \
-        Bits<N> made;                                                     \
-        { constexpr u32 i = 0; made.words[i] = expression; }              \
-        { constexpr u32 i = 1; made.words[i] = expression; }              \
-        if constexpr (N > 2) { constexpr u32 i = 2; made.words[i] = expression; } \
-        if constexpr (N > 3) { constexpr u32 i = 3; made.words[i] = expression; } \
-        return made;                                                      \
-    }
+// Return a bit set whose word number `i` is `expression`, from the enclosing function.
+// clang-format off
+#define RETURN_EACH_WORD(expression)                                          \
+    Bits<N> made;                                                             \
+    { constexpr u32 i = 0; made.words[i] = expression; }                      \
+    { constexpr u32 i = 1; made.words[i] = expression; }                      \
+    if constexpr (N > 2) { constexpr u32 i = 2; made.words[i] = expression; } \
+    if constexpr (N > 3) { constexpr u32 i = 3; made.words[i] = expression; } \
+    return made
+// clang-format on
 
 template <u32 N>
-INLINED Bits<N> operator&(const Bits<N>& a, const Bits<N>& b) EACH_WORD(a.words[i] & b.words[i])
+INLINED Bits<N> operator&(const Bits<N>& a, const Bits<N>& b) {
+    RETURN_EACH_WORD(a.words[i] & b.words[i]);
+}
 template <u32 N>
-INLINED Bits<N> operator|(const Bits<N>& a, const Bits<N>& b) EACH_WORD(a.words[i] | b.words[i])
+INLINED Bits<N> operator|(const Bits<N>& a, const Bits<N>& b) {
+    RETURN_EACH_WORD(a.words[i] | b.words[i]);
+}
 template <u32 N>
-INLINED Bits<N> operator~(const Bits<N>& a) EACH_WORD(~a.words[i])
+INLINED Bits<N> operator~(const Bits<N>& a) {
+    RETURN_EACH_WORD(~a.words[i]);
+}
 template <u32 N>
-INLINED void operator|=(Bits<N>& a, const Bits<N>& b) { a = a | b; }
+INLINED void operator|=(Bits<N>& a, const Bits<N>& b) {
+    a = a | b;
+}
 
 template <u32 N>
 INLINED bool is_empty(const Bits<N>& a) {
@@ -56,11 +65,16 @@ INLINED bool operator==(const Bits<N>& a, const Bits<N>& b) {
 // Return a word with only bit `at` set, or 0 if `at` lies outside the word.
 INLINED u64 bit_of_word(u64 at) { return at < WORD_BITS ? u64(1) << at : 0; }
 template <u32 N>
-INLINED Bits<N> bit_in(u64 code) EACH_WORD(bit_of_word(code - i * WORD_BITS))
+INLINED Bits<N> bit_in(u64 code) {
+    RETURN_EACH_WORD(bit_of_word(code - i * WORD_BITS));
+}
 
 template <u32 N>
-INLINED bool has_bit(const Bits<N>& a, u64 code) { return !is_empty(a & bit_in<N>(code)); }
+INLINED bool has_bit(const Bits<N>& a, u64 code) {
+    return !is_empty(a & bit_in<N>(code));
+}
 
+// Return the code of an integer among `count` consecutive ones from `low`. Any other gets a code that no set has.
 INLINED u64 code_or_none(i64 number, i64 low, u64 count) {
     u64 code = u64(number) - u64(low);
     return code < count ? code : ~u64(0);

@@ -1,4 +1,9 @@
-// Selects the probes of a pruned choice, and enumerates what remains. interpreted/choices.py does the same.
+// Selects the probes of a pruned choice, and enumerates what remains. choices.hpp explains the idea, and
+// interpreted/choices.py does the same.
+//
+// A `Choice` is itself the generator of its probes. Each call of `advance` records whether the last probe was accepted,
+// and the final call draws the conclusion. A probe must satisfy all earlier conjuncts: TLC would not evaluate this
+// conjunct on any other value, and it might fail there.
 #include "choices.hpp"
 
 #include <algorithm>
@@ -31,7 +36,10 @@ T* cleared(u64 count) {
     return static_cast<T*>(std::memset(allocate((count + 1) * sizeof(T)), 0, (count + 1) * sizeof(T)));
 }
 
-// A choice of a function, record or tuple. Each probe satisfies all earlier conjuncts.
+// A choice of a function, record or tuple, treated as a constraint satisfaction problem. Each key is a variable
+// (`Factor`). A conjunct that reads one key removes values from that factor. One that reads several keys leaves a
+// `Table` of the combinations that it accepts. Backtracking (`find_row`) finds both the probes and the remaining
+// elements.
 class FunctionChoice final : public Choice {
 public:
     // The values at position i come from `sets[i * stride]`.
@@ -57,7 +65,12 @@ public:
 
     bool advance() {
         if (is_over) return false;
-        if (probed != nullptr && is_started) outcomes[probed->entry() = std::exchange(is_accepted, false)] = true;
+        if (probed != nullptr && is_started) {
+            probed->entry() = is_accepted;
+            some_accepted |= is_accepted;
+            some_rejected |= !is_accepted;
+            is_accepted = false;
+        }
         if (find_row()) return true;
         if (probed != nullptr) conclude(*probed);
         is_over = true;
@@ -68,8 +81,8 @@ private:
     struct Table;
     struct Factor {
         const Object* values;
-        u32* allowed;  // the indices of the values that remain
-        u32 count, at;
+        u32* allowed;   // the indices of the values that remain
+        u32 count, at;  // their number, and the current one
         u32 level;      // the 1-based place in `order`, or 0
         Table* checks;  // the tables whose other factors all come earlier in `order`
         u32 index() const { return allowed[at]; }
@@ -79,9 +92,11 @@ private:
     struct Table {
         Factor** factors;
         u32 count;
-        bool* entries;
-        Table *earlier, *next_check;
+        bool* entries;      // one for each combination
+        Table* earlier;     // the next in the list `tables`
+        Table* next_check;  // the next in a factor's list `checks`
 
+        // Return the entry for the factors' current values.
         bool& entry() const {
             u64 at = 0;
             for (u32 i = 0; i < count; i++) at = at * factors[i]->values->size + factors[i]->index();
@@ -89,14 +104,15 @@ private:
         }
     };
 
-    const Object* shape;
+    const Object* shape;  // a function with the right domain
     Factor* factors;
     // The factors in the order of backtracking. One row is found for each combination of the first `varied`.
     Factor** order;
     u32 levels = 0, varied = 0;
-    Table *tables = nullptr, *probed = nullptr;
+    Table* tables = nullptr;  // the tables of the earlier conjuncts
+    Table* probed = nullptr;  // the table that the current probes fill, or null during the final loop
     bool is_started = false, is_over = false;
-    bool outcomes[2] = {};  // whether some probe was rejected, and whether some probe was accepted
+    bool some_accepted = false, some_rejected = false;  // among the current probes
 
     void restart() {
         for (Factor* factor = factors; factor != factors + shape->size; factor++) {
@@ -105,9 +121,10 @@ private:
         }
         levels = 0;
         probed = nullptr;
-        is_started = is_over = outcomes[0] = outcomes[1] = false;
+        is_started = is_over = some_accepted = some_rejected = false;
     }
 
+    // Return a factor's place in `order`, and append it if it has none.
     u32 level_of(Factor& factor) {
         if (factor.level == 0) {
             order[levels++] = &factor;
@@ -116,6 +133,8 @@ private:
         return factor.level;
     }
 
+    // The factors that are in `order` now are the varied ones. Append the other factors that some table constrains, and
+    // attach each table to its last factor, so that it is tested as soon as all its factors have values.
     Generator* schedule_checks() {
         varied = levels;
         for (Table* table = tables; table != nullptr; table = table->earlier) {
@@ -130,7 +149,7 @@ private:
         restart();
         for (u32 i = 0; i < count; i++)
             if (i64 position = position_of(value_of(shape), keys[i]); position >= 0) level_of(factors[position]);
-        if (levels == shape->size) return close();
+        if (levels == shape->size) return close();  // the conjunct reads all keys, so probing would save nothing
         u64 size = 1;
         for (u32 i = 0; i < levels; i++)
             if ((size *= order[i]->values->size) > MAX_PROBES && i > 0) return close();
@@ -145,6 +164,8 @@ private:
         return schedule_checks();
     }
 
+    // Backtrack to the next combination of the varied factors that all tables allow. The other factors need only one
+    // solution, so the search resumes at the last varied one.
     bool find_row() {
         bool is_allowed = !std::exchange(is_started, true);
         for (u32 level = is_allowed ? 0 : varied;;) {
@@ -161,9 +182,10 @@ private:
         }
     }
 
+    // Apply what the probes of one conjunct have shown.
     void conclude(Table& table) {
-        if (!outcomes[true]) return reject_all();
-        if (!outcomes[false]) return;
+        if (!some_accepted) return reject_all();
+        if (!some_rejected) return;
         is_pruned = true;
         if (table.count > 1) {
             tables = &table;
@@ -188,7 +210,8 @@ struct SubsetsOfSizes : SubsetElements {
     }
 };
 
-// A choice of a subset. Each element of the base is required, optional or excluded, and some sizes are excluded.
+// A choice of a subset. Each element of the base is required (FIXED), optional (FREE) or excluded (OUT), and some sizes
+// are excluded.
 class SubsetChoice final : public Choice {
 public:
     SubsetChoice(V all, Object* members) : Choice(all), base(members), count(members->size) {
@@ -201,16 +224,19 @@ public:
         is_probed = cleared<bool>(count + 1);
     }
 
-    // Probe number i has the size i, or it differs in element i from the least or greatest subset. That subset is probe
-    // number `count`.
+    // Build probe number `at`. For a conjunct that reads the SIZE, it is a subset of that size. For any other, probe
+    // number `count` is a reference: the least subset for MEMBERS, and otherwise the greatest. Probe number i differs
+    // from the reference in element i, so comparing their results tells what the conjunct thinks of that element.
     V element() const {
         Object* made = new_object(SET, count);
-        u64 size = 0, more = reads == SIZE ? at - number_of(places, FIXED) : reads == MEMBERS ? 0 : count;
+        u64 size = 0, more = count;  // `more` is the number of optional elements to add
+        if (reads == SIZE) more = at - number_of(places, FIXED);
+        if (reads == MEMBERS) more = 0;
         for (u32 i = 0; i < count; i++) {
-            bool is_added = places[i] == FREE && more > 0;
-            more -= is_added;
-            if ((is_added || places[i] == FIXED) != (reads != SIZE && i == at))
-                made->items()[size++] = base->items()[i];
+            const bool is_added = places[i] == FREE && more > 0;
+            if (is_added) more--;
+            const bool is_flipped = reads != SIZE && i == at;
+            if ((is_added || places[i] == FIXED) != is_flipped) made->items()[size++] = base->items()[i];
         }
         made->size = u32(size);
         return value_of(made);
@@ -227,9 +253,12 @@ public:
 private:
     enum Place : u8 { FREE, FIXED, OUT };
     Object* base;
-    u32 count, at = 0;
-    Place* places;
-    bool *sizes, *is_probed, *accepted = nullptr;
+    u32 count;                 // the size of the base
+    u32 at = 0;                // the number of the current probe, which counts down
+    Place* places;             // for each element of the base
+    bool* sizes;               // for each size: true if it is still allowed
+    bool* is_probed;           // for each probe: true if it is needed
+    bool* accepted = nullptr;  // for each probe: its result
     Reads reads = KEYS;
 
     u32 number_of(const Place* all, Place place) const { return u32(std::count(all, all + count, place)); }
@@ -244,6 +273,7 @@ private:
         }
         is_probed[count] = true;
         if (reads == SIZE) std::copy_n(sizes, count + 1, is_probed);
+        // Probes flip one element at a time, which says nothing about a conjunct that tests two optional ones.
         return reads == KEYS && std::count(is_probed, is_probed + count, true) > 1 ? close() : this;
     }
 
@@ -254,6 +284,7 @@ private:
             is_open = false;  // the required element that fails may have hidden an error of an optional one
             return;
         }
+        // An element whose flip changes the result is decided: it must be as in the probe that was accepted.
         Place *changed = cleared<Place>(count), decided = holds && reads != MEMBERS ? FIXED : OUT;
         for (u32 i = 0; i < count; i++) changed[i] = is_probed[i] && accepted[i] != holds ? decided : places[i];
         if (!holds && std::equal(places, places + count, changed)) return reject_all();

@@ -29,7 +29,7 @@ bool is_injective(V function) {
         const Object* range = object_of(range_set(function));
         if (!(range->flags & UNORDERED)) return range->size == object->size;
     }
-    for (u32 i = is_record_set; i < object->size; i++)
+    for (u32 i = is_record_set ? 1 : 0; i < object->size; i++)  // a record set's first item is its field names
         for (u32 j = i + 1; j < object->size; j++)
             if (equal(object->items()[i], object->items()[j])) return false;
     return true;
@@ -38,7 +38,7 @@ bool is_injective(V function) {
 V anti_function(V function) {
     const Object* object = object_of(as_function(function));
     Object* made = FunctionBuilder(range_set(function)).object;
-    for (u32 i = object->size; i-- > 0;)
+    for (u32 i = object->size; i-- > 0;)  // backwards, so that the least key with a value wins
         made->items()[position_of(value_of(made), object->items()[i])] = key_of(object, i);
     return value_of(made);
 }
@@ -132,7 +132,7 @@ static V without_index(V sequence, i64 index) {
     if (index == 0) return sequence;
     const Object* object = sequence_object(sequence);
     Object* made = new_object(SEQUENCE, object->size - 1);
-    for (u32 i = 0; i < made->size; i++) made->items()[i] = object->items()[i + (i + 1 >= index)];
+    for (u32 i = 0; i < made->size; i++) made->items()[i] = object->items()[i + 1 < index ? i : i + 1];
     return value_of(made);
 }
 
@@ -164,6 +164,7 @@ NOINLINE static V from_units(const V* units, u64 size, bool is_text) {
     return string_of(bytes, size);
 }
 
+// Return true for a byte of UTF-8 that is not the first of its character.
 static bool continues_character(V byte) { return (int_of(byte) & 0xc0) == 0x80; }
 
 NOINLINE static u32 common_length(const V* a, const V* b, u32 most) {
@@ -259,6 +260,7 @@ static i64 natural_number(V v) {
     return int_of(v);
 }
 
+// Flip the bits up to the highest one that is set.
 i64 bitwise_not(V a) { return number(a) <= 0 ? 0 : int_of(a) ^ i64(~u64(0) >> __builtin_clzll(u64(int_of(a)))); }
 
 i64 shift_right(V a, V places) {

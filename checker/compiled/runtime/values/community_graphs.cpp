@@ -129,6 +129,7 @@ V connected_components(V graph) {
     return components.set();
 }
 
+// Return the transitive closure of a relation. Despite the operator's name, this searches from each node.
 V warshall(V pairs) {
     using namespace community_graphs;
     Collector nodes, closure;
@@ -147,6 +148,8 @@ V warshall(V pairs) {
     return closure.set();
 }
 
+// Sort a log so that each entry follows all that its vector clock says it has seen. The nodes take turns to add their
+// next entry, if it is ready.
 V causal_order(V log, Op* clock, Op* node, Op* domain) {
     using namespace community_graphs;
     enum Field { OWNER, TIME, INDEX, CLOCK };

@@ -28,6 +28,7 @@ void compress(u64* state, const u64* block, u64 bytes_so_far, bool is_last) {
             u32 slope = i / 4;  // four columns, then four diagonals
             u64 &a = v[i % 4], &b = v[4 + (i + slope) % 4];
             u64 &c = v[8 + (i + 2 * slope) % 4], &d = v[12 + (i + 3 * slope) % 4];
+            // This is the mixing function G of section 3.1.
             d = rotated(d ^ (a += b + block[order >> 60]), 32);
             b = rotated(b ^ (c += d), 24);
             d = rotated(d ^ (a += b + block[order >> 56 & 15]), 16);

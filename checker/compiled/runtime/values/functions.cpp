@@ -1,4 +1,8 @@
 // Functions, sequences and records.
+//
+// Applying a function is the most common operation of all, so it has a fast path without any search
+// (`direct_position`). Several functions here call `member` and ignore its result. They do so for its error: where TLC
+// would fail to compare a key with a domain, we must fail too.
 #include "functions.hpp"
 
 #include <initializer_list>
@@ -52,7 +56,7 @@ static i64 search_pair(const Domain* domain, V pair, V first, V second) {
 }
 
 NOINLINE i64 search_domain(const Domain* domain, V key) {
-    if (domain->lookup == BY_PLACE) return -1;
+    if (domain->lookup == BY_PLACE) return -1;  // the caller has found the key to be out of range
     if (domain->lookup == BY_RANGE) return offset_in(domain, key) < domain->span ? i64(offset_in(domain, key)) : -1;
     if (is_kind(key, SEQUENCE) && object_of(key)->size == 2) {
         const V* items = object_of(key)->items();
@@ -162,6 +166,7 @@ V with_item(V function, i64 position, V item) {
     if (same(before, item)) return function;
     u64 sum = 0;
     bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_canonical(item);
+    // The hash is a sum, so exchanging one term updates it.
     if (old->flags & HASHED) {
         u64 was = hash_of(before), is = hash_of(item);
         if (old->kind == SEQUENCE)

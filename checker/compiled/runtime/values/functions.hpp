@@ -6,9 +6,9 @@
 // The domain of a function that is not a sequence. Domains are interned, and their keys are in TLC's order.
 struct Domain {
     u32 size;
-    u32 number;   // a unique 32-bit identifier
-    u8 lookup;    // how a key's position is found; a value of the enum Lookup
-    u64 base;     // the 64-bit word of the least key, if the keys are scalars of one kind
+    u32 number;  // a unique 32-bit identifier
+    u8 lookup;   // how a key's position is found; a value of the enum Lookup
+    u64 base;    // the 64-bit word of the least key, if the keys are scalars of one kind
     // The size of the array `positions` if it is indexed by `key - least key` (lookup method BY_PLACE), otherwise 0.
     u64 places;
     u64 span;     // the width of the key range or, if keys are looked up by hash, the number of hash slots
@@ -19,10 +19,14 @@ struct Domain {
     // Maps each key of the domain to its 1-based position. This array is indexed either by the key's offset from the
     // least key, or by the key's hash slot.
     const u16* positions;
-    const u64** permuted;  // unused; always null
 };
 
-enum Lookup : u8 { BY_PLACE, BY_RANGE, BY_HASH, BY_SEARCH };
+enum Lookup : u8 {
+    BY_PLACE,   // the keys are scalars of one kind that lie close together, and index `positions`
+    BY_RANGE,   // the keys are many consecutive integers
+    BY_HASH,    // `positions` is a hash table
+    BY_SEARCH,  // there are too many keys for `positions`, so use binary search
+};
 
 // Return the Domain whose keys are the elements of `set`. The set must not be 1..n, and its elements must be
 // comparable.
@@ -46,7 +50,6 @@ INLINED i64 find_in(const Domain* domain, V key) {
 
 V expand_function(V function);  // Expand a lazy function into an array. Throw if the value is not a function.
 V apply_lazy(Object* function, V argument);
-i64 position_of_lazy(V function, V argument);
 [[noreturn]] COLD void not_a_function();
 [[noreturn]] COLD void outside_domain();
 
@@ -104,8 +107,8 @@ V merged_functions(V a, V b, F combine) {
         int order = i == x->size ? 1 : j == y->size ? -1 : compare(key_of(x, i), key_of(y, j));
         keys[size] = order <= 0 ? key_of(x, i) : key_of(y, j);
         values[size++] = order == 0 ? combine(x->items()[i], y->items()[j]) : order < 0 ? x->items()[i] : y->items()[j];
-        i += order <= 0;
-        j += order >= 0;
+        if (order <= 0) i++;
+        if (order >= 0) j++;
     }
     return function_of_pairs(keys, values, size);
 }

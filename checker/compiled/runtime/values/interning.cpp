@@ -1,4 +1,8 @@
 // The tables that intern values, function domains and strings.
+//
+// Successive states share nearly all their subvalues. Keeping one copy of each makes a state a few words long, and lets
+// those words be compared and cached by address. The price is that an interned value is never freed. So a search avoids
+// interning what it may not keep (see "deferred interning" below), and long simulations replace the process.
 #include "interning.hpp"
 
 #include <pthread.h>
@@ -25,7 +29,7 @@ struct Slot {
 // be reading it.
 struct Slots {
     u64 capacity;
-    Slot slots[1];
+    Slot slots[1];  // the allocation continues for `capacity` slots
 };
 
 // The mutable data of one shard of the table of interned values. It has its own cache line, away from the data that
@@ -78,6 +82,7 @@ static Object* find_interned(V v, u64 hash) {
     return table == nullptr ? nullptr : find_in(table, v, hash, at);
 }
 
+// Add a permanent object, and return it. If another worker has just added an equal one, return that instead.
 static Object* add_interned(Object* made, u64 hash) {
     Shard& shard = shards[hash >> (64 - SHARD_BITS)];
     SpinGuard held(shard.lock);
@@ -156,6 +161,7 @@ NOINLINE static V copied(Object* object, u64 hash) {
     Object* made;
     {
         PermanentScope permanent_scope;
+        // The word before the object is a cache for fingerprints; see interning.hpp.
         u64* place = static_cast<u64*>(allocate(sizeof(u64) + sizeof(Object) + size * sizeof(V)));
         *place = 0;
         made = reinterpret_cast<Object*>(place + 1);
@@ -223,6 +229,7 @@ static T* permanent_array(u64 count) {
     return static_cast<T*>(allocate(count * sizeof(T)));
 }
 
+// Each of these three functions sets up one kind of `Lookup`. The first two return false if the keys do not suit it.
 static bool index_by_range(Domain* domain) {
     const V* keys = domain->keys;
     for (u32 i = 0; i < domain->size; i++)
@@ -279,7 +286,6 @@ static Domain* make_domain(Object* set) {
     domain->size = set->size;
     domain->set = set;
     domain->keys = set->items();
-    domain->permuted = nullptr;
     u64* mixes = permanent_array<u64>(set->size);
     for (u32 i = 0; i < set->size; i++) mixes[i] = key_mix(hash_of(domain->keys[i]));
     domain->mixes = mixes;
@@ -308,6 +314,7 @@ const Domain* domain_of_keys(const V* keys, u32 size) {
 
 // --- strings and model values ----------------------------------------------------------------------------------------
 
+// Names are stored in pages that never move, so they can be read without the lock.
 constexpr u64 PAGE_OF_NAMES = 1 << 12, MAX_PAGES = 1 << 16;
 static SpinLock name_lock;
 static Name* pages[MAX_PAGES];
@@ -378,7 +385,7 @@ static bool starts_character(char byte) { return (u8(byte) & 0xc0) != 0x80; }
 i64 string_length(V string) {
     Name name = name_of(string);
     i64 length = 0;
-    for (u64 i = 0; i < name.size; i++) length += starts_character(name.text[i]);
+    for (u64 i = 0; i < name.size; i++) length += starts_character(name.text[i]) ? 1 : 0;
     return length;
 }
 

@@ -1,4 +1,8 @@
 // Packs TLA+ values into small integers ("codes"), and unpacks them.
+//
+// Unpacking builds and interns a value, which is slow, so its results are cached. A key or element that a layout does
+// not know is handled by unpacking, and applying the ordinary operator. That gives exactly the errors of an unpacked
+// state.
 #include "layouts.hpp"
 
 #include "library.hpp"
@@ -10,7 +14,7 @@
 
 // --- construction ----------------------------------------------------------------------------------------------------
 
-static u64 made = 0;
+static u64 made = 0;  // the number of layouts so far
 // If a packed value takes at most this many bits, its unpacked form is cached in an array indexed by the packed value.
 constexpr u64 TABLE_BITS = 16;
 
@@ -195,6 +199,8 @@ NOINLINE static i64 code_of_function(const Layout& layout, V v) {
     return i64(code);
 }
 
+// Return the interned copy of an object. If it has none, no enumeration lists it, so return UNSET instead of making
+// one.
 static V canonical_or_unset(V v) {
     if (is_interned(v)) return v;
     if (is_explicit(v)) return interned_like(v);

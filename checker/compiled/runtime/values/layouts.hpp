@@ -12,6 +12,7 @@
 
 enum class Form : u8 { BOOLEAN, RANGE, ENUMERATION, BIT_SET, ARRAY };
 
+// An entry of a hash table: the word of a value, and the number that stands for it.
 struct Code {
     u64 word;
     u64 code;
@@ -104,6 +105,7 @@ inline u64 code_or_last(const Layout& layout, V v) {
     return code < 0 ? layout.size : u64(code);
 }
 
+// Replace the bit field at `shift`. `ones` has a 1 for each bit of the field.
 INLINED u64 with_field(u64 code, u64 shift, u64 ones, u64 field) {
     return (code & ~(ones << shift)) | (field << shift);
 }
@@ -121,19 +123,25 @@ u64 bit_of(const Layout& layout, u64 mask, V v);
 
 // Load the bit set that starts at the given state word.
 template <u32 N>
-INLINED Bits<N> bits_at(const V* component) EACH_WORD(code_of(component[i]))
-template <u32 N>
+INLINED Bits<N> bits_at(const V* component) {
+    RETURN_EACH_WORD(code_of(component[i]));
+}
 // Load a variable's bit set. Throw if the variable is not assigned yet.
+template <u32 N>
 INLINED Bits<N> bits_given(const V* component) {
     if (UNLIKELY(is_unset(component[0]))) unassigned();
     return bits_at<N>(component);
 }
 template <u32 N>
-INLINED V word_of(const Bits<N>& mask, u32 word) { return packed(mask.words[word]); }
+INLINED V word_of(const Bits<N>& mask, u32 word) {
+    return packed(mask.words[word]);
+}
 
 V unpacked_words(const Layout& layout, const u64* words);
 template <u32 N>
-inline V unpacked(const Layout& layout, const Bits<N>& mask) { return unpacked_words(layout, mask.words); }
+inline V unpacked(const Layout& layout, const Bits<N>& mask) {
+    return unpacked_words(layout, mask.words);
+}
 
 // Pack a set into the bit set `words`. Return false if `v` is not a set that the layout can hold.
 bool write_bit_set(const Layout& layout, V v, u64* words);

@@ -1,5 +1,11 @@
-// Lazy sets: membership without expansion, cardinality by arithmetic, and enumeration in TLC's order.
+// Lazy sets: membership without expansion, cardinality by arithmetic, and enumeration in TLC's order. The table in
+// sets.hpp says what the items of each kind are.
+//
+// `[S -> T]` and `SUBSET S` are often far too large to build, and `Nat` is infinite, yet a type invariant only tests
+// membership in them. Each operation here follows TLC's class for that kind of set, including its errors. A call whose
+// result is ignored, such as `number(size)`, is made for its error.
 #include <algorithm>
+#include <utility>
 
 #include "interning.hpp"
 #include "subsets.hpp"
@@ -195,6 +201,7 @@ static bool is_finite_product(const V* sets, u64 count) {
     return true;
 }
 
+// Return true if a set can be enumerated. That is not the same as IsFiniteSet, which `is_finite_set` implements.
 bool is_finite(V v) {
     if (!is_set(v)) not_enumerable();
     Object* set = object_of(v);
@@ -340,6 +347,7 @@ struct ProductElements : Generator {
         return true;
     }
 
+    // Move to the next combination, like an odometer.
     bool count_up() {
         if (is_over) return false;
         if (!is_started) {
@@ -368,7 +376,11 @@ struct ProductElements : Generator {
 
 struct ArrayElements : Generator {
     const V *at, *end;
-    bool advance() { return at != end && at++ != nullptr; }
+    bool advance() {
+        if (at == end) return false;
+        at++;
+        return true;
+    }
     V element() const { return at[-1]; }
 };
 
@@ -432,7 +444,8 @@ static Generator* interval_elements(i64 low, i64 high) {
 // Enumerates kSubset as TLC does: by the greatest element, then by the next one, and so on.
 struct SizedSubsetElements : SubsetElements {
     bool advance() {
-        if (!is_started) return is_started = true;
+        if (!std::exchange(is_started, true)) return true;
+        // Raise the first index that has room, and reset those before it.
         for (u32 i = 0; i < size; i++) {
             if (chosen[i] + 1 == (i + 1 < size ? chosen[i + 1] : free_count)) continue;
             chosen[i]++;
@@ -444,7 +457,7 @@ struct SizedSubsetElements : SubsetElements {
 };
 
 static Generator* sized_subsets(V base, i64 size) {
-    if (size < 0 || size > cardinality(base)) return interval_elements(1, 0);
+    if (size < 0 || size > cardinality(base)) return interval_elements(1, 0);  // generates nothing
     auto* made = new (allocate(sizeof(SizedSubsetElements))) SizedSubsetElements{*subset_elements(base, size, size)};
     made->next = next_of<SizedSubsetElements>;
     made->pass = skip_elements<SizedSubsetElements>;
@@ -486,6 +499,7 @@ COLD static void expand_if_small(Object* set) {
 Generator* generator_of(V v) {
     if (!is_set(v)) not_enumerable();
     Object* set = object_of(v);
+    // An expanded set is sorted, but a loop over kSubset has an order of its own.
     if (set->kind != SIZED_SUBSETS && __atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE) != nullptr) return array(v);
     if (!is_finite(v)) not_enumerable();
     bool is_constant = (set->flags & PERMANENT) && set->kind >= SUBSET && set->kind <= PRODUCT;
@@ -562,7 +576,7 @@ Object* explicit_set(V v) {
     if (known != nullptr) return known;
     if (!is_finite(v)) not_enumerable();
     if (set->flags & PERMANENT) {
-        PermanentScope permanent_scope;
+        PermanentScope permanent_scope;  // the set will point to its expansion, which must live as long
         known = expand(set);
     } else {
         known = expand(set);

@@ -108,7 +108,8 @@ static Object* counts(V bag, i64 least) {
 
 constexpr i64 ANY_COUNT = -(i64(1) << 60);
 
-// Return the number of copies of `element` in a bag, or 0 if it is outside the bag's domain.
+// Return the number of copies of `element` in a bag, or 0 if it is outside the bag's domain. Throw if TLC cannot
+// compare it with the domain.
 static V count_of(V element, V bag, bool& is_there) {
     V function = as_function(bag);
     i64 position = position_of(function, element);
@@ -202,6 +203,7 @@ V sub_bags(V bag) {
         for (u32 i = 0; i < whole->size; i++)
             if (chosen[i] > 0) part.add(key_of(whole, i), integer(chosen[i]));
         found.add(part.function());
+        // Move to the next combination of counts, like an odometer.
         u32 at = 0;
         while (at < whole->size && chosen[at] == int_of(whole->items()[at])) chosen[at++] = 0;
         if (at == whole->size) return found.set();

@@ -19,7 +19,7 @@ V evaluated(V v);         // Evaluate `TLCEval(v)`.
 V permutations(V set);
 V sort_sequence(V sequence, Op* before);
 V to_string(V v);
-i64 text_digest(V v);  // Evaluate `TLCFP(v)`.
+i64 text_digest(V v);                    // Evaluate `TLCFP(v)`.
 bool assert_equal(V a, V b);             // Evaluate `AssertEq(a, b)`.
 bool fails(Thunk* expression);           // Implement AssertError: return true if evaluating the expression fails.
 inline V first_of(V v, V) { return v; }  // Implement TLCCache, which returns its first argument.

@@ -1,4 +1,9 @@
 // Memo tables for definitions, predicates and action expressions.
+//
+// The generator cannot know which expressions will repeat, so it memoises many, and each table finds out for itself. A
+// table belongs to one worker, and has one row for each hash, which a new entry overwrites. It starts small and grows
+// while it misses. After every TRIAL_LENGTH misses it looks at its hit rate, and if that is poor, it is bypassed for a
+// while. All this affects only speed: a miss just evaluates the expression.
 #include "memo.hpp"
 
 #include <algorithm>
@@ -24,7 +29,8 @@ INLINED static V* row_of(Memo& memo, u32 head, u32 size, Key key) {
     if (UNLIKELY(memo.misses >= memo.mask)) grow(memo, head + size);
     u64 hash = 0;
     for (u32 i = 0; i < size; i++) hash = (hash ^ u64(key(i))) * SET_SALT;
-    return memo.rows + (hash / (~u64(0) / MAX_ROWS + 1) & memo.mask) * (head + size);
+    const u64 top_bits = hash / (~u64(0) / MAX_ROWS + 1);  // the best bits of a product
+    return memo.rows + (top_bits & memo.mask) * (head + size);
 }
 
 template <class Key>
@@ -34,7 +40,11 @@ INLINED static bool is_key(const V* stored, u32 size, Key key) {
     return difference == 0;
 }
 
-static bool is_bypassed(Memo& memo) { return memo.bypass_left != 0 && memo.bypass_left-- != 0; }
+static bool is_bypassed(Memo& memo) {
+    if (memo.bypass_left == 0) return false;
+    memo.bypass_left--;
+    return true;
+}
 
 // Count a miss. After every TRIAL_LENGTH misses, start bypassing the table if it had fewer than `least_hits` hits.
 static void count_miss(Memo& memo, u32 least_hits) {
@@ -71,7 +81,10 @@ void definition_store(Memo& memo, const V* key, u32 size, V value) {
     // A larger table helps only if valid rows are being overwritten, not if rows just expire. So grow the table only if
     // at least a quarter of the overwritten rows were still valid.
     bool is_valid = u64(row[0]) == FOREVER || u64(row[0]) == epoch;
-    memo.misses += is_valid ? 3 : -u32(memo.misses != 0);
+    if (is_valid)
+        memo.misses += 3;
+    else if (memo.misses != 0)
+        memo.misses--;
     row[0] = V{is_long_lived(value) && std::all_of(key, key + size, is_long_lived) ? FOREVER : epoch};
     row[1] = value;
     copy_values(row + 2, key, size);
@@ -106,7 +119,7 @@ FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const
 }
 
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* next_state) {
-    const V* const both[] = {state, next_state};
+    const V* const both[] = {state, next_state};  // the key has each word that is read from both states
     auto key = [&](u32 i) { return both[i % 2][reads[i / 2 + 1]]; };
     return cached_test(memo, 2 * reads[0], key, [=] { return test(state, next_state); });
 }
@@ -294,6 +307,7 @@ V Rounds::run(u64 kept_bytes, V (*call)(void*), void* body, const V* elements, u
     return call(body);
 }
 
+// These are instantiated here, so that they are not compiled again with each specification.
 template V memo_lookup(MemoSite&, const V (&)[1]);
 template V memo_lookup(MemoSite&, const V (&)[2]);
 template V memo_lookup(MemoSite&, const V (&)[3]);

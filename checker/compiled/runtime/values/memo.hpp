@@ -1,6 +1,7 @@
-// Memo tables for definitions and action expressions, keyed by the words of the variables and arguments they read.  An
-// entry stays valid for ever if its key and value consist of scalars and objects that are never freed. Any other entry
-// expires when the scratch arena is reset for the next state.
+// Memo tables for definitions and action expressions, keyed by the words of the variables and arguments they read.
+//
+// An entry stays valid for ever if its key and value consist of scalars and objects that are never freed. Any other
+// entry expires when the scratch arena is reset for the next state.
 #pragma once
 
 #include "functions.hpp"
@@ -17,7 +18,6 @@ constexpr u32 MAX_DOUBLINGS = 8;
 
 constexpr u64 FIRST_ROWS = 1 << 9, MAX_ROWS = 1 << 15;
 enum Outcome : u64 { UNKNOWN, HOLDS, FAILS };
-
 
 inline bool is_long_lived(V v) { return !is_pointer(v) || (object_of(v)->flags & PERMANENT); }
 

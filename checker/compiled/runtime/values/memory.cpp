@@ -1,4 +1,8 @@
 // Arena allocation, and the functions that throw evaluation errors.
+//
+// Evaluating one state makes many short-lived values. They are allocated by advancing a pointer, and all are freed at
+// once by `reset`, which keeps the chunks for the next state. `allocate` always uses `arena`, so a scope that needs
+// other memory swaps another arena into that variable.
 #include <cstdlib>
 #include <cstring>
 

@@ -1,4 +1,8 @@
 // Equality and TLC's order of values (`compareTo` and `equals` of tlc2/value/impl).
+//
+// In TLC, `1 = "a"` is an error. So there are two equalities: `equal_values` never fails for that reason, and serves
+// tables and caches. `equal` is the TLA+ operator. When it finds two values unequal, `differ` repeats TLC's comparison
+// to see whether that fails. Shapes (shapes.hpp) usually show at once that it does not.
 #include "order.hpp"
 
 #include "sets.hpp"
@@ -40,7 +44,7 @@ bool equal_values(V a, V b) {
     if (same(a, b)) return true;
     if (!is_pointer(a) || !is_pointer(b)) return false;
     Object *x = object_of(a), *y = object_of(b);
-    if (x->flags & y->flags & INTERNED) return false;
+    if (x->flags & y->flags & INTERNED) return false;  // equal interned values have one address
     if (is_function(a)) {
         if (!is_function(b)) return false;
         x = object_of(as_function(a));
@@ -90,8 +94,7 @@ static void functions_differ(Object* a, Object* b) {
 // both sets are finite, or if both are built-in infinite sets such as Nat.
 static void require_decidable(const Object* a, const Object* b) {
     if (is_finite(value_of(a)) && is_finite(value_of(b))) return;
-    if (a->kind != INFINITE || b->kind != INFINITE)
-        fault("cannot decide whether an infinite set equals another set");
+    if (a->kind != INFINITE || b->kind != INFINITE) fault("cannot decide whether an infinite set equals another set");
 }
 
 static void sets_differ(Object* a, Object* b) {
@@ -165,6 +168,7 @@ bool equal(V a, V b) {
 
 // --- order -----------------------------------------------------------------------------------------------------------
 
+// Order the kinds of values. TLC cannot compare them, but sorting needs some consistent order.
 static int kind_rank(V v) {
     switch (tag_of(v)) {
         case MODEL: return 0;

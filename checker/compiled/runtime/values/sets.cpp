@@ -1,4 +1,12 @@
 // Explicit sets: construction, membership and set operators. Lazy operands are expanded only when necessary.
+//
+// Much of this file exists to fail where TLC fails. `1 \in {"a"}` is not FALSE but an error, because TLC cannot compare
+// the two values. So a membership test has two parts: `found_in` looks for the value, and if it is absent, `not_found`
+// checks that it could have been compared. A set of incomparable elements can still be built, and is marked UNORDERED.
+// The error comes when an operator needs its order.
+//
+// Membership is tested very often, so `member` puts per-worker caches before both parts. They are keyed by addresses,
+// and a scratch address is reused, so each entry records the `epoch` in which it is valid.
 #include "sets.hpp"
 
 #include <algorithm>
@@ -81,7 +89,7 @@ V Collector::filtered() {
     return value_of(object);
 }
 
-constexpr i64 SMALL_INTERVAL = 256;
+constexpr i64 SMALL_INTERVAL = 256;  // a longer interval stays lazy
 constexpr i64 KEPT_SEGMENTS = 64;
 static Object* segments[KEPT_SEGMENTS + 1];  // caches the sets 1..n
 
@@ -109,6 +117,7 @@ V interval(i64 low, i64 high) {
 
 // --- membership ------------------------------------------------------------------------------------------------------
 
+// Up to these sizes, a linear scan beats a binary search: if it compares values, and if it compares only their words.
 constexpr u32 SCANNED = 8;
 constexpr u32 SCANNED_BY_WORD = 256;
 
@@ -119,6 +128,7 @@ static bool is_among(V value, const Object* set) {
     typedef u32 Halves __attribute__((vector_size(16)));
     const V *items = set->items(), *end = items + set->size;
     if (set->size < 4) return std::find(items, end, value) != end;
+    // A word matches if both its halves do. The last four words are tested first, so the loop needs no remainder.
     auto matches = [value](const V* pair) {
         Words halves = Words(Halves(*reinterpret_cast<const Words*>(pair)) == Halves(Words{u64(value), u64(value)}));
         return halves & halves >> 32;
@@ -137,6 +147,7 @@ static bool can_scan_by_word(V value, const Object* set) {
 bool found_in(V value, const Object* set) {
     const V* items = set->items();
     if (set->size > SCANNED && can_scan_by_word(value, set)) {
+        // The elements of an interned set are interned, so a value that has no interned copy is not among them.
         if (is_pointer(value)) value = interned_like(value);
         return !is_unset(value) && is_among(value, set);
     }
@@ -227,6 +238,7 @@ struct SetIndex {
 
     static u8 slot_of(V value) { return u8(u64(value) * SET_SALT >> 56); }
 
+    // Count a test on the set `other`, and index that set if enough tests in a row were on it.
     void note(const Object* other) {
         asked = other == candidate ? asked + 1 : 0;
         candidate = other;
@@ -287,6 +299,8 @@ NOINLINE static bool uncached_member(V value, V set) {
             return true;
         }
         if (object->size == 0) return false;
+        // A set is sorted by kind, so if its first and last elements are scalars like the value, all are comparable
+        // with it.
         if (tag_of(items[0]) == tag_of(value) && tag_of(value) != POINTER && tag_of(value) != MODEL &&
             tag_of(items[object->size - 1]) == tag_of(value))
             return false;
@@ -299,6 +313,7 @@ bool member(V value, V set) {
     if (!is_pointer(value) || !is_pointer(set) || !is_interned(value)) return uncached_member(value, set);
     Object* object = object_of(set);
     if (object == set_index.set) return set_index.has(value);
+    // A lazy set may evaluate a predicate, and exact coverage must count each evaluation.
     bool is_cached = object->kind == SET || ((object->flags & PERMANENT) && !SPECIFICATION.counts_all);
     return is_cached ? is_interned_member(value, object) : member_slow(value, set);
 }
@@ -371,8 +386,8 @@ static Object* merged(const Object* a, const Object* b) {
     while (x != x_end && y != y_end) {
         int order = compare(*x, *y);
         *out++ = order <= 0 ? *x : *y;
-        x += order <= 0;
-        y += order >= 0;
+        x += order <= 0 ? 1 : 0;
+        y += order >= 0 ? 1 : 0;
     }
     while (x != x_end) *out++ = *x++;
     while (y != y_end) *out++ = *y++;
@@ -399,6 +414,8 @@ static const V* place_for(const Object* set, V value, bool& is_found) {
     return low;
 }
 
+// Evaluate `set \cup {value}`, the usual way to send a message. The result is often interned already, and can then be
+// found by its hash without being built.
 static V with_element(Object* set, V value) {
     if ((set->flags & INTERNED) && is_pointer(value) && is_explicit(value) && !is_interned(value)) {
         value = interned_if_known(value);
@@ -419,8 +436,10 @@ static V with_element(Object* set, V value) {
     copy_values(made->items(), set->items(), before);
     made->items()[before] = value;
     copy_values(made->items() + before + 1, place, set->size - before);
-    if (is_unordered) made->flags |= UNORDERED;
-    else if ((set->flags & (INTERNED | PLAIN)) && is_canonical(value)) made->flags |= PLAIN;
+    if (is_unordered)
+        made->flags |= UNORDERED;
+    else if ((set->flags & (INTERNED | PLAIN)) && is_canonical(value))
+        made->flags |= PLAIN;
     if (set->flags & HASHED) {
         made->sum = set->sum + element_term(hash_of(value));
         made->flags |= HASHED;

@@ -14,6 +14,7 @@ static u64 shapes[MAX_SHAPES];  // the structural hash of each shape, or 0 for a
 
 // Return the number of the shape (type structure) with this hash, adding it if needed. This is lock-free.
 static u16 number_of(u64 made_of) {
+    // If the table is crowded, give up: a value without a shape is only slower to compare.
     constexpr u64 LOOKED_AT = 64;
     for (u64 i = 0; i < LOOKED_AT; i++) {
         u64 at = (made_of + i) % MAX_SHAPES, found = __atomic_load_n(&shapes[at], __ATOMIC_ACQUIRE);

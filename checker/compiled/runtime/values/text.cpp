@@ -1,4 +1,5 @@
-// Parses, serialises and prints values.
+// Parses, serialises and prints values. text.hpp describes the format. Only our own Python code writes it, so the
+// parser checks nothing.
 #include "text.hpp"
 
 #include <charconv>
@@ -102,7 +103,7 @@ V read_value(const char*& text, bool interns) {
             V base = read_value(text, interns);
             return subsets_of_size(read_value(text), base);
         }
-        default: {
+        default: {  // 'H'
             V base = read_value(text, interns);
             return short_sequences(base, read_value(text));
         }
@@ -180,7 +181,7 @@ void write_value(Text& text, V v) {
 static void write_parts(Text& text, const char* letter, const Object* set) {
     text.add(letter);
     if (set->kind == RECORD_SET || set->kind == PRODUCT) {
-        text.add(u64(set->size - (set->kind == RECORD_SET)));
+        text.add(u64(set->kind == RECORD_SET ? set->size - 1 : set->size));  // the field names do not count
         text.add(";");
     }
     for (u32 i = 0; i < set->size; i++) write_unexpanded(text, set->items()[i]);
@@ -204,7 +205,7 @@ void write_unexpanded(Text& text, V v) {
             text.add(u64(set->detail));
             return text.add(";");
         default:
-            if (!is_finite(v)) throw Fault{FaultKind::FOREIGN, "an infinite set cannot be sent to the interpreter"};
+            if (!is_finite(v)) throw Fault{FaultKind::UNSENDABLE, "an infinite set cannot be sent to the interpreter"};
             return write_array(text, explicit_set(v), write_unexpanded);
     }
 }
@@ -226,6 +227,7 @@ static void show_string(Text& text, Name name) {
     text.add("\"");
 }
 
+// Return true if a key is an identifier, so that it can be printed as the field of a record.
 static bool is_field(V key) {
     if (tag_of(key) != STRING || name_of(key).size == 0) return false;
     Name name = name_of(key);
@@ -241,13 +243,17 @@ static bool is_field(V key) {
     return has_letter && !is_fairness;
 }
 
-static void show_items(Text& text, const char* open, const Object* object, const char* close) {
+static void show_list(Text& text, const char* open, const V* items, u64 count, const char* between, const char* close) {
     text.add(open);
-    for (u32 i = 0; i < object->size; i++) {
-        if (i > 0) text.add(", ");
-        show_value(text, object->items()[i]);
+    for (u64 i = 0; i < count; i++) {
+        if (i > 0) text.add(between);
+        show_value(text, items[i]);
     }
     text.add(close);
+}
+
+static void show_items(Text& text, const char* open, const Object* object, const char* close) {
+    show_list(text, open, object->items(), object->size, ", ", close);
 }
 
 static void show_pairs(Text& text, const Object* object) {
@@ -265,13 +271,6 @@ static void show_pairs(Text& text, const Object* object) {
         show_value(text, object->items()[i]);
     }
     text.add(is_record ? "]" : ")");
-}
-
-static void show_list(Text& text, const V* items, u64 count, const char* between) {
-    for (u64 i = 0; i < count; i++) {
-        if (i > 0) text.add(between);
-        show_value(text, items[i]);
-    }
 }
 
 static void show_record_set(Text& text, const Object* set) {
@@ -292,24 +291,21 @@ static void show_lazy_set(Text& text, const Object* set) {
     static const char* const combinations[] = {" \\cup ", " \\cap ", " \\ "};
     const V* parts = set->items();
     switch (set->kind) {
-        case INTERVAL: show_list(text, parts, 2, ".."); break;
-        case SUBSET: text.add("SUBSET "); show_value(text, parts[0]); break;
-        case FUNCTION_SET: text.add("["); show_list(text, parts, 2, " -> "); text.add("]"); break;
-        case RECORD_SET: show_record_set(text, set); break;
-        case PRODUCT: text.add("("); show_list(text, parts, set->size, " \\X "); text.add(")"); break;
-        case SEQUENCES: text.add("Seq("); show_value(text, parts[0]); text.add(")"); break;
-        case SHORT_SEQUENCES: text.add("SeqOf("); show_list(text, parts, 2, ", "); text.add(")"); break;
-        case SIZED_SUBSETS:
-            text.add("kSubset(");
-            show_value(text, parts[1]);
-            text.add(", ");
-            show_value(text, parts[0]);
-            text.add(")");
-            break;
-        case INFINITE: text.add(infinite_names[set->detail]); break;
-        case COMBINED: text.add("("); show_list(text, parts, 2, combinations[set->detail]); text.add(")"); break;
-        case UNITED: text.add("UNION "); show_value(text, parts[0]); break;
-        default: text.add("{x \\in "); show_value(text, parts[0]); text.add(" : …}");
+        case INTERVAL: return show_list(text, "", parts, 2, "..", "");
+        case SUBSET: return show_list(text, "SUBSET ", parts, 1, "", "");
+        case FUNCTION_SET: return show_list(text, "[", parts, 2, " -> ", "]");
+        case RECORD_SET: return show_record_set(text, set);
+        case PRODUCT: return show_list(text, "(", parts, set->size, " \\X ", ")");
+        case SEQUENCES: return show_list(text, "Seq(", parts, 1, "", ")");
+        case SHORT_SEQUENCES: return show_list(text, "SeqOf(", parts, 2, ", ", ")");
+        case SIZED_SUBSETS: {
+            const V arguments[] = {parts[1], parts[0]};
+            return show_list(text, "kSubset(", arguments, 2, ", ", ")");
+        }
+        case INFINITE: return text.add(infinite_names[set->detail]);
+        case COMBINED: return show_list(text, "(", parts, 2, combinations[set->detail], ")");
+        case UNITED: return show_list(text, "UNION ", parts, 1, "", "");
+        default: return show_list(text, "{x \\in ", parts, 1, "", " : …}");
     }
 }
 

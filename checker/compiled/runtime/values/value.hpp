@@ -73,9 +73,10 @@ inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 // --- faults ----------------------------------------------------------------------------------------------------------
 
 // The reasons why an evaluation can fail. EVALUATION is an error in the specification: the interpreter repeats the
-// evaluation to produce the location and message. The other kinds are specific to the compiled engine. FOREIGN means
-// that a value cannot be passed to or from the Python interpreter. CONTRADICTION means that an internal invariant is
-// broken, which is a bug in Comitia.
+// evaluation to produce the location and message. The other kinds are specific to the compiled engine. UNSENDABLE
+// means that a value cannot be passed to or from the Python interpreter. After LAYOUT (a value does not fit its packed
+// layout) or STRING (a string was created out of order), Python restarts the search with other code. CONTRADICTION
+// means that an internal invariant is broken, which is a bug in Comitia.
 enum class FaultKind : u8 {
     EVALUATION,
     INTEGER_OVERFLOW,
@@ -83,7 +84,7 @@ enum class FaultKind : u8 {
     DEPTH,
     DISK,
     LAYOUT,
-    FOREIGN,
+    UNSENDABLE,
     CHECKPOINT,
     CONTRADICTION,
     STRING
@@ -108,6 +109,7 @@ struct Fault {
 [[noreturn]] void exit_with_fault(const Fault& fault);
 
 INLINED V integer(i64 number) {
+    // The number fits if shifting it out and back restores it.
     if (UNLIKELY(((i64)((u64)number << TAG_BITS) >> TAG_BITS) != number)) overflow();
     return V{((u64)number << TAG_BITS) | INT};
 }
@@ -166,8 +168,8 @@ inline bool is_kind(V v, Kind kind) { return is_pointer(v) && object_of(v)->kind
 inline bool is_interned(V v) { return object_of(v)->flags & INTERNED; }
 inline bool is_set(V v) { return is_pointer(v) && (object_of(v)->kind == SET || object_of(v)->kind >= INTERVAL); }
 inline bool is_function(V v) {
-    return is_pointer(v) && (object_of(v)->kind == SEQUENCE || object_of(v)->kind == FUNCTION ||
-                             object_of(v)->kind == LAZY_FUNCTION);
+    return is_pointer(v) &&
+           (object_of(v)->kind == SEQUENCE || object_of(v)->kind == FUNCTION || object_of(v)->kind == LAZY_FUNCTION);
 }
 // Return true if the value is a set or function stored as an array.
 inline bool is_explicit(V v) { return is_pointer(v) && object_of(v)->kind <= FUNCTION; }
@@ -269,7 +271,8 @@ inline Object* new_object(Kind kind, u64 size) {
     return object;
 }
 
-// Copy an array of values. Most arrays are so short that calling memcpy would cost more than the copy.
+// Copy an array of values. Most arrays are so short that calling memcpy would cost more than the copy. Two overlapping
+// copies of a fixed size, which the compiler inlines, cover a range of lengths.
 INLINED void copy_values(V* to, const V* from, u64 count) {
     if (count < 2) {
         if (count == 1) *to = *from;
@@ -286,6 +289,8 @@ INLINED void copy_values(V* to, const V* from, u64 count) {
 
 // --- hashes ----------------------------------------------------------------------------------------------------------
 
+// Scramble a word, invertibly. Fingerprints are built from these functions, and released checkpoints hold fingerprints,
+// so their results must not change.
 inline u64 mix(u64 x) {
     x ^= x >> 32;
     x *= 0xd6e8feb86659fd93u;
@@ -303,9 +308,7 @@ constexpr u64 VALUE_FACTOR = 0x85ebca77c2b2ae63u;
 
 u64 compute_sum(Object* object);  // Compute and cache the sum of the elements' hashes. Lazy elements are expanded.
 
-inline u64 sum_of(Object* object) {
-    return LIKELY(object->flags & HASHED) ? object->sum : compute_sum(object);
-}
+inline u64 sum_of(Object* object) { return LIKELY(object->flags & HASHED) ? object->sum : compute_sum(object); }
 
 constexpr u64 SALTS[] = {SET_SALT, SEQUENCE_SALT, FUNCTION_SALT};
 inline u64 salt_of(u8 kind) { return SALTS[kind]; }
