@@ -50,7 +50,7 @@ def _innermost(
     """Return the innermost formula that is affected, the local names that it uses, and its definition's comment."""
     comment: str | None = None
     found = expr, scope, comment
-    while True:
+    while True:  # descend into the first part on which the two evaluators differ, and remember the last Boolean one
         for part, inner in _parts(intact, expr, scope):
             facts = intact.facts(part, inner)
             ours, theirs = intact.value(part, inner), seeded.value(part, inner)

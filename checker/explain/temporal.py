@@ -1,7 +1,10 @@
 """Explains why a behaviour violates a temporal property, and which enabled actions its loop never takes.
 
 The property is evaluated directly on the behaviour, independently of the tableau that found it. If the behaviour is a
-finite prefix, whatever depends on its continuation is unknown.
+finite prefix, whatever depends on its continuation is unknown. So truth has three values here, and None means unknown.
+
+`Behaviour.truth` evaluates a formula, and `Behaviour.reasons` follows the same cases to the parts that decide it.
+`Behaviour.fairness_notes` answers the user's next question: why may this loop go on for ever?
 """
 
 from __future__ import annotations
@@ -27,6 +30,7 @@ MAX_INSTANCES = 3
 
 
 def _any(truths: Iterable[bool | None]) -> bool | None:
+    """Return the disjunction in three-valued logic."""
     found: bool | None = False
     for truth in truths:
         if truth:
@@ -46,11 +50,13 @@ class Behaviour:
         self.evaluator, self.states, self.loop = evaluator, states, loop
 
     def _at(self, scope: Scope, index: int) -> Scope:
+        """Return a scope in which the current step is the one from state `index`. The last step closes the loop."""
         following = index + 1 if index + 1 < len(self.states) else self.loop
         successor = None if following is None else self.states[following]
         return scope._replace(current=self.states[index], next=successor, history=self.states[:index])
 
     def _future(self, index: int) -> range:
+        """Return the states from `index` on. From within the loop, all its states come again."""
         return range(index if self.loop is None else min(index, self.loop), len(self.states))
 
     def _parts(self, expr: ir.Expr, scope: Scope) -> list[tuple[ir.Expr, Scope]] | None:
@@ -64,11 +70,13 @@ class Behaviour:
         return self.evaluator.problem.levels.level_of(expr) == ir.Level.TEMPORAL
 
     def _sometimes(self, expr: ir.Expr, scope: Scope, index: int, holds: bool) -> bool | None:
+        """Test whether a formula has the value `holds` in some state from `index` on. A prefix cannot say no."""
         truths = (self.truth(expr, scope, later) for later in self._future(index))
         found = _any(truths if holds else map(_not, truths))
         return None if self.loop is None and not found else found
 
     def _unanswered(self, expr: ir.LeadsTo, scope: Scope, index: int) -> bool | None:
+        """Test whether the left side of `~>` holds at `index`, and the right side never does from then on."""
         left = self.truth(expr.left, scope, index)
         return left is not False and _not(_any([_not(left), self._sometimes(expr.right, scope, index, True)]))
 
@@ -110,7 +118,7 @@ class Behaviour:
         whole = Reason(expr.span, formula_text(expr), holds, state=index)
         if isinstance(expr, ir.Box | ir.Diamond):
             note = None
-            if isinstance(expr, ir.Box) == holds:
+            if isinstance(expr, ir.Box) == holds:  # a true [] or a false <>: any state serves as an example
                 later = len(self.states) - 1
                 note = f"{source_text(expr.expr.span)} is {str(holds).upper()} in every state from {index + 1} on"
             else:
@@ -130,6 +138,7 @@ class Behaviour:
         if operands := self._deciding(expr, scope, index, holds):
             because = [one for part, truth in operands for one in self.reasons(part, scope, index, truth)]
             return [replace(whole, because=tuple(because))] if operands_of(expr, r"\lnot") else because
+        # A false conjunction or a true disjunction needs only one witness.
         if _is_universal(expr) != holds and (parts := self._parts(expr, scope)):
             part, inner = next(one for one in parts if self.truth(*one, index) is holds)
             because = self.reasons(part, inner, index, holds)
@@ -173,6 +182,7 @@ class Behaviour:
             yield from self._conditions(*part)
 
     def _allows(self, condition: ir.Fairness | None, scope: Scope, state: State, successor: State) -> bool | None:
+        """Test whether a step counts for a fairness condition, that is, whether it satisfies `<<A>>_v`."""
         if condition is None:
             return None
         step = self.evaluator.build(ir.ActionSubscript, condition.span, True, condition.action, condition.subscript)
@@ -190,6 +200,7 @@ class Behaviour:
         for name, steps in list(untaken.items())[:MAX_NOTES]:
             covers = [(one, _any(self._allows(*one, *step[1:]) for step in steps)) for one in conditions]
             enabled = f"is enabled in state {steps[0][0] + 1} and never taken in the loop"
+            # Either no condition covers the action, or the first one that does is met without it.
             if all(truth is False for _, truth in covers):
                 span, why = self._why_unfair(conditions, steps)
                 yield FairnessNote("unfair", name, span, f"{enabled}; it is not fair: {why}")
@@ -202,7 +213,10 @@ class Behaviour:
                 elif taken is False and not condition.is_strong and self._is_interrupted(condition, scope, loop):
                     why = f"{text} does not force it, because it is not enabled all the time"
                     yield FairnessNote("weak", name, condition.span, f"{enabled}; {why}")
-        for condition, scope in conditions[:MAX_NOTES] if len(loop) == 1 else ():
+        if len(loop) > 1:
+            return
+        # The behaviour stops in one state, so say why the fair actions are disabled there.
+        for condition, scope in conditions[:MAX_NOTES]:
             if condition is not None and self._is_interrupted(condition, scope, loop):
                 reasons = why_refused(evaluator, condition.action, scope._replace(current=loop[0].current))
                 text = "does not apply: its action is disabled" + ("" if reasons else " or changes nothing")
@@ -262,7 +276,8 @@ class Behaviour:
                 name += f"({', '.join(map(brief, arguments))})" if arguments else ""
                 if successor != scope.current:
                     steps.setdefault(name, []).append((len(scope.history), scope.current, successor))
-                    taken.update([name] if successor == scope.next else [])
+                    if successor == scope.next:
+                        taken.add(name)
         return {name: found for name, found in steps.items() if name not in taken}
 
 

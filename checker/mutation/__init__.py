@@ -1,1 +1,10 @@
-"""Mutation testing: changes the actions of a specification, and checks whether its models notice."""
+"""Mutation testing: changes the actions of a specification, and checks whether its models notice.
+
+A mutant is the specification with one small change, such as a dropped guard (`mutants.py`). It is "killed" if a model
+then finds a violation. One that survives shows a rule that no property needs, or a model that is too small.
+
+A search for each of hundreds of mutants would take too long, so two things are shared. All mutants are put into one
+model, which is compiled once (`schema.py`). And one search of the original compares the steps of all mutants with its
+own (`probe.py`); most of those that add no step need no search. `trial.py` does that for one model, and `campaign.py`
+goes through the models.
+"""

@@ -1,4 +1,11 @@
-"""Lists the mutants of a module: small changes to its actions, and to the operators that they use."""
+"""Lists the mutants of a module: small changes to its actions, and to the operators that they use.
+
+A mutant's id, such as `Timeout:drop:2`, counts the changes of one kind within one definition. Users record ids in
+`survivors.toml`, so the order in which changes are listed must stay as it is.
+
+The changes are listed from the module alone, but are applied to models, which resolve the module again into other IR
+nodes. So an expression is identified by its place in the source, a "site".
+"""
 
 from __future__ import annotations
 
@@ -46,6 +53,15 @@ class Mutant(NamedTuple):
     def key(self) -> str:
         """The name in `survivors.toml`. Unlike the id, it does not pass to another mutant after an edit."""
         return f"{self.id}@{self.digest}"
+
+
+class _Change(NamedTuple):
+    """One way to change a node. The fields are those of `Mutant`."""
+
+    kind: str
+    span: Span
+    text: str
+    conjunct: int = 0
 
 
 def site_of(node: ir.Node) -> Site:
@@ -105,7 +121,8 @@ class Usage:
 
         assert problem.next is not None
         fairness = reached(problem.fairness if problem.temporal_properties else [], problem.resolve)
-        self.rules.update(sites([problem.next, *(one.action for one in fairness if isinstance(one, ir.Fairness))]))
+        fair_actions = [one.action for one in fairness if isinstance(one, ir.Fairness)]
+        self.rules.update(sites([problem.next, *fair_actions]))
         checks = *problem.action_properties, *problem.temporal_properties, *problem.action_constraints
         self.checks.update(sites(one.expr for one in checks))
         used = list(reached([problem.next], problem.resolve))
@@ -120,6 +137,7 @@ class Usage:
 
 def mutants_of(module: ResolvedModule, usage: Usage | None = None) -> list[Mutant]:
     """List the mutants of a module's own actions, and of its other expressions that `usage` has as rules."""
+    # An action that only a property uses is no rule of the protocol.
     rules, checks = (usage.rules, usage.checks - usage.rules) if usage else ((), ())
     actions = [one for one in _actions(_own(module)) if site_of(one.body) not in checks]
     sites = {site_of(node) for node in reached(one.body for one in actions) if isinstance(node, ir.Node)}
@@ -133,6 +151,7 @@ def candidates_of(module: ResolvedModule) -> list[Mutant]:
     used = list(reached(one.body for one in own))
     inner = _inner(used)
     definitions = [one for one in dict.fromkeys((*own, *used)) if isinstance(one, ir.Definition) and one not in inner]
+    # If several definitions have the same site, the first one names its mutants. So those of actions come first.
     definitions.sort(key=lambda one: (one.body not in in_actions, one.body.span.line, one.body.span.column, one.name))
     conjuncts = _conjuncts(used)
     found: dict[object, Mutant] = {}
@@ -140,13 +159,13 @@ def candidates_of(module: ResolvedModule) -> list[Mutant]:
     for definition in definitions:
         nodes = _mutable_in(definition) if definition.body.span.source.path == source.path else ()
         changes = [(node, change) for node in nodes for change in _changes(node, node in conjuncts)]
-        changes.sort(key=lambda one: _drops_enabled(one[0], one[1][3]))  # recorded ids rely on this order
-        digest = _digest([definition.body.span, *(span for _, (_, span, _, _) in changes)])
-        for node, (kind, span, change, index) in changes:
+        changes.sort(key=lambda one: _drops_enabled(*one))  # recorded ids rely on this order
+        digest = _digest([definition.body.span, *(change.span for _, change in changes)])
+        for node, (kind, span, text, conjunct) in changes:
             site, name = site_of(node), f"{definition.name}:{kind}"
-            if (site, kind, index) not in found:
+            if (site, kind, conjunct) not in found:
                 counts[name] += 1
-                found[site, kind, index] = Mutant(f"{name}:{counts[name]}", kind, site, span, change, index, digest)
+                found[site, kind, conjunct] = Mutant(f"{name}:{counts[name]}", kind, site, span, text, conjunct, digest)
     return sorted(found.values(), key=lambda one: (one.span.line, one.span.column))
 
 
@@ -162,6 +181,7 @@ def _digest(spans: Iterable[Span]) -> str:
 
 
 def _inner(nodes: Iterable[object]) -> set[ir.Definition]:
+    """Return the definitions of LETs. They are mutated as a part of the definition around them."""
     return {one for node in nodes if isinstance(node, ir.Let) for one in node.definitions}
 
 
@@ -170,6 +190,7 @@ def _conjuncts(nodes: Iterable[object]) -> set[ir.Node]:
 
 
 def _own(module: ResolvedModule) -> list[ir.Definition]:
+    """Return the definitions that are written in the module's own file."""
     named = [module.definitions[name] for name in module.definitions if "!" not in name]
     return [one for one in named if one.body.span.source.path == module.sources[0].path]
 
@@ -203,37 +224,39 @@ def _mutable(node: ir.Node, is_constant: bool) -> Iterator[ir.Node]:
             yield from _mutable(child, is_constant)
 
 
-def _changes(node: ir.Node, is_conjunct: bool) -> Iterator[tuple[str, Span, str, int]]:
+def _changes(node: ir.Node, is_conjunct: bool) -> Iterator[_Change]:
     span = node.span
     match node:
         case ir.Junction(is_and=True):
             for index, item in enumerate(node.items):
                 if not _is_switch(item) and _is_guard(item):
-                    yield DROP, item.span, f"drop `{item.span.brief()}`", index
+                    yield _Change(DROP, item.span, f"drop `{item.span.brief()}`", index)
         case ir.Literal(value=int(number)) if not isinstance(number, bool):
-            yield PLUS, span, f"change {number} to {number + 1}", 0
+            yield _Change(PLUS, span, f"change {number} to {number + 1}")
             if number > 0:
-                yield MINUS, span, f"change {number} to {number - 1}", 0
+                yield _Change(MINUS, span, f"change {number} to {number - 1}")
         case ir.Builtin(args=(ir.Prime(expr=variable), value)) if _assigns(node):
             if formula_at(variable.span) != formula_at(value.span):
-                yield UNCHANGED, span, f"leave `{variable.span.brief()}` unchanged", 0
+                yield _Change(UNCHANGED, span, f"leave `{variable.span.brief()}` unchanged")
         case ir.Builtin() if is_conjunct and node.operator.name in ("=", "#"):
             pass  # dropping the conjunct already allows every case that its negation would
         case ir.Builtin() if not any(isinstance(arg, ir.Literal) and isinstance(arg.value, str) for arg in node.args):
             for kind, table in COMPARISONS.items():
                 if (name := table.get(node.operator.name)) and not _is_switch(node):
-                    yield kind, span, f"use {SYMBOLS.get(name, name)} in `{span.brief()}`", 0
+                    yield _Change(kind, span, f"use {SYMBOLS.get(name, name)} in `{span.brief()}`")
         case _:
             pass
 
 
 def _is_guard(node: ir.Node) -> bool:
+    """Test whether a conjunct only restricts a step. Without any other kind, the action would be incomplete."""
     parts = reached([node], children=lambda part: () if isinstance(part, ir.Enabled) else rule_children(part))
     return not any(_assigns(part) or _has_effect(part) for part in parts)
 
 
-def _drops_enabled(node: ir.Node, index: int) -> bool:
-    return isinstance(node, ir.Junction) and any(isinstance(part, ir.Enabled) for part in reached([node.items[index]]))
+def _drops_enabled(node: ir.Node, change: _Change) -> bool:
+    dropped = [node.items[change.conjunct]] if isinstance(node, ir.Junction) else []
+    return any(isinstance(part, ir.Enabled) for part in reached(dropped))
 
 
 def _is_read(node: object) -> bool:

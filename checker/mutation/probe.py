@@ -42,7 +42,7 @@ class Probe:
     """The file with the flags of the mutants that a schema uses."""
 
     def __init__(self, schema: Schema, path: Path) -> None:
-        groups: dict[tuple[bool, ...], list[int]] = {}
+        groups: dict[tuple[bool, ...], list[int]] = {}  # the mutants, by the disjuncts that they affect
         for number in sorted(schema.used):
             groups.setdefault(tuple(number in one for one in schema.selection.relevant.values()), []).append(number)
         words = [0, 0, len(schema.used)]
@@ -51,12 +51,14 @@ class Probe:
         with path.open("r+b") as file:
             self._words = memoryview(mmap.mmap(file.fileno(), 0)).cast("I")
         self._places = {words[at]: at + 2 for at in range(WORDS, len(words), WORDS)}
+        """For each mutant, the index of the word with its flags."""
         self._path = path
 
     def run(self, search: Callable[[], bool]) -> dict[int, Flag]:
         """Return each mutant's flags. `search` runs a process that calls `attach`, and tells whether it finished."""
         words, places = self._words, self._places
         while not (search() and words[HAS_STARTED]):
+            # Blame the mutant that was being evaluated, and try again without it. If there is none, all need a search.
             culprit, words[CURRENT] = words[CURRENT], 0
             for number in [culprit] if culprit else places:
                 words[places[number]] |= Flag.NEEDS_SEARCH

@@ -92,7 +92,12 @@ class Schema:
         return frozenset[int]().union(*map(self._numbers, nodes))
 
     def _relevant(self, action: ir.Expr) -> dict[ir.Node, frozenset[int]]:
-        """Map disjuncts of Next to the mutants in them, or in anything else that their steps evaluate."""
+        """Map disjuncts of Next to the mutants in them, or in anything else that their steps evaluate.
+
+        The probe skips a disjunct for all other mutants. `around` has the mutants on the way from Next to a node. A
+        disjunct that is also used in a place that this walk does not enter (`opaque`) is left out, and so is never
+        skipped.
+        """
         relevant: dict[ir.Node, frozenset[int]] = {}
         opaque: list[ir.Node] = []
         resolve = self._original.resolve

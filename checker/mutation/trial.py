@@ -138,6 +138,7 @@ class Trial:
         memory = max(LEAST_BYTES, STATE_BYTES * max(budget, distinct))
         run.options = replace(run.options, memory_bytes=min(memory, budget_of(None, None, workers).memory_bytes))
         flags = self._probe(LEAST_SECONDS + seconds * (SLOWDOWN + len(self._schema.used)))
+        # A mutant that only removes steps keeps the invariants, but it may deadlock or break a temporal property.
         suspect = Flag.NEEDS_SEARCH | (Flag.DEADLOCKS if run.problem.check_deadlock else 0)
         # With a view, the removal of a step can make the search expand a state that it used to skip.
         suspect |= Flag.DIFFERS if run.problem.temporal_properties or run.problem.view else 0
@@ -177,7 +178,7 @@ class Trial:
             hunts = {number: partial(self._hunt, number, HUNT_RATIO * budget, scratch) for number in (0, *unfinished)}
             hunted = run_each(hunts, self._resources.workers, cpu_seconds)
             kills = {number: found for number, (found, _) in hunted if found and found.killer and not found.error}
-            if 0 in kills:
+            if 0 in kills:  # number 0 is the original; its violation may be all that the mutants show
                 self.warnings.append(f"a hunt finds that it fails without a mutation: {_failure(kills[0])}")
             else:
                 unfinished |= kills

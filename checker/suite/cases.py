@@ -102,6 +102,11 @@ class Collection:
         return sorted(chosen)
 
     def _below(self, root: Path) -> list[Case]:
+        """Return the tests of all suites below a folder, and one for each configuration that lies outside them.
+
+        A file that looks like a test must not be skipped silently. So a misnamed suite is an error, and a configuration
+        that a suite does not list goes to `unlisted`.
+        """
         folders = list(_folders(root, set()))
         suites = {one: suite for one in folders if os.path.lexists(one / MODELS) and (suite := find_suite(str(one)))}
         for path in (path for one in folders if one not in suites for path in one.iterdir()):

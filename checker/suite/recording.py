@@ -33,6 +33,7 @@ def with_results(source: Source, entry: Entry, measured: dict[str, Any]) -> tupl
     ((address, table),) = found
     changes = {key: value for key, value in measured.items() if table.get(key, {}) != value}
     warnings = changes.pop("warnings", None)
+    # `source` says which tool measured the counts. A twin's counts are stored in the entry of its seeded bug.
     if changes and "source" not in measured and table.get("source") not in (None, "Comitia"):
         changes["source"] = "Comitia"
     if changes and "twin_of" in table:

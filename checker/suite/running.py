@@ -76,6 +76,7 @@ def error_outcome(name: str, error: SpecError, place: tuple[str, int]) -> Outcom
 
 
 def _test(case: Case, options: RunOptions, threads: int) -> Tested:
+    """Run one test, in its own process. Any exception becomes its outcome, so that the other tests go on."""
     start = time.monotonic()
     try:
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null):
@@ -138,6 +139,7 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
     stats, verdict = result.stats, _phrase(result)
     if failure := _difference(model, result, report):
         return Finding(verdict, failure)
+    # The expected verdict is not enough: a test must not pass because it has checked less than it claims.
     if result.unchecked:
         return Finding(verdict, "\n".join(result.unchecked))
     if model.verdict is Verdict.PASS and problems[0].next is not None and not stats.distinct:
@@ -150,17 +152,24 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
         names = [*checked.invariants, *checked.properties, *checked.possible, *checked.postconditions]
         if not (names or checked.deadlock or problems[0].next is None):
             result = replace(result, warnings=(*result.warnings, "the model checks no invariant, property or deadlock"))
-        verdict += f" ({len(names)} propert{'y' if len(names) == 1 else 'ies'}{', no deadlock' * checked.deadlock})"
+        properties = "1 property" if len(names) == 1 else f"{len(names)} properties"
+        verdict += f" ({properties}, no deadlock)" if checked.deadlock else f" ({properties})"
+    return _compare_warnings(model, result, verdict, records=records)
+
+
+def _compare_warnings(model: CatalogModel, result: CheckResult, verdict: str, *, records: bool) -> Finding:
+    """Return the finding of a model that has the expected verdict. Only unexpected warnings are passed on."""
     topics = count_topics(result.warnings)
     if modules := [name for kind, name in topics - model.warnings if kind == UNCHECKED_ALGORITHM]:
         line = f"{'twin_' if model.twin_of else ''}warnings.{UNCHECKED_ALGORITHM} = {modules}"
         failure = f"the PlusCal algorithm was not checked; if that is intended, set `{line}` in {MODELS}"
         return Finding(verdict, failure, result.unexpected_warnings)
-    gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
-    warnings = (
-        [one for one in result.warnings if not topic_of(one)] if records else [*result.unexpected_warnings, *gone]
-    )
-    measured = {name: getattr(stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}
+    if records:  # the warnings that have a topic are about to become the expected ones
+        warnings = [one for one in result.warnings if not topic_of(one)]
+    else:
+        gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
+        warnings = [*result.unexpected_warnings, *gone]
+    measured = {name: getattr(result.stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}
     return Finding(verdict, "", tuple(warnings), measured)
 
 
@@ -188,7 +197,7 @@ def _validate(entry: CatalogTrace) -> Finding:
     paths: list[Path] = []
     for pattern in entry.files:
         folder = entry.root / entry.name.rpartition("/")[0]
-        literal = [pattern] if os.path.lexists(folder / pattern) else []
+        literal = [pattern] if os.path.lexists(folder / pattern) else []  # a file's name may contain `[` or `*`
         if not (names := literal or sorted(glob.glob(pattern, root_dir=folder, recursive=True))):
             raise InputError(f"no trace matches {folder / pattern}")
         paths += [folder / name for name in names]
@@ -204,7 +213,8 @@ def _validate(entry: CatalogTrace) -> Finding:
         if verdict != expected or (found.exit_code and not is_refused):
             return Finding(verdict, f"{found.name}: {verdict}; expected: {expected}\n{found.text}", place=found.place)
         warnings += [] if is_refused else [*found.warnings, *found.unread, *found.waived]
-    return Finding(f"{expected}, {len(runs)} run{'s' * (len(runs) > 1)}", warnings=tuple(dict.fromkeys(warnings)))
+    count = "1 run" if len(runs) == 1 else f"{len(runs)} runs"
+    return Finding(f"{expected}, {count}", warnings=tuple(dict.fromkeys(warnings)))
 
 
 def _search(entry: CatalogSearch) -> Finding:

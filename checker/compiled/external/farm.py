@@ -1,6 +1,8 @@
 """Spreads independent jobs over ranks. A rank that is free gets the next job.
 
-Each rank runs its job in a subprocess. It thus stays in step with the other ranks, and can cancel the job.
+Each rank runs its job in a subprocess. It thus stays in step with the other ranks, and can cancel the job. In each
+turn, rank 0 sends every rank an order: a numbered job, None or STOP. Each replies with a report: a numbered result,
+None, DIED or INTERRUPTED.
 """
 
 from __future__ import annotations
@@ -33,7 +35,10 @@ class Farm:
 
     def results(self, jobs: Iterable[Any]) -> Iterator[Any]:
         """On rank 0, yield the results in the order of the jobs. Raise SearchFailed if a subprocess dies."""
-        waiting, busy, done, wanted = enumerate(jobs), set[int](), dict[int, Any](), 0
+        waiting = enumerate(jobs)
+        busy: set[int] = set()
+        done: dict[int, Any] = {}  # by job number: the results that wait for an earlier one
+        wanted = 0
         while True:
             orders = [None if rank in busy else next(waiting, None) for rank in range(self._ranks.count)]
             busy.update(rank for rank, order in enumerate(orders) if order is not None)

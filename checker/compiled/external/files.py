@@ -100,13 +100,14 @@ class Scratch:
         self._folder = tempfile.TemporaryDirectory(prefix=prefix, dir=parent, ignore_cleanup_errors=True)
         self.path = Path(self._folder.name)
         self._made: set[Path] = set()
+        # The file gets its name only once it is locked, or another search could take the folder for abandoned.
         self._lock = (self.path / "new").open("wb", buffering=0)
         with suppress(OSError):  # on a file system without locks, no other search removes the folder
             fcntl.flock(self._lock, fcntl.LOCK_EX)
             (self.path / "new").rename(self.path / LOCK)
 
     def reserve(self) -> None:
-        self._lock.write(os.urandom(RESERVE_BYTES))
+        self._lock.write(os.urandom(RESERVE_BYTES))  # random, so that no file system can compress it
 
     def release_reserve(self) -> None:
         self._lock.truncate(0)

@@ -69,12 +69,12 @@ class World(Ranks):
         data, slots = pickle.dumps(value), bytearray(SLOT_BYTES * self.count)
         own = (data if len(data) <= SLOT_BYTES else b"").ljust(SLOT_BYTES, b"\0")
         _wait(self._group.Iallgather(own, slots))
-        if not all(slots[::SLOT_BYTES]):
+        if not all(slots[::SLOT_BYTES]):  # a pickle never starts with 0, so some rank's value was too large
             return self.exchange([value] * self.count)
         return [pickle.loads(slots[start : start + SLOT_BYTES]) for start in range(0, len(slots), SLOT_BYTES)]
 
     def exchange(self, values: list[T]) -> list[T]:
-        _wait(self._group.Ibarrier())
+        _wait(self._group.Ibarrier())  # the long wait for the slowest rank, with less polling than below
         others = [rank for rank in range(self.count) if rank != self.index]
         sends, received = [self._group.isend(values[rank], rank) for rank in others], list(values)
         for rank in others:
@@ -125,7 +125,7 @@ class World(Ranks):
             JOINED.reset(token)
             if not self._is_in_step:
                 self._abort()
-            self.gather(None)
+            self.gather(None)  # tells the other ranks that no further task comes
 
     @contextmanager
     def leading(self, task: Task, executable: Path) -> Iterator[None]:

@@ -12,7 +12,10 @@ from .store import ORIGIN
 
 
 class Position(NamedTuple):
-    """The states from number `next` to before `level_end` are the rest of `level`. Level 0 is the output of Init."""
+    """The states from number `next` to before `level_end` are the rest of `level`.
+
+    Level 0 is the output of Init, whose numbers are negative (see `store.ORIGIN`). Real states are numbered from 0.
+    """
 
     level: int = 0
     next: int = ORIGIN
@@ -30,9 +33,17 @@ class Position(NamedTuple):
     @classmethod
     def after(cls, answer: Answer) -> Position:
         """Return the position of a search in memory that stopped between two levels."""
-        counts = (answer.generated, answer.distinct, answer.initial, answer.actions, answer.hits)
-        violations = [values_of(one) for one in answer.violations]
-        return cls(answer.depth, answer.distinct - answer.queue, answer.distinct, *counts, violations)
+        return cls(
+            level=answer.depth,
+            next=answer.distinct - answer.queue,
+            level_end=answer.distinct,
+            generated=answer.generated,
+            distinct=answer.distinct,
+            initial=answer.initial,
+            actions=answer.actions,
+            hits=answer.hits,
+            violations=[values_of(one) for one in answer.violations],
+        )
 
     @property
     def queue(self) -> int:
@@ -40,7 +51,9 @@ class Position(NamedTuple):
 
     @property
     def depth(self) -> int:
-        return max(int(self.generated > 0), self.level + (self.distinct > max(0, self.level_end)))
+        if self.distinct > max(0, self.level_end):  # the next level has a state already
+            return self.level + 1
+        return max(1, self.level) if self.generated else self.level  # an initial state counts even if it is excluded
 
     def next_level(self) -> Position:
         return self._replace(level=self.level + 1, next=max(0, self.next), level_end=self.distinct)

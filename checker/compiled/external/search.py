@@ -7,6 +7,9 @@ numbers that a single worker would give them, and counts and counterexamples dep
 
 A round changes nothing until it has succeeded on all ranks. If memory runs out, it is repeated with smaller slices. If
 the disk is full, the search is saved as it was before the round.
+
+Whatever can fail on one rank alone is wrapped in `ranks.attempt`, which raises its error on all ranks. Otherwise the
+others would wait for ever in their next collective operation. The package's docstring has the larger picture.
 """
 
 from __future__ import annotations
@@ -88,7 +91,10 @@ class Leader(NamedTuple):
 
 
 class Slice(NamedTuple):
-    """The states that a rank has expanded in a round, the number of new states, and its first violation or error."""
+    """The states that a rank has expanded in a round, the number of new states, and its first violation or error.
+
+    The finding's "order" is a link (see `store.ORDINALS`) whose parent is counted from `start`.
+    """
 
     start: int
     stop: int
@@ -113,6 +119,7 @@ class ExternalSearch:
         self._saved_at = time.monotonic()
         self._started = leader.started if leader else self._saved_at
         self._is_begun = False
+        """True once the store holds a search that is worth saving."""
         self.position = Position()
         self.not_saved: list[str] = []
         """For each attempt to write a checkpoint, the reason why it failed, or "" if it succeeded."""
@@ -177,6 +184,8 @@ class ExternalSearch:
         return self._audited_keys(state // 2)
 
     def _enumerate_initial(self) -> None:
+        """Queue all that Init generates as level 0, which is then expanded like any other. Rank 0 does it alone."""
+
         def enumerate_all() -> Reply:
             if self._ranks.index != 0:
                 return {}
@@ -210,7 +219,7 @@ class ExternalSearch:
             raise  # the search starts again with another program
         except (OSError, SearchFailed) as error:
             self._end_child()
-            self._ranks.attempt(lambda: (self._scratch.keep_only(self._store.files), self._scratch.release_reserve()))
+            self._ranks.attempt(self._free_disk)
             self.not_saved.clear()
             self.save(self._job.checkpoint)
             if isinstance(error, SearchFailed) and self.not_saved == [""]:
@@ -218,7 +227,13 @@ class ExternalSearch:
             raise
         return answer
 
+    def _free_disk(self) -> None:
+        """Make room for a last checkpoint: delete what the failed round has written, and the reserve."""
+        self._scratch.keep_only(self._store.files)
+        self._scratch.release_reserve()
+
     def _step(self) -> Answer | None:
+        """Run one round, unless the search is over. Return the answer if it is."""
         at, job = self.position, self._job
         if at.next == at.level_end:
             if at.init_failure is not None:
@@ -228,6 +243,7 @@ class ExternalSearch:
             at = self.position = at.next_level()
         is_due = time.monotonic() - self._saved_at >= job.checkpoint_seconds
         is_interrupted = self._ranks.is_interrupted or bool(self._leader and self._leader.is_interrupted())
+        # Clocks, signals and memory differ between the ranks, but all must take the same decisions.
         own = (is_interrupted, is_due, min(self._capacity, self._timely))
         interrupts, dues, sizes = zip(*self._ranks.gather(own), strict=True)
         is_stopped = any(interrupts) or at.is_beyond(job.limits)
@@ -235,7 +251,8 @@ class ExternalSearch:
             self.save(job.checkpoint)
         if is_stopped:
             return self._answer("incomplete", at)
-        size = min(*sizes, -((at.next - at.level_end) // self._ranks.count))
+        even_share = (at.level_end - at.next + self._ranks.count - 1) // self._ranks.count
+        size = min(*sizes, even_share)
         try:
             return self._round(size)
         except OverBudget as error:
@@ -250,7 +267,7 @@ class ExternalSearch:
         """Let each rank expand about `size` states. Return the answer if the search ends among them."""
         at, ranks = self.position, self._ranks
         if self._child is not None and self._child.expanded + size > self._capacity:
-            self._end_child()
+            self._end_child()  # frees its values
         child = ranks.attempt(self._running)
         blocks, store = self._deal(size)
         start, stop = (blocks[0].start, blocks[-1].stop) if blocks else (at.next, at.next)
@@ -266,6 +283,7 @@ class ExternalSearch:
             self._timely = max(self._job.block_states, int((stop - start) * seconds / max(expanded - began, 1e-6)))
         self._measure(store)
         done = ranks.gather(Slice(start, stop, len(links) // LINK.size, finding))
+        # The slices are in the order of the ranks. So are the numbers of their new states, and their findings.
         first = at.distinct + sum(one.new for one in done[: ranks.index])
         limit = self._limit(start, first, links)
         found = next((one for one in done if "found" in one.finding), None)
@@ -274,7 +292,7 @@ class ExternalSearch:
         end = max(one.stop for one in done) if limit is None else limit
         after = self._counted(done[ranks.index], end, 0)._replace(next=end)
         if limit is not None:
-            self.save(self._job.checkpoint)
+            self.save(self._job.checkpoint)  # as it was before this round
             return self._answer("incomplete", after)
 
         def write() -> Store:
@@ -291,7 +309,10 @@ class ExternalSearch:
         return None
 
     def _deal(self, size: int) -> tuple[list[Block], Store]:
-        """Return this rank's slice of the head of the queue, and the store without that head."""
+        """Return this rank's slice of the head of the queue, and the store without that head.
+
+        A queued block is on the disk of the rank that found its states, so the ranks first hand the blocks around.
+        """
         at, ranks = self.position, self._ranks
         blocks, store = ranks.attempt(lambda: self._store.dequeued(min(at.level_end, at.next + size * ranks.count)))
         hands: list[list[Block]] = [[] for _ in range(ranks.count)]
@@ -313,13 +334,16 @@ class ExternalSearch:
         """Return the first state that `max_states` leaves unexpanded, if this round reaches it within a level."""
         if not self._job.limits.max_states:
             return None
-        offset, end = (self._job.limits.max_states - 1 - first) * LINK.size, self.position.level_end
-        own = start + LINK.unpack_from(links, offset)[0] // ORDINALS + 1 if 0 <= offset < len(links) else end
+        own = end = self.position.level_end
+        offset = (self._job.limits.max_states - 1 - first) * LINK.size
+        if 0 <= offset < len(links):  # this rank has found the last state that is allowed; its parent is the last one
+            own = start + LINK.unpack_from(links, offset)[0] // ORDINALS + 1
         limit = min(self._ranks.gather(own))
         return limit if limit < end else None
 
     def _counted(self, own: Slice, parent: int, successors: int) -> Position:
         """Add the counts of the round, up to and including the first `successors` successors of `parent`."""
+        # That point, as a link within this rank's slice. It may lie before the slice or behind it.
         end = max(0, min((parent - own.start) * ORDINALS + successors, (own.stop - own.start) * ORDINALS))
         counts = self._ranks.attempt(lambda: self._running().counts(end))
         self._relay.flush(self._ranks.count)
@@ -334,7 +358,7 @@ class ExternalSearch:
         goes_on = self._job.keeps_going and finding["found"] in PREDICATE_KINDS
         after = at if goes_on else self._counted(own, parent, ordinal + 1)._replace(next=parent + 1)
         self._end_child()
-        if at.level == 0:
+        if at.level == 0:  # an initial state is the whole counterexample
             path = [[parent - ORIGIN, state] for _, state in finding["path"]]
         else:
             try:
@@ -351,7 +375,7 @@ class ExternalSearch:
             return None
         # A successor joins the queue only after it passes its checks.
         is_new = at.level > 0 and own == found and np.uint64(finding["order"]) in np.frombuffer(links, np.uint64)
-        queue = after.queue - any(self._ranks.gather(is_new))
+        queue = after.queue - 1 if any(self._ranks.gather(is_new)) else after.queue
         return self._answer("violation", after, **_finding_fields(finding), path=path, queue=queue)
 
     def _path(self, state: int, *, with_steps: bool) -> tuple[bytes, list[Any]]:
@@ -360,6 +384,7 @@ class ExternalSearch:
         index = ranks.attempt(lambda: LinkIndex(self._store.links))
         ordinals: list[int] = []
         while state >= 0:
+            # Exactly one rank has the link. A negative parent is the state's position in the output of Init.
             ((state, ordinal),) = filter(None, ranks.gather(ranks.attempt(partial(index.find, state))))
             ordinals.append(ordinal if state >= 0 else state - ORIGIN)
         return ranks.attempt(lambda: self._running().path(ordinals[::-1], with_steps=with_steps))
@@ -409,6 +434,7 @@ class ExternalSearch:
         return time.monotonic() - self._started
 
     def _running(self) -> SliceProcess:
+        """Return the child process, and start one if there is none."""
         if self._child is None:
             job, own = self._job, self._own
             arguments = {"workers": own.workers, "check_deadlock": job.check_deadlock, "fingerprint": job.fingerprint}

@@ -1,6 +1,8 @@
 """The seen set on disk: a few sorted runs of fingerprints, which are searched for a sorted batch at a time.
 
-This is delayed duplicate detection. A key is an unsigned 64-bit integer, or 16 big-endian bytes for 128 bits.
+This is delayed duplicate detection. Each round adds a run, and runs of similar size are merged, as in a log-structured
+merge tree. So there are few runs, and each key is rewritten only a few times. A key is an unsigned 64-bit integer, or
+16 big-endian bytes for 128 bits, which numpy sorts in the same order.
 """
 
 from __future__ import annotations
@@ -68,10 +70,13 @@ class SortedRun(NamedTuple):
         are_new = np.ones(len(keys), np.bool_)
         if len(keys) == 0:
             return are_new
+        # Cut the keys into groups that each fall into one window of pages. Keys below the run's first are in no group.
         low, high = self.pages.searchsorted(keys[[0, -1]], "right").tolist()
         starts = keys.searchsorted(self.pages[max(0, low - 1) : high : WINDOW_PAGES]).tolist()
         cuts = np.array(list(dict.fromkeys([*starts, len(keys)])))
-        firsts, lasts = (self.pages.searchsorted(keys[at], "right").tolist() for at in (cuts[:-1], cuts[1:] - 1))
+        # For each group, read only the pages from that of its first key to that of its last. They count from 1 here.
+        firsts = self.pages.searchsorted(keys[cuts[:-1]], "right").tolist()
+        lasts = self.pages.searchsorted(keys[cuts[1:] - 1], "right").tolist()
         for (start, stop), first, last in zip(pairwise(cuts.tolist()), firsts, lasts, strict=True):
             wanted, stored = keys[start:stop], self.read((first - 1) * PAGE_KEYS, last * PAGE_KEYS)
             are_new[start:stop] = stored.take(stored.searchsorted(wanted), mode="clip") != wanted
@@ -86,7 +91,8 @@ def write_run(scratch: Scratch, chunks: Iterable[Keys]) -> SortedRun:
     def pieces() -> Iterator[memoryview]:
         nonlocal size
         for chunk in chunks:
-            pages.append(chunk[-size % PAGE_KEYS :: PAGE_KEYS].copy())
+            next_page = -size % PAGE_KEYS  # where the first page starts within this chunk
+            pages.append(chunk[next_page::PAGE_KEYS].copy())  # a view would keep the whole chunk in memory
             size += len(chunk)
             yield chunk.view(np.uint8).data
 
@@ -111,7 +117,7 @@ def merged(streams: Sequence[Iterator[Keys]]) -> Iterator[Keys]:
     """Merge ascending streams of chunks. Neither a stream nor a chunk may be empty."""
     heads = {stream: next(stream) for stream in streams}
     while heads:
-        bound = min(head[-1] for head in heads.values())
+        bound = min(head[-1] for head in heads.values())  # no stream can bring a smaller key later
         parts: list[Keys] = []
         for stream, head in list(heads.items()):
             end = head.searchsorted(bound, "right")
@@ -146,7 +152,7 @@ def select_new(runs: Sequence[SortedRun], batches: Sequence[Keys], threads: int 
         order = keys.argsort(kind="stable")
         keys = keys[order]
     are_new = np.ones(len(keys), np.bool_)
-    are_new[1:] = keys[1:] != keys[:-1]
+    are_new[1:] = keys[1:] != keys[:-1]  # the sort is stable, so of equal keys the earliest batch's stays new
     step = PAGE_KEYS * WINDOW_PAGES
 
     def clear_known(start: int) -> None:
@@ -159,7 +165,7 @@ def select_new(runs: Sequence[SortedRun], batches: Sequence[Keys], threads: int 
         list(pool.map(clear_known, range(0, len(keys), step)))
     new = keys[are_new]
     if order is not None:
-        are_new[order] = are_new.copy()
+        are_new[order] = are_new.copy()  # undoes the sort
     return np.split(are_new, np.cumsum([len(batch) for batch in batches[:-1]], dtype=np.int64)), new
 
 

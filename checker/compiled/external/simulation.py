@@ -30,11 +30,12 @@ class SpreadSimulation:
         if self._is_interrupted or ranks.is_interrupted:
             raise KeyboardInterrupt
         count = min(simulation.behaviours - first, self._share * ranks.count)
-        starts = [first - (-count * rank // ranks.count) for rank in range(ranks.count + 1)]
+        # Rank r runs the behaviours from `starts[r]` to before `starts[r + 1]`.
+        starts = [first + (count * rank + ranks.count - 1) // ranks.count for rank in range(ranks.count + 1)]
         task = partial(_simulate, starts, simulation.depth, simulation.seed, check_deadlock)
         with ranks.leading(task, self._own.executable):
             answer, self._is_interrupted = task(self._own, ranks, self._answering)
-        if answer.behaviours < count:
+        if answer.behaviours < count:  # a child has run out of memory, and the work of later ranks was dropped
             self._share = max(1, self._share // 2)
         elif time.monotonic() - started < ROUND_SECONDS:
             self._share *= 2
@@ -57,9 +58,10 @@ def _simulate(
     relay, share = Relay(ranks, answering), Simulation(starts[ranks.index + 1], depth, seed)
     arguments = (own.executable, own.workers, starts[ranks.index], share, check_deadlock)
     answers: list[Answer] = []
-    for answer in ranks.gather(ranks.attempt(lambda: process.simulate(*arguments, lambda *_: None, relay.answer))):
+    own_answer = ranks.attempt(lambda: process.simulate(*arguments, lambda *_: None, relay.answer))
+    for rank, answer in enumerate(ranks.gather(own_answer)):
         answers.append(answer)
-        if answer.verdict != "incomplete" or answer.behaviours < starts[len(answers)] - starts[len(answers) - 1]:
+        if answer.verdict != "incomplete" or answer.behaviours < starts[rank + 1] - starts[rank]:
             break
     relay.flush(len(answers))
     total = replace(

@@ -1,6 +1,7 @@
 """One rank's share of a search on disk: fingerprints, queued states, and the links from states to their parents.
 
-States are numbered in the order in which a single worker finds them.
+States are numbered in the order in which a single worker finds them. An expanded state is deleted. Its link remains,
+and says which successor of which state it was, so a counterexample can be generated again from Init.
 """
 
 from __future__ import annotations
