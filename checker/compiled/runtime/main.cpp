@@ -229,11 +229,11 @@ void write_actions(Text& text) {
     text.add("]");
 }
 
-void write_finding(Text& text, const Finding& finding) {
-    add_string_field(text, "found", name_of_finding(finding.what));
-    add_number_field(text, "index", u64(finding.index));
-    add_string_field(text, "fault", name_of_fault(finding.fault.kind));
-    add_string_field(text, "what", finding.fault.what == nullptr ? "" : finding.fault.what);
+void write_finding(Text& text, Found what, int index, const Fault& fault) {
+    add_string_field(text, "found", name_of_finding(what));
+    add_number_field(text, "index", u64(index));
+    add_string_field(text, "fault", name_of_fault(fault.kind));
+    add_string_field(text, "what", fault.what == nullptr ? "" : fault.what);
 }
 
 static void write_result(Text& text, const Result& result) {
@@ -256,7 +256,7 @@ static void write_result(Text& text, const Result& result) {
     text.add("]");
     const Finding& finding = result.finding;
     if (finding.what != Found::NONE) {
-        write_finding(text, finding);
+        write_finding(text, finding.what, finding.index, finding.fault);
         text.add(",\"path\":");
         write_path(text, result.parent, finding.rank, finding.label, finding.state);
     }

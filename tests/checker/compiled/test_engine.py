@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine.interface import FINGERPRINTS, Limits, Options
+from comitia.checker.engine.interface import FINGERPRINTS, Interrupted, Limits, Options
 from comitia.checker.results.check_result import CheckResult, StateGraph, Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
@@ -528,6 +528,6 @@ def test_an_unfinished_search_never_reports_an_empty_queue(tmp_path: Path) -> No
             if len(queues) == 6:
                 raise KeyboardInterrupt
 
-    result = CompiledEngine().check(problem(tmp_path, "INIT Init NEXT Next", text), Limits(), Interrupting())
-    assert result.verdict is Verdict.INCOMPLETE
-    assert min(*queues, result.stats.queue) > 0
+    with pytest.raises(Interrupted) as interrupted:
+        CompiledEngine().check(problem(tmp_path, "INIT Init NEXT Next", text), Limits(), Interrupting())
+    assert min(*queues, interrupted.value.result.stats.queue) > 0

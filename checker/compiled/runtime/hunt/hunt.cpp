@@ -284,10 +284,7 @@ static void report(const Trail& trail, bool is_last) {
     add_number_field(text, "behaviours", walk_count);
     add_number_field(text, "depth", longest);
     if (trail.has_failed()) {
-        add_string_field(text, "found", name_of_finding(trail.found));
-        add_number_field(text, "index", u64(trail.index));
-        add_string_field(text, "fault", name_of_fault(trail.fault.kind));
-        add_string_field(text, "what", trail.fault.what);
+        write_finding(text, trail.found, trail.index, trail.fault);
         text.add(",\"path\":[");
         for (u64 i = 0; i < trail.size(); i++) write_step(text, trail.ordinals[i], trail.state(i));
         text.add("]");

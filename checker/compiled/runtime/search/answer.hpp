@@ -14,6 +14,7 @@ enum class Found : u8 { INVARIANT, INITIAL, ACTION, DEADLOCK, ENUMERATION_FAULT,
 const char* name_of_finding(Found what);
 void add_number_field(Text& text, const char* name, u64 statistic);
 void add_string_field(Text& text, const char* name, const char* word);
+void write_finding(Text& text, Found what, int index, const Fault& fault);
 void write_hits(Text& text);                               // Write all coverage counters, for TRUE and for FALSE.
 void write_step(Text& text, u64 ordinal, const V* state);  // Append a step to a JSON path whose `[` is already written.
 

@@ -25,7 +25,7 @@ bool is_fully_symmetric(V v);  // Return true if no permutation changes the valu
 template <class F>
 V mapped_object(const Object* object, F image) {
     u64 size = object->size;
-    V* items = static_cast<V*>(allocate((size + 1) * sizeof(V)));
+    V* items = scratch_array<V>(size);
     for (u64 i = 0; i < size; i++) items[i] = image(object->items()[i]);
     if (object->kind == SET) return make_set(items, size);
     if (object->kind == SEQUENCE) return make_sequence(items, size);

@@ -81,9 +81,7 @@ private:
 
     // Reads and writes are 8 bytes wide, so a block has spare bytes at its end.
     static Column* new_block(u64 bytes) {
-        void* memory = std::malloc(bytes + sizeof(u64));
-        if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-        return static_cast<Column*>(memory);
+        return static_cast<Column*>(checked_memory(std::malloc(bytes + sizeof(u64))));
     }
 
     // Allocate a block that holds its states uncompressed until it is full.

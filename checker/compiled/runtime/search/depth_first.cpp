@@ -179,7 +179,7 @@ static void write_answer(Text& text) {
     if (reported.size > 0) text.add(reported.bytes + 1);
     text.add("]");
     if (last.what != Found::NONE) {
-        write_finding(text, last);
+        write_finding(text, last.what, last.index, last.fault);
         add_path_field(text, last.what != Found::DEADLOCK && last.what != Found::ENUMERATION_FAULT);
     }
     text.add("}\n");

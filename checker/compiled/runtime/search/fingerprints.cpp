@@ -160,7 +160,7 @@ struct SortedImage {
 
     void load(const Object* set, u32 by) {
         if (items != nullptr && permutation == by) return;
-        if (items == nullptr) items = static_cast<V*>(allocate((set->size + 1) * sizeof(V)));
+        if (items == nullptr) items = scratch_array<V>(set->size);
         for (u32 i = 0; i < set->size; i++) items[i] = permuted(set->items()[i], by);
         size = set->size;
         sorted = 0;

@@ -71,11 +71,6 @@ struct alignas(64) Log {  // one worker's list of new states; no other worker wr
 static std::vector<Log*> filling_logs, level_logs;
 static u64 most_bytes = ~u64(0), bytes_in_memory, bytes_on_disk, most_on_disk;
 
-static void* checked_memory(void* memory) {
-    if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-    return memory;
-}
-
 static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }

@@ -75,7 +75,6 @@ u32 expand(u64 position, const V* queued);
 // Generate a behaviour again from each state's position among the initial states or its parent's successors.
 void follow_path(const std::vector<u64>& ordinals, const std::function<void(u64 ordinal, const V* state)>& take);
 void write_actions(Text& text);
-void write_finding(Text& text, const Finding& finding);
 
 void restore_search(Loader& loader);
 Result search();

@@ -503,10 +503,7 @@ static void write_simulation(Text& text, const Behaviour& last) {
     write_history(text, false);
     write_hits(text);
     if (last.found != Found::NONE) {
-        add_string_field(text, "found", name_of_finding(last.found));
-        add_number_field(text, "index", u64(last.index));
-        add_string_field(text, "fault", name_of_fault(last.fault.kind));
-        add_string_field(text, "what", last.fault.what);
+        write_finding(text, last.found, last.index, last.fault);
         write_taken(text, last, last.last_action);
         text.add(",\"path\":[");
         for (const Visit& visit : last.path) write_step(text, visit.ordinal, visit.state.data());

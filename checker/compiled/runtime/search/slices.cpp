@@ -114,7 +114,7 @@ static void send_queue(u64 count) {
 static void write_first_finding(Text& text) {
     const Finding finding = first_finding(level_number == 0);
     if (finding.what == Found::NONE) return;
-    write_finding(text, finding);
+    write_finding(text, finding.what, finding.index, finding.fault);
     add_number_field(text, "order", finding.rank);
     text.add(",\"path\":[");
     if (finding.state != nullptr) write_step(text, ordinal_of_rank(finding.rank), finding.state);

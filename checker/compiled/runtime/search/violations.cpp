@@ -28,8 +28,7 @@ void start_violations() {
 u8* skipped_predicates(PredicateKind kind, u64 rank) {
     static __thread u8* skipped[PREDICATE_KINDS];
     u32 count = SPECIFICATION.predicate_counts[kind];
-    if (skipped[kind] == nullptr) skipped[kind] = static_cast<u8*>(std::calloc(count + 1, 1));
-    if (skipped[kind] == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
+    if (skipped[kind] == nullptr) skipped[kind] = static_cast<u8*>(checked_memory(std::calloc(count + 1, 1)));
     if (!keeps_going) return skipped[kind];
     for (u32 index = 0; index < count; index++) {
         const Violation& known = first[kind][index];
@@ -97,8 +96,7 @@ void restore_violations(Loader& loader) {
         known.parent = loader.get();
         known.level = loader.get();
         known.label = current_label(loader.get());
-        known.state = static_cast<V*>(std::malloc(SPECIFICATION.words * sizeof(V) + 1));
-        if (known.state == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
+        known.state = static_cast<V*>(checked_memory(std::malloc(SPECIFICATION.words * sizeof(V) + 1)));
         loader.get_values(known.state, SPECIFICATION.words);
         known.is_settled = true;
         if (renumbering.recomputes) continue;  // the audit finds the violations again

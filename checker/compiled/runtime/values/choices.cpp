@@ -31,11 +31,6 @@ namespace {
 
 constexpr u64 MAX_PROBES = 1 << 16;  // the most combinations of values that are tried for several keys
 
-template <class T>
-T* cleared(u64 count) {
-    return static_cast<T*>(std::memset(allocate((count + 1) * sizeof(T)), 0, (count + 1) * sizeof(T)));
-}
-
 // A choice of a function, record or tuple, treated as a constraint satisfaction problem. Each key is a variable
 // (`Factor`). A conjunct that reads one key removes values from that factor. One that reads several keys leaves a
 // `Table` of the combinations that it accepts. Backtracking (`find_row`) finds both the probes and the remaining
@@ -48,11 +43,11 @@ public:
         pass = skip_elements<FunctionChoice>;
         domain = domain_set(value_of(shape));
         is_open = true;
-        factors = cleared<Factor>(shape->size);
-        order = cleared<Factor*>(shape->size);
+        factors = zeroed_array<Factor>(shape->size);
+        order = zeroed_array<Factor*>(shape->size);
         for (u32 i = 0; i < shape->size; i++) {
             const Object* values = ordered_set(sets[i * stride]);
-            factors[i] = Factor{values, cleared<u32>(values->size), values->size, 0, 0, nullptr};
+            factors[i] = Factor{values, zeroed_array<u32>(values->size), values->size, 0, 0, nullptr};
             std::iota(factors[i].allowed, factors[i].allowed + values->size, 0);
         }
     }
@@ -153,7 +148,8 @@ private:
         u64 size = 1;
         for (u32 i = 0; i < levels; i++)
             if ((size *= order[i]->values->size) > MAX_PROBES && i > 0) return close();
-        probed = new (allocate(sizeof(Table))) Table{cleared<Factor*>(levels), levels, cleared<bool>(size), tables, {}};
+        probed = new (allocate(sizeof(Table)))
+            Table{zeroed_array<Factor*>(levels), levels, zeroed_array<bool>(size), tables, {}};
         std::copy_n(order, levels, probed->factors);
         return schedule_checks();
     }
@@ -218,10 +214,10 @@ public:
         next = next_of<SubsetChoice>;
         pass = skip_elements<SubsetChoice>;
         is_open = true;
-        places = cleared<Place>(count);
-        sizes = cleared<bool>(count + 1);
+        places = zeroed_array<Place>(count);
+        sizes = zeroed_array<bool>(count + 1);
         std::fill_n(sizes, count + 1, true);
-        is_probed = cleared<bool>(count + 1);
+        is_probed = zeroed_array<bool>(count + 1);
     }
 
     // Build probe number `at`. For a conjunct that reads the SIZE, it is a subset of that size. For any other, probe
@@ -266,7 +262,7 @@ private:
     Generator* start_probes(Reads how, const V* keys, u32 key_count) override {
         reads = how;
         at = count + 1;
-        accepted = cleared<bool>(count + 1);
+        accepted = zeroed_array<bool>(count + 1);
         for (u32 i = 0; i < count; i++) {
             auto is_element = [&](V key) { return equal_values(key, base->items()[i]); };
             is_probed[i] = places[i] == FREE && (reads != KEYS || std::any_of(keys, keys + key_count, is_element));
@@ -285,7 +281,7 @@ private:
             return;
         }
         // An element whose flip changes the result is decided: it must be as in the probe that was accepted.
-        Place *changed = cleared<Place>(count), decided = holds && reads != MEMBERS ? FIXED : OUT;
+        Place *changed = zeroed_array<Place>(count), decided = holds && reads != MEMBERS ? FIXED : OUT;
         for (u32 i = 0; i < count; i++) changed[i] = is_probed[i] && accepted[i] != holds ? decided : places[i];
         if (!holds && std::equal(places, places + count, changed)) return reject_all();
         restrict_to(changed, sizes);
@@ -303,7 +299,7 @@ private:
         auto* made = new_generator<SubsetsOfSizes>();
         made->base = base;
         made->sizes = sizes;
-        for (u32** list : {&made->free, &made->fixed, &made->chosen}) *list = cleared<u32>(count);
+        for (u32** list : {&made->free, &made->fixed, &made->chosen}) *list = zeroed_array<u32>(count);
         for (u32 i = 0; i < count; i++) {
             if (places[i] == FREE) made->free[made->free_count++] = i;
             if (places[i] == FIXED) made->fixed[made->fixed_count++] = i;

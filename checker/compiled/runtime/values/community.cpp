@@ -85,7 +85,7 @@ V set_to_seq(V set) {
 
 V set_to_seqs(V set) {
     const Object* elements = ordered_set(set);
-    u32 size = elements->size, *order = static_cast<u32*>(allocate((size + 1) * sizeof(u32)));
+    u32 size = elements->size, *order = scratch_array<u32>(size);
     std::iota(order, order + size, 0);
     Collector found;
     do {

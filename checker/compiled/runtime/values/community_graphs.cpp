@@ -10,11 +10,6 @@ namespace community_graphs {
 
 enum Direction { FORWARD, BACKWARD, UNDIRECTED };
 
-template <class T>
-T* zeros(u64 count) {
-    return static_cast<T*>(std::memset(allocate((count + 1) * sizeof(T)), 0, (count + 1) * sizeof(T)));
-}
-
 // Return the position of a value in a set, or -1.
 NOINLINE i64 position_in(const Object* set, V value) {
     const V *first = set->items(), *last = first + set->size;
@@ -43,7 +38,9 @@ struct Adjacency {
     bool* is_marked;
 
     NOINLINE Adjacency(V node_set, V edges, Direction direction)
-        : nodes(ordered_set(node_set)), arcs(zeros<const Arc*>(nodes->size)), is_marked(zeros<bool>(nodes->size)) {
+        : nodes(ordered_set(node_set)),
+          arcs(zeroed_array<const Arc*>(nodes->size)),
+          is_marked(zeroed_array<bool>(nodes->size)) {
         for (Each each(edges); each.next();) {
             const Object* ends = ends_of(each.value, direction);
             if (ends == nullptr) continue;
@@ -163,7 +160,7 @@ V causal_order(V log, Op* clock, Op* node, Op* domain) {
     }
     // The rows of host h are sorted by time, and lie between `starts[h]` and `starts[h + 1]`.
     const Object *sorted = ordered_set(rows.set()), *hosts = ordered_set(owners.set());
-    u32 *starts = zeros<u32>(hosts->size), *done = zeros<u32>(hosts->size);
+    u32 *starts = zeroed_array<u32>(hosts->size), *done = zeroed_array<u32>(hosts->size);
     for (u32 i = 0; i < sorted->size; i++)
         starts[position_in(hosts, object_of(sorted->items()[i])->items()[OWNER]) + 1] = i + 1;
     while (result.size < entries->size) {

@@ -349,12 +349,7 @@ bool has_finite_domain(V domain_set) { return is_kind(domain_set, SET) || is_fin
 
 void init_lazy_function(LazyFunction* function, V domain_set) {
     if (!is_set(domain_set)) not_enumerable();
-    function->sum = 0;
-    function->size = 0;
-    function->kind = LAZY_FUNCTION;
-    function->flags = is_permanent ? PERMANENT : 0;
-    function->detail = 0;
-    function->expanded = nullptr;
+    init_object(function, LAZY_FUNCTION, 0);
     function->domain_set = domain_set;
     function->memo = nullptr;
 }

@@ -100,8 +100,8 @@ template <class F>
 V merged_functions(V a, V b, F combine) {
     Object *x = object_of(a), *y = object_of(b);
     u64 room = u64(x->size) + y->size;
-    V* keys = static_cast<V*>(allocate((room + 1) * sizeof(V)));
-    V* values = static_cast<V*>(allocate((room + 1) * sizeof(V)));
+    V* keys = scratch_array<V>(room);
+    V* values = scratch_array<V>(room);
     u32 size = 0, i = 0, j = 0;
     while (i < x->size || j < y->size) {
         int order = i == x->size ? 1 : j == y->size ? -1 : compare(key_of(x, i), key_of(y, j));

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "interning.hpp"
+#include "numbers.hpp"
 #include "subsets.hpp"
 
 // --- construction ----------------------------------------------------------------------------------------------------
@@ -56,12 +57,7 @@ V short_sequences(V base, V most) {
 
 void init_filtered_set(FilteredSet* set, V source) {
     if (!is_set(source)) not_a_set();
-    set->sum = 0;
-    set->size = 1;
-    set->kind = FILTERED;
-    set->flags = is_permanent ? PERMANENT : 0;
-    set->detail = 0;
-    set->expanded = nullptr;
+    init_object(set, FILTERED, 1);
     set->source = source;
     set->make = nullptr;
 }
@@ -263,15 +259,9 @@ bool is_finite_set(V v) {
     }
 }
 
-static i64 times(i64 a, i64 b) {
-    i64 result;
-    if (__builtin_mul_overflow(a, b, &result)) overflow();
-    return result;
-}
-
 static i64 power_of(i64 base, i64 exponent) {
     i64 result = 1;
-    for (i64 i = 0; i < exponent && result != 0 && base != 1; i++) result = times(result, base);
+    for (i64 i = 0; i < exponent && result != 0 && base != 1; i++) result = multiply(result, base);
     return result;
 }
 
@@ -279,13 +269,13 @@ static i64 binomial(i64 n, i64 k) {
     if (k < 0 || k > n) return 0;
     k = std::min(k, n - k);
     i64 result = 1;
-    for (i64 i = 1; i <= k; i++) result = times(result, n - k + i) / i;
+    for (i64 i = 1; i <= k; i++) result = multiply(result, n - k + i) / i;
     return result;
 }
 
 static i64 size_of_product(const V* sets, u64 count) {
     i64 size = 1;
-    for (u64 i = 0; i < count && size > 0; i++) size = times(size, cardinality(sets[i]));
+    for (u64 i = 0; i < count && size > 0; i++) size = multiply(size, cardinality(sets[i]));
     return size;
 }
 
@@ -392,9 +382,8 @@ Object* ordered_set(V set) {
 
 static ProductElements* products(u64 room) {
     auto* made = new_generator<ProductElements>();
-    made->sets = static_cast<Object**>(allocate((room + 1) * sizeof(Object*)));
-    made->at = static_cast<u32*>(allocate((room + 1) * sizeof(u32)));
-    std::memset(made->at, 0, (room + 1) * sizeof(u32));
+    made->sets = scratch_array<Object*>(room);
+    made->at = zeroed_array<u32>(room);
     return made;
 }
 

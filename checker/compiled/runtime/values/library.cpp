@@ -41,7 +41,7 @@ V evaluated(V v) {
 V permutations(V set) {
     FunctionBuilder shape(set);
     u32 size = shape.size;
-    V* image = static_cast<V*>(allocate((size + 1) * sizeof(V)));
+    V* image = scratch_array<V>(size);
     std::memcpy(image, shape.keys, size * sizeof(V));
     Collector found;
     do {
@@ -153,10 +153,7 @@ struct Pairs {
     V* keys;
     V* values;
     u32 size;
-    explicit Pairs(u64 room) : size(0) {
-        keys = static_cast<V*>(allocate((room + 1) * sizeof(V)));
-        values = static_cast<V*>(allocate((room + 1) * sizeof(V)));
-    }
+    explicit Pairs(u64 room) : keys(scratch_array<V>(room)), values(scratch_array<V>(room)), size(0) {}
     void add(V key, V value) {
         keys[size] = key;
         values[size++] = value;
@@ -195,8 +192,7 @@ bool sub_bag_of(V a, V b) {
 
 V sub_bags(V bag) {
     Object* whole = counts(bag, 1);
-    i64* chosen = static_cast<i64*>(allocate((whole->size + 1) * sizeof(i64)));
-    std::memset(chosen, 0, (whole->size + 1) * sizeof(i64));
+    i64* chosen = zeroed_array<i64>(whole->size);
     Collector found;
     for (;;) {
         Pairs part(whole->size);

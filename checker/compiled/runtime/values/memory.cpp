@@ -92,17 +92,13 @@ constexpr u64 LINE = 64;
 void* zeroed(u64 bytes) {
     u64 whole = (bytes + LINE - 1) / LINE * LINE;
     note_allocation(whole);
-    void* memory = std::aligned_alloc(LINE, whole);
-    if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-    return std::memset(memory, 0, whole);
+    return std::memset(checked_memory(std::aligned_alloc(LINE, whole)), 0, whole);
 }
 
 void* new_rows(void* old, u64 size, u64 row_size) {
     std::free(old);
     note_allocation(size * row_size);
-    void* rows = std::calloc(size, row_size);
-    if (rows == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-    return rows;
+    return checked_memory(std::calloc(size, row_size));
 }
 
 [[noreturn]] COLD void fault(const char* what) { throw Fault{FaultKind::EVALUATION, what}; }

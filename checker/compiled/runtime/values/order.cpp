@@ -75,14 +75,8 @@ static void functions_differ(Object* a, Object* b) {
     }
     bool is_same_domain = a->kind == b->kind && (a->kind == SEQUENCE || a->domain == b->domain);
     for (u32 i = 0; i < a->size; i++) {
-        V x, y;
-        if (is_same_domain) {
-            x = a->items()[i];
-            y = b->items()[i];
-        } else {
-            x = a->kind == SEQUENCE ? integer(i + 1) : a->domain->keys[i];
-            y = b->kind == SEQUENCE ? integer(i + 1) : b->domain->keys[i];
-        }
+        V x = is_same_domain ? a->items()[i] : key_of(a, i);
+        V y = is_same_domain ? b->items()[i] : key_of(b, i);
         if (!equal_values(x, y)) {
             differ(x, y);
             return;
@@ -206,12 +200,8 @@ INLINED static int compare_items(const Object* a, const Object* b) {
 static int compare_functions(Object* a, Object* b) {
     if (a->size != b->size) return a->size < b->size ? -1 : 1;
     if (a->kind != b->kind || (a->kind == FUNCTION && a->domain != b->domain)) {
-        for (u32 i = 0; i < a->size; i++) {
-            V x = a->kind == SEQUENCE ? integer(i + 1) : a->domain->keys[i];
-            V y = b->kind == SEQUENCE ? integer(i + 1) : b->domain->keys[i];
-            int order = compare(x, y);
-            if (order) return order;
-        }
+        for (u32 i = 0; i < a->size; i++)
+            if (int order = compare(key_of(a, i), key_of(b, i))) return order;
     }
     return compare_items(a, b);
 }

@@ -39,9 +39,7 @@ public:
         if (wanted > capacity) {
             u64 more = next_capacity<T>(capacity, wanted);
             if (count * sizeof(T) < REMAPPED_BYTES) note_allocation(count * sizeof(T));
-            void* larger = std::realloc(rows, more * sizeof(T));
-            if (larger == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-            rows = static_cast<T*>(larger);
+            rows = static_cast<T*>(checked_memory(std::realloc(rows, more * sizeof(T))));
             capacity = more;
         }
         count = wanted;

@@ -17,15 +17,15 @@ static i64 read_number(const char*& text) {
 }
 
 static V* read_values(const char*& text, u64 count, bool interns) {
-    V* values = static_cast<V*>(allocate((count + 1) * sizeof(V)));
+    V* values = scratch_array<V>(count);
     for (u64 i = 0; i < count; i++) values[i] = read_value(text, interns);
     return values;
 }
 
 static V read_function(const char*& text, bool interns) {
     u64 count = u64(read_number(text));
-    V* keys = static_cast<V*>(allocate((count + 1) * sizeof(V)));
-    V* values = static_cast<V*>(allocate((count + 1) * sizeof(V)));
+    V* keys = scratch_array<V>(count);
+    V* values = scratch_array<V>(count);
     for (u64 i = 0; i < count; i++) {
         keys[i] = read_value(text, interns);
         values[i] = read_value(text, interns);

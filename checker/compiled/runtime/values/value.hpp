@@ -220,6 +220,23 @@ inline void* allocate_in(Arena& from, u64 size) {
 inline void* allocate(u64 size) { return allocate_in(arena, size); }
 void reset(Arena& used);
 
+// Allocate an array in scratch memory. It has a spare item, so that even an empty one has an address.
+template <class T>
+INLINED T* scratch_array(u64 count) {
+    return static_cast<T*>(allocate((count + 1) * sizeof(T)));
+}
+
+template <class T>
+T* zeroed_array(u64 count) {
+    return static_cast<T*>(std::memset(scratch_array<T>(count), 0, (count + 1) * sizeof(T)));
+}
+
+// Return the result of `malloc` or the like, or throw if it is null.
+inline void* checked_memory(void* memory) {
+    if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
+    return memory;
+}
+
 // Let the address sanitizer report any use of the memory that an arena has released.
 inline void poison_unused([[maybe_unused]] const Arena& of) {
 #ifdef __SANITIZE_ADDRESS__
@@ -260,8 +277,7 @@ struct ScratchScope {
     ~ScratchScope();
 };
 
-inline Object* new_object(Kind kind, u64 size) {
-    Object* object = static_cast<Object*>(allocate(sizeof(Object) + size * sizeof(V)));
+INLINED Object* init_object(Object* object, Kind kind, u64 size) {
     object->sum = 0;
     object->size = u32(size);
     object->kind = kind;
@@ -269,6 +285,10 @@ inline Object* new_object(Kind kind, u64 size) {
     object->detail = 0;
     object->domain = nullptr;
     return object;
+}
+
+inline Object* new_object(Kind kind, u64 size) {
+    return init_object(static_cast<Object*>(allocate(sizeof(Object) + size * sizeof(V))), kind, size);
 }
 
 // Copy an array of values. Most arrays are so short that calling memcpy would cost more than the copy. Two overlapping
