@@ -13,9 +13,9 @@ def variables_read(problem: Problem) -> set[str] | None:
 
     It may if it uses IOEnv in another way, or if a name is not a literal, possibly behind definitions and parameters.
     """
-    lookups: list[tuple[object, object]] = []
-    meanings: dict[object, list[object]] = {}
-    uses: list[object] = []
+    lookups: list[tuple[object, object]] = []  # the function and the key of each `f[key]` and `key \in DOMAIN f`
+    meanings: dict[object, list[object]] = {}  # what a name or a literal may stand for
+    uses: list[object] = []  # the occurrences of IOEnv
     for node in nodes_of(problem, *evaluated(problem)):
         match node:
             case ir.FunctionApplication():
@@ -28,7 +28,8 @@ def variables_read(problem: Problem) -> set[str] | None:
             case ir.Call() | ir.OperatorRef():
                 target = problem.resolve(node.target)
                 if isinstance(target, ir.Definition):
-                    uses += [node] * (key_of(target) == ("IOUtils", "IOEnv"))
+                    if key_of(target) == ("IOUtils", "IOEnv"):
+                        uses.append(node)
                     for index, param in enumerate(target.params):
                         meanings.setdefault(param, []).append(node.args[index] if isinstance(node, ir.Call) else None)
                 if not ir.children(node):

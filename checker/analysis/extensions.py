@@ -1,4 +1,8 @@
-"""Finds the uses of TLCExt's operators whose meaning differs from TLC's."""
+"""Finds the uses of TLCExt's operators whose meaning differs from TLC's.
+
+Here `TLCCache(e, key)` simply evaluates e each time, while TLC reuses the first value for each key. The two agree if e
+has no side effect and the key determines its value.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Decides whether a temporal property, which TLC evaluates during a search, may be evaluated after it instead."""
+"""Decides whether a temporal property, which TLC evaluates during a search, may be evaluated after it instead.
+
+Usually the time makes no difference. It does if the property reads something that the search changes, such as a
+register, a file or the clock, or if it sets a register that the search reads. Such a property is reported as unchecked,
+rather than given a verdict that may differ from TLC's.
+"""
 
 from __future__ import annotations
 

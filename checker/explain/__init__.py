@@ -8,7 +8,6 @@ evaluator: evaluates subexpressions, enters calls and enumerates quantifiers, wi
 operands: the values that a formula reads, and the part of a value that breaks a relation.
 predicates: why a formula is TRUE or FALSE in a state or on a step.
 actions: why an action is disabled, or refuses a step.
-processes: recognises the labels of a PlusCal algorithm.
 temporal: why a behaviour violates a temporal property, and why its loop is fair.
 departures: where a counterexample depends on a guard that a seeded bug drops.
 growth: which variables keep a search from ending. This is a heuristic, and the only part that runs during a search.

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import replace
@@ -21,7 +22,6 @@ from ..results.explanation import ActionStatus, Binding, Reason
 from .evaluator import Evaluator, Scope, operands_of
 from .operands import binding
 from .predicates import empty_choice, explain
-from .processes import TERMINATING, label_test
 from .quoting import formula_text, guard_keyword
 
 MAX_GUARDS = 4
@@ -43,6 +43,7 @@ class Action(NamedTuple):
     scope: Scope
     is_empty: bool = False
     waits: str | None = None
+    """For the action of a PlusCal label, the process that stands at this label."""
     arguments: Names = ()
     """Those of `names` that are parameters of the action's definition."""
 
@@ -132,6 +133,7 @@ def waiting(evaluator: Evaluator, actions: Sequence[Action]) -> list[Action]:
     kept: list[Action] = []
     for action in actions:
         test = None if action.is_empty else label_test(evaluator.problem, action.expr)
+        # This is None for an action that is no label's, and if the guard has no value.
         is_there = test and evaluator.truth(test.guard, action.scope)
         if test and is_there:
             process = test.process and evaluator.value(test.process, action.scope)
@@ -315,3 +317,43 @@ class _Path(NamedTuple):
             return None
         before, after = self.next[:index], self.next[index + 1 :]
         return [(self._replace(next=(*before, value, *after), passed=self.passed + 1), []) for value in values]
+
+
+# --- the labels of a PlusCal algorithm --------------------------------------------------------------------------------
+#
+# The action of a label L has the guard `pc[self] = "L"`, or with `pc = "L"` if there are no processes.
+
+TERMINATING = "Terminating"
+"""The action that PlusCal adds so that an algorithm that has ended is not deadlocked."""
+
+
+class LabelTest(NamedTuple):
+    """The guard of a label's action. `process` is the argument of `pc`, if it has one."""
+
+    guard: ir.Expr
+    process: ir.Expr | None
+
+
+def label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
+    """Return the conjunct of a formula by which the action of a label tests that its own process is there."""
+    return next(filter(None, (_as_label_test(problem, one) for one in _conjuncts(expr))), None)
+
+
+def _as_label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
+    sides = operands_of(expr, "=")
+    if sides is None or not isinstance(sides[1], ir.Literal) or not isinstance(sides[1].value, str):
+        return None
+    action = problem.module.definitions.get(sides[1].value)
+    if action is None or all(one.span != expr.span for one in _conjuncts(action.body)):
+        return None
+    left = sides[0]
+    counter, process = (left.function, left.arg) if isinstance(left, ir.FunctionApplication) else (left, None)
+    if action.params and not (isinstance(process, ir.LocalRef) and process.local.name == action.params[0].name):
+        return None
+    return LabelTest(expr, process) if isinstance(counter, ir.VariableRef) and counter.variable.name == "pc" else None
+
+
+def _conjuncts(expr: ir.Expr) -> list[ir.Expr]:
+    if isinstance(expr, ir.Junction) and expr.is_and:
+        return [one for item in expr.items for one in _conjuncts(item)]
+    return [expr]

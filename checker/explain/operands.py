@@ -70,8 +70,9 @@ def values_read(
     """
     found: dict[str, Binding] = {}
     for expr in (*exprs, *(part for one in exprs for part in named_parts(one))):
-        is_foreign = place is not None and expr.span.source.name != place.source.name
-        name = "the argument " * is_foreign + source_text(expr.span)
+        name = source_text(expr.span)
+        if place is not None and expr.span.source.name != place.source.name:
+            name = f"the argument {name}"
         if len(found) == MAX_VALUES:
             break
         if name in found or isinstance(expr, ir.Literal | ir.LocalRef) or len(name) > SHORT:
@@ -80,6 +81,7 @@ def values_read(
         if one is None or one.text == source_text(expr.span):
             continue
         facts = evaluator.facts(expr, scope)
+        # A value that does not depend on the state is shown only if it is short, and not written out in the formula.
         if facts.reads or (len(one.text) <= SHORT and (facts.free or not isinstance(expr, ir.SetEnumeration))):
             found[name] = one
     return tuple(found.values())
@@ -166,9 +168,10 @@ def _outside(
         domain = evaluator.elements(sets[0], inner) if (sets := operands_of(form, "FunctionSet")) else None
         if sets and domain is not None and frozenset(domain) != value[0].as_set:
             return f"DOMAIN {name} is {_brief(value[0].as_set)}, not {source_text(sets[0].span)}"
+        # In a union of record sets, such as the kinds of messages, compare with the one that the value is most like.
         alike = [one for one in _alternatives(evaluator, form, inner) if _has_fields(one[0], value)]
         if alike and not isinstance(form, ir.RecordSet):
-            best = min(alike, key=lambda one: _misfits(evaluator, value, *one))
+            best = min(alike, key=lambda one: _count_wrong_parts(evaluator, value, *one))
             return _outside(evaluator, name, value, *best, is_whole=is_whole)
     if not is_whole:
         return f"{name} is {_brief(value)}, which is not in {source_text(elements.span)}"
@@ -204,5 +207,5 @@ def _has_fields(form: ir.Expr, value: Value) -> bool:
     return isinstance(form, ir.RecordSet) and {name for name, _ in form.fields} == value[0].as_set
 
 
-def _misfits(evaluator: Evaluator, value: Value, form: ir.Expr, scope: Scope) -> int:
+def _count_wrong_parts(evaluator: Evaluator, value: Value, form: ir.Expr, scope: Scope) -> int:
     return sum(_excludes(evaluator, allowed, scope, part) for _, part, allowed in _components(value, form))

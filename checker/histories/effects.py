@@ -1,6 +1,11 @@
 """Turns the operations of a history into effects: relations between the states of the specification.
 
-Equal operations share one effect. Effects and states are numbered, and each pair of them is evaluated once.
+An operation such as "read returns 3" becomes a trace event, and trace validation binds that to the steps of an action.
+Its effect takes a state to the states after those steps; a read of 3 has none unless the value is 3. The search tries
+each operation in many places, so equal operations share one effect, effects and states are numbered, and each pair of
+them is evaluated once.
+
+The "relaxed" effect of a call is the same call with any output. It serves calls that never returned, and `shrinking`.
 """
 
 from __future__ import annotations
@@ -42,6 +47,7 @@ class Effects:
         self._rules, self._history = rules, history
         self.warnings = list(check_outcome_events(rules, {operation.function for operation in history.operations}))
         self._parts = {name: parts_read(rule) for name, rule in rules.mapping.events.items()}
+        """For each event of the mapping, the paths into an operation that it reads. `_reads` has their fields."""
         self._reads = {name: {path[0] for path in parts} for name, parts in self._parts.items()}
         self._kept_types = self._concatenated_types() or {list}
         self._events: list[Event] = []
@@ -52,10 +58,9 @@ class Effects:
             hint = did_you_mean(name, module.constants)
             raise InputError(f"module {module.name} has no constant `{name}`", hint=hint)
         given = {name: self._converted(value, (), 1) for name, value in constants.items()}
-        if rules.is_opaque:
-            given = {
-                k: self._converted(None, (), 1) for k, v in rules.mapping.constants.items() if v == NO_VALUE
-            } | given
+        if rules.is_opaque:  # a constant that stands for nil must become the same opaque value as nil does
+            nils = [name for name, value in rules.mapping.constants.items() if value == NO_VALUE]
+            given = {name: self._converted(None, (), 1) for name in nils} | given
         mapping = replace(rules.mapping, constants={k: v for k, v in rules.mapping.constants.items() if k not in given})
         trace = Trace(history.source, Header(0, module.name, self._collected() | given, None, None), self._events)
         self._subject = Subject(module, mapping, trace)
@@ -84,6 +89,7 @@ class Effects:
         return types
 
     def _effect_of(self, operation: Operation) -> int | None:
+        """Return the number of an operation's effect, or None if it has none. Raises TraceError."""
         events, function = self._rules.events, operation.function
         place = self._history.place(operation.line)
         if function not in events:
@@ -117,13 +123,15 @@ class Effects:
             if line and field in reads and position in self._history.without_value:
                 raise TraceError("this entry has no `value`", self._history.place(line), hint="write nil for none")
         parts = self._parts[name] | (set() if operation.outcome == "ok" else self._parts[operation.function])
+        # Logs often repeat the input as the output. It is then enough that the mapping reads either.
         is_echo = canonical(operation.input) == canonical(operation.output)
         for field in ("key", "input", "output"):
             value, read = getattr(operation, field), below(parts, field)
             if is_echo and field != "key":
                 read = [*below(parts, "input"), *below(parts, "output")]
-            is_needless = {"key": self._rules.is_independent, "output": operation.outcome != "ok"}.get(field)
-            if is_needless or value is None or field in ignored:
+            is_split_off = field == "key" and self._rules.is_independent  # each key is checked on its own
+            is_no_result = field == "output" and operation.outcome != "ok"
+            if is_split_off or is_no_result or value is None or field in ignored:
                 continue
             for part in unread_parts(value, read, field):
                 hint = f'use it, or add ignore = ["{field}"] to the event'

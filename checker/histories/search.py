@@ -103,7 +103,7 @@ class Search:
                 self._arriving.append(0)
                 taken ^= bits.pop(index)
             else:
-                bits[index] = ~taken & (taken + 1)
+                bits[index] = ~taken & (taken + 1)  # the lowest free bit
                 taken |= bits[index]
                 self._arriving[-1] |= 0 if call.is_optional else bits[index]
 
@@ -128,6 +128,7 @@ class Search:
         return Outcome(False, self.steps, self._returns[self._deepest][0], tuple(self._states))
 
     def _is_new(self, configuration: Configuration) -> bool:
+        """Record a configuration, unless an earlier one was at least as good: it owed and had used only subsets."""
         position, state, done, owed, used = configuration
         earlier = self._seen.setdefault((position, state, done), [])
         for other_owed, other_used in earlier:
@@ -156,6 +157,7 @@ class Search:
 
     def _successors(self, configuration: Configuration) -> Iterator[Configuration]:
         position, state, done, owed, used = configuration
+        # Either pass the next return, if its call is satisfied, or let some pending call change the state first.
         if not owed & self._returns[position][1]:
             yield self._settled(position + 1, state, done, owed | self._arriving[position + 1], used)
         for bit, effect in self._pending[position]:
@@ -173,6 +175,7 @@ class Search:
         for effect, calls in self._unknown.items():
             if calls[0][1] > position:
                 break
+            # Of equal calls, only the earliest unused one is tried.
             bit, since = next((call for call in calls if not used & call[0]), (0, 0))
             if bit and since <= position:
                 for after in self._step(effect, state):

@@ -183,7 +183,7 @@ def _follow(session: Session, trace: SavedTrace) -> tuple[Prefix | None, str]:
 def _title(before: Step, step: Step) -> str:
     """Name a step by its action and its first changes, since one action may have many steps."""
     changes = [change.brief() for change in state_changes(before.state, step.state)[0]]
-    shown = ", ".join(changes[:MAX_CHANGES]) + ", …" * (len(changes) > MAX_CHANGES)
+    shown = ", ".join(changes[:MAX_CHANGES]) + (", …" if len(changes) > MAX_CHANGES else "")
     return f"{called(step.action or '', step.arguments)}  {shown or 'nothing changes'}"
 
 

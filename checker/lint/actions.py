@@ -41,7 +41,7 @@ def _alternatives(node: ir.Node) -> Sequence[ir.Node]:
 def _is_false(node: ir.Node) -> bool:
     match node:
         case ir.Builtin() if node.operator.name in ("Assert", "Print"):
-            return _is_false(node.args[node.operator.name == "Print"])
+            return _is_false(node.args[1 if node.operator.name == "Print" else 0])
         case _:
             return isinstance(node, ir.Literal) and node.value is False
 
@@ -92,7 +92,7 @@ class _Assignments:
             case ir.Call(target=ir.Constant()) if names := _conjoined([*map(self.of, node.args)]).sometimes:
                 return Assigned(self.variables, names)  # The configuration may put any action here.
             case _ if _is_false(node):
-                return Assigned(self.variables)
+                return Assigned(self.variables)  # a branch that is never taken cannot omit anything
             case _:
                 return _conjoined([self._operand(child) for child in ir.children(node)])
 
@@ -141,6 +141,7 @@ def uncalled_actions(outline: Outline) -> Iterator[Finding]:
         actions = {one for one in _calls(behaviour.next) if one.level is ir.Level.ACTION}
         files = {one.body.span.source for one in actions}
         choices = (one for one in outline.nodes(behaviour.next) if isinstance(one, ir.Junction) and not one.is_and)
+        # A definition looks like a whole action if it assigns all variables, or most and as some disjunction does.
         shapes = {assignments.of(one).always & assignments.variables for one in choices}
         shapes = {assignments.variables, *(shape for shape in shapes if 2 * len(shape) > len(assignments.variables))}
         whole = {

@@ -1,5 +1,8 @@
 """Finds the strings that a specification compares with its state, but never stores there.
 
+That catches a misspelling such as `role[i] = "leader"`, where the actions assign "Leader", which would silently disable
+a guard.
+
 The analysis follows a value back to its origins. It tells the fields of a record apart, but not the elements of a set,
 sequence or function, and not the callers of an operator.
 """
@@ -128,7 +131,7 @@ class _Flow:
                 joins = operator.name in (r"\o", "SubSeq")
                 found.is_open |= joins or operator.name in ANY_STRING or operator.module in INPUT_MODULES
                 if operator.name in ("\\", "FunctionSet"):
-                    return [node.args[operator.name == "FunctionSet"]]
+                    return [node.args[1 if operator.name == "FunctionSet" else 0]]
             case ir.Let(body=part) | ir.FunctionConstructor(body=part) | ir.FunctionApplication(function=part):
                 return [part]
             case ir.SetMap(element=part) | ir.SetFilter(bound=part) | ir.Choose(bound=part):

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Mapping
+import shutil
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from importlib import import_module
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, mkdtemp
 from typing import NamedTuple
 
-from ...model.diagnostics import InputError, MemoryExhausted, SpecError
+from ...model.diagnostics import EvaluationError, InputError, MemoryExhausted, SpecError
 from ...model.problem import Problem
 from ...model.structs import replace
+from ...model.values.core import Value
 from ..compiled.driver.budget import budget_of
 from ..compiled.driver.process import SearchFailed
 from ..compiled.driver.replay import EngineLimit, NotReplayable
@@ -20,6 +22,7 @@ from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..engine.forks import Finished, run_each, run_one
 from ..engine.interface import HUNT, Limits, Options, Simulation
 from ..engine.notices import warn
+from ..interpreted.library.files import Files
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
 from ..runs.attempts import Attempts
@@ -31,7 +34,6 @@ from ..runs.run import Engine, EngineSearch, Run
 from .probe import Flag, Probe
 from .results import EXCLUDED, ONLY_REMOVES, Outcome
 from .schema import Schema
-from .scratch import ScratchFiles
 
 MUTANT_VARIABLE = "COMITIA_MUTANT"
 GROWTH, LEAST_STATES = 3, 10_000
@@ -258,3 +260,32 @@ def _failure(found: Summary | None) -> str:
     if found.error is not None:
         return found.error_text.partition("\n")[0]
     return f"{found.violated} is violated" if found.violated else f"the verdict is {found.verdict}"
+
+
+# --- the files that mutants write -------------------------------------------------------------------------------------
+
+
+class ScratchFiles(Files):
+    """File operators with which each process writes to its own copies below `scratch`, and reads those back."""
+
+    def __init__(self, files: Files, scratch: Path) -> None:
+        super().__init__(files.folder, files.hashes, files._journal)
+        self._scratch = scratch
+        self._copies: dict[str, tuple[int, Path]] = {}
+
+    def resolve(self, path: str) -> Path:
+        copy = self._copies.get(os.path.realpath(path))
+        return super().resolve(path) if copy is None else copy[1]
+
+    def write_all(self, operator: str, name: str, texts: Sequence[str], mode: str, encoding: str = "utf-8") -> Value:
+        key = os.path.realpath(name)
+        owner, current = self._copies.get(key, (0, Path(name)))
+        if owner != os.getpid():
+            try:
+                copy = Path(mkdtemp(dir=self._scratch), "output")
+                if mode != "w" and os.path.isfile(current):
+                    shutil.copyfile(current, copy)
+            except OSError as error:
+                raise EvaluationError(f"{operator}: cannot copy {name}: {error.strerror}") from error
+            self._copies[key] = os.getpid(), copy
+        return super().write_all(operator, str(self._copies[key][1]), texts, mode, encoding)

@@ -6,6 +6,7 @@ received by a step that has it as an argument, that removes it, or that is impos
 
 from __future__ import annotations
 
+import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -16,10 +17,10 @@ from ...model.diagnostics import ConfigError, SpecError
 from ...model.values import Value, brief, record
 from ...model.values.order import display_order
 from ..interpreted.program import Program
+from ..interpreted.runtime import EVALUATION_FAILURES
 from . import inference
 from .description import BANDS, Description, Formula
 from .inference import ADDRESSEE, SENDER, Mailbox, mailboxes, name_of, named_process
-from .necessity import Necessity
 from .run import Frame
 from .value_table import entries, explicit
 
@@ -67,6 +68,7 @@ class Diagram:
         self._pending: dict[Key, list[Message]] = {}
         """The messages in the network. Each has its sendings, oldest first."""
         self._own = [dict.fromkeys(self.channels, frozenset[Value]()) for _ in self.processes]
+        """For each process, the messages of each kind that it has sent. The description's bands may read them."""
         self._roles: list[list[set[str]]] = []
         for step in range(len(frames) if self.processes else 0):
             self._take(step)
@@ -125,6 +127,7 @@ class Diagram:
     # --- one step -----------------------------------------------------------------------------------------------------
 
     def _take(self, step: int) -> None:
+        """Add a step: find who takes it, and which messages it receives, loses and sends."""
         added, removed = self._traffic(step)
         sent = record({kind: frozenset(key[2] for key in added if key[0] == kind) for kind in self.channels})
         actor = None
@@ -166,7 +169,7 @@ class Diagram:
         found = [key for key in removed if key[0] in kinds]
         named = [(*place, value) for place in places for value in arguments if (*place, value) in self._pending]
         if found or named:
-            return list(dict.fromkeys([*found, *named[: not found]]))
+            return list(dict.fromkeys(found or named[:1]))
         for kind, path in places:
             if not path and all(type(explicit(one.state.get(kind))) is frozenset for one in (before, frame)):
                 values = [key[2] for key in self._pending if key[0] == kind]
@@ -174,7 +177,11 @@ class Diagram:
         return found
 
     def _find_actor(self, step: int, sent: Value, handled: list[Key], added: list[Key]) -> int | None:
-        """Return the line of the process that takes a step. Return None for a step of the network, or for no step."""
+        """Return the line of the process that takes a step. Return None for a step of the network, or for no step.
+
+        The evidence is tried from the strongest to the weakest: what the trace or the description says, PlusCal's
+        `self`, whose variables change, and last the arguments and the messages.
+        """
         before, frame = self._frames[step - 1], self._frames[step]
         if frame.node in self._lines:
             return self._lines[frame.node]
@@ -262,3 +269,54 @@ def _surplus(box: Mailbox, other: Mailbox | None) -> Sequence[Value]:
     if isinstance(box, frozenset) and not isinstance(other, Counter):
         return display_order(box - (other or frozenset()))
     return list((Counter(box) - Counter(other)).elements())
+
+
+# --- the messages that a step needs -----------------------------------------------------------------------------------
+#
+# Many specifications leave received messages in a set. A step then names no message and removes none. So messages are
+# taken out of the states before and after it, one by one, and those without which the step is impossible are the ones
+# that it read.
+
+MAX_SECONDS = 3.0
+"""The CPU time for one diagram, after which no more steps are examined."""
+
+
+class Necessity:
+    """Examines steps until its time is used up."""
+
+    def __init__(self) -> None:
+        self._deadline = time.process_time() + MAX_SECONDS
+        self.is_cut_short = False
+
+    def needed(self, before: Frame, frame: Frame, variable: str, messages: Sequence[Value]) -> list[Value]:
+        """Return a minimal subset of `messages`, the elements of `variable`, with which the step is still possible.
+
+        If there are several, earlier messages are preferred.
+        """
+        allows = frame.allows
+        if allows is None or not messages:
+            return []
+
+        def is_possible(removed: frozenset[Value]) -> bool:
+            first, second = (
+                tuple(explicit(value) - removed if name == variable else value for name, value in one.state.items())
+                for one in (before, frame)
+            )
+            try:
+                return allows(first, second)
+            except (SpecError, *EVALUATION_FAILURES):
+                return False  # The action cannot even be evaluated without these messages.
+
+        if self._is_late() or is_possible(frozenset(messages)) or not is_possible(frozenset()):
+            return []
+        removed: frozenset[Value] = frozenset()
+        for message in reversed(messages):
+            if self._is_late():
+                return []
+            if is_possible(removed | {message}):
+                removed |= {message}
+        return [message for message in messages if message not in removed]
+
+    def _is_late(self) -> bool:
+        self.is_cut_short = time.process_time() > self._deadline
+        return self.is_cut_short

@@ -1,4 +1,8 @@
-"""Guesses the processes, messages and roles of a specification from the shapes and names of its values."""
+"""Guesses the processes, messages and roles of a specification from the shapes and names of its values.
+
+TLA+ has no notion of a process or a message, but the space-time diagram needs both. Everything here is a heuristic. A
+wrong guess gives a poor picture, and never changes a verdict.
+"""
 
 from __future__ import annotations
 
@@ -31,6 +35,7 @@ NETWORK_FAULT = re.compile(r"^(.*!)?(lose|loss|drop|duplicate)(_?(a_?)?(msg|mess
 def infer_processes(frames: Sequence[Frame]) -> list[Value]:
     """Return the nodes of a trace together with the domain that most variables and action arguments share."""
     nodes = frozenset(frame.node for frame in frames if frame.node is not None)
+    # The candidates are the domains of the variables that keep one small domain throughout, as `term[server]` does.
     scores: Counter[frozenset[Value]] = Counter()
     for name, value in frames[0].state.items():
         keys = frozenset(entries(value))
@@ -54,6 +59,7 @@ def infer_processes(frames: Sequence[Frame]) -> list[Value]:
             best, best_score = keys, score
     if not nodes and any(_has_other_actor(before, frame, best) for before, frame in pairwise(frames)):
         best = frozenset()
+    # PlusCal names the acting process `self`, which is better evidence than any score.
     selves = frozenset(frame.arguments["self"] for frame in frames if "self" in frame.arguments)
     if 1 < len(selves) <= MAX_INFERRED_PROCESSES and not nodes:
         best = selves | best if selves & best else selves
@@ -113,9 +119,9 @@ def mailboxes(
         inner = [explicit(item) for item in items.values()]
         is_nested = all(type(one) is frozenset or (type(one) is tuple and not _is_record(one)) for one in inner)
         if value[0].is_sequence and path not in tables:
-            yield path, Counter(inner)
+            yield path, Counter(inner)  # a queue
         elif all(type(count) is int for count in inner) and all(type(key) is tuple for key in items):
-            yield path, +Counter(items)
+            yield path, +Counter(items)  # a bag of records; `+` drops the counts of 0
         elif is_nested or all(key in processes for key in items):
             for key, item in items.items():
                 yield from mailboxes(item, processes, tables, (*path, key))

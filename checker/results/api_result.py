@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from typing import Any, Literal, TypedDict, cast
 
 from ...model.source import Span
 from ...model.structs import Struct, field
-from . import notebook
 from .check_result import Checked, CheckResult, Step, Verdict
 from .plain_values import Converter
 
@@ -105,7 +105,7 @@ class Result(Struct, eq=True):
         return self.passed
 
     def _repr_html_(self) -> str:
-        return notebook.preformatted(self.report)
+        return _preformatted(self.report)
 
 
 class Validation(Struct, eq=True):
@@ -121,7 +121,7 @@ class Validation(Struct, eq=True):
         return self.exit_code == 0
 
     def _repr_html_(self) -> str:
-        return notebook.preformatted(self.report)
+        return _preformatted(self.report)
 
 
 class Proof(Struct, eq=True):
@@ -140,7 +140,7 @@ class Proof(Struct, eq=True):
         return self.exit_code == 0
 
     def _repr_html_(self) -> str:
-        return notebook.preformatted(self.report)
+        return _preformatted(self.report)
 
 
 class InferredProof(Proof, eq=True):
@@ -159,7 +159,7 @@ class Sweep(list[tuple[dict[str, Any], Result]]):
         return [{**values, **{name: getattr(result, name) for name in figures}} for values, result in self]
 
     def _repr_html_(self) -> str:
-        return notebook.table(self.rows())
+        return _table(self.rows())
 
 
 def plain_step(step: Step, converter: Converter) -> TraceStep:
@@ -196,3 +196,22 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
         exit_code=result.exit_code,
         loop_step=None if closing is None else plain_step(closing, converter),
     )
+
+
+# --- display in a notebook --------------------------------------------------------------------------------------------
+
+
+def _preformatted(text: str) -> str:
+    """Return a text report as HTML."""
+    from html import escape  # slow to import
+
+    return f"<pre>{escape(text)}</pre>"
+
+
+def _table(rows: Sequence[Mapping[str, object]]) -> str:
+    """Return rows with the same keys as an HTML table."""
+    from html import escape  # slow to import
+
+    head = "".join(f"<th>{escape(name)}</th>" for name in (rows[0] if rows else ()))
+    body = ("".join(f"<td>{escape('' if cell is None else str(cell))}</td>" for cell in row.values()) for row in rows)
+    return f"<table><tr>{head}</tr>{''.join(f'<tr>{cells}</tr>' for cells in body)}</table>"

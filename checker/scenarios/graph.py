@@ -1,4 +1,8 @@
-"""The state graph of a model, with trace events as its edges. Events and values have the names of the mapping."""
+"""The state graph of a model, with trace events as its edges. Events and values have the names of the mapping.
+
+Trace validation reads a mapping from events to actions. This module uses the same mapping backwards: from the arguments
+of a step, it builds the event that a system would log. So a scenario speaks the implementation's language.
+"""
 
 from __future__ import annotations
 

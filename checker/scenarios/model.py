@@ -71,5 +71,6 @@ def shortfalls(planner: Planner, request: Request, found: int) -> Iterator[str]:
     elif request.goal is None:
         why = f"was not found in {limits}" if planner.is_cut else "cannot occur in any state of the model"
         for form in planner.missing:
-            cause = ": each of its steps that was tried violates a constraint" * (form in planner.graph.constrained)
+            is_constrained = form in planner.graph.constrained
+            cause = ": each of its steps that was tried violates a constraint" if is_constrained else ""
             yield f"{form.title} {why}{cause}"

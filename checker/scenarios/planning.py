@@ -73,7 +73,7 @@ class Planner:
                 self.is_cut |= is_cut
             if path is None:
                 return
-            moves = cover(path)
+            moves = cover(path)  # the path's own list, so the loop below lengthens the path
             while len(moves) < self.max_length and (each_edge or self.missing):
                 more, _ = self._nearest([moves[-1].after], key, limit)
                 if more is None or len(moves) + len(more.moves) > self.max_length:
@@ -198,7 +198,8 @@ class _Frontier:
             states[index], states[-1] = states[-1], states[index]
             state = states.pop()
             depth = self._depths.pop(state, None)
-            self._picks[variable, value] += depth is not None
+            if depth is not None:  # otherwise the state was taken already, through another variable
+                self._picks[variable, value] += 1
             if states:
                 self._push(variable, value)
             if depth is not None:

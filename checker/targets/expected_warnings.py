@@ -55,7 +55,8 @@ def topics_table(topics: Counter[Topic]) -> dict[str, list[str]]:
     """Return the field `warnings` that expects these topics."""
     table: dict[str, list[str]] = {}
     for kind in KINDS:
-        if names := sorted(name + f"*{count}" * (count > 1) for (of, name), count in topics.items() if of == kind):
+        counts = {name: count for (of, name), count in topics.items() if of == kind}
+        if names := sorted(f"{name}*{count}" if count > 1 else name for name, count in counts.items()):
             table[kind] = names
     return table
 

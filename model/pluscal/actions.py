@@ -29,8 +29,8 @@ class Variables:
     """The variables of the translation, in their order."""
 
     def __init__(self, algorithm: tree.Algorithm, *, has_pc: bool) -> None:
-        self.shared = ["pc"] * has_pc + [one.name.text for one in algorithm.variables]
-        self.shared += ["stack"] * bool(algorithm.procedures)
+        counter, stack = ["pc"] if has_pc else [], ["stack"] if algorithm.procedures else []
+        self.shared = [*counter, *(one.name.text for one in algorithm.variables), *stack]
         self.local = [one.name.text for one in algorithm.declarations[len(algorithm.variables) :]]
         self.all = [*self.shared, *self.local]
         owners = [*algorithm.procedures, *(one for one in algorithm.processes if one.is_set)]

@@ -1,6 +1,8 @@
 """Splits a body into atomic steps, one for each label, and turns control flow into assignments to `pc` and `stack`.
 
-A step contains only assignments, `if`, `either`, `with`, `await`, `print`, `assert` and `skip`.
+A step contains only assignments, `if`, `either`, `with`, `await`, `print`, `assert` and `skip`. For example,
+`a: while c do S end while; T` becomes `await pc = "a"; if c then S; pc := "a" else T; pc := NEXT end if`. Throughout,
+`after` is the label at which control goes on once some statements are done.
 """
 
 from __future__ import annotations
@@ -100,6 +102,7 @@ class Lowering:
                 return (*head, branching), inner, False
         parts = [self.lowered(inner, after) for inner in tree.bodies_of(last)]
         is_open = self._has_pc and all(is_open for _, _, is_open in parts)
+        # If some branch sets `pc`, the others must do so too. If none does, one assignment can follow the statement.
         bodies = (
             (*one, _jump(after, last.span)) if is_one_open and not is_open else one for one, _, is_one_open in parts
         )
@@ -119,6 +122,7 @@ class Lowering:
         return tree.with_bodies(statement, tuple(bodies)), [*own, *nested]
 
     def _call(self, call: tree.Call, after: str) -> Iterator[tree.Statement]:
+        """Push a frame, set the callee's variables, and jump. A call before `return` reuses the caller's frame."""
         callee, span = self._procedures[call.procedure.text], call.span
         together: list[tuple[str, Expression]] = []
         if not isinstance(call.then, tree.Return):

@@ -1,4 +1,10 @@
-"""Translates an algorithm: runs the passes, and writes the declarations, `Init`, the actions, `Next` and `Spec`."""
+"""Translates an algorithm: runs the passes, and writes the declarations, `Init`, the actions, `Next` and `Spec`.
+
+The output must parse to the same definitions as that of the official translator, so most odd cases here are its own.
+TLA+ gives meaning to indentation, and the user's expressions may span lines. So text is built from two-dimensional
+blocks (`layout`): `beside` and `above` join them and keep their shape, and `owned` records the place in the algorithm
+that a part stands for, so that errors can point there.
+"""
 
 from __future__ import annotations
 
@@ -67,8 +73,9 @@ class Translation:
     def _parts(self) -> Iterator[Part]:
         algorithm, variables = self.algorithm, self._variables
         head: list[Part] = [f"\\* {sentence}" for _, sentence in self.renamings]
-        head += [f"CONSTANT {DEFAULT_VALUE}"] * any(not one.value for one in algorithm.declarations)
-        if algorithm.definitions:
+        if any(not one.value for one in algorithm.declarations):
+            head.append(f"CONSTANT {DEFAULT_VALUE}")
+        if algorithm.definitions:  # the local variables are declared after the definitions, which must not use them
             yield above(*head, self._declared(variables.shared))
             yield above("(* define statement *)", block_of(algorithm.definitions))
             yield from filter(None, [self._declared(variables.local)])
@@ -123,6 +130,7 @@ class Translation:
         domain = routine.identity or generated("ProcSet")
         if not declaration.is_choice:
             return beside(f"{name} = [self \\in ", block_of(domain), " |-> ", self._variables.read(value, SELF), "]")
+        # `x \in S` for each process becomes a set of functions. That has one S, so any process stands in for `self`.
         someone = joined(generated("CHOOSE self \\in"), domain, generated(": TRUE"), gap=1)
         return beside(f"{name} \\in [", block_of(domain), " -> ", self._variables.read(value, someone), "]")
 
@@ -173,9 +181,9 @@ class Translation:
         names = set(names_in(self.algorithm.definitions))
         reads: dict[str, set[str]] = {}
         current: set[str] = set()
-        depth = 0
+        depth = 0  # of LETs, whose definitions count for the operator around them
         for index, word in enumerate(words):
-            depth += (word.text == "LET") - (word.text == "IN")
+            depth += {"LET": 1, "IN": -1}.get(word.text, 0)
             if word.text in ("==", "≜") and depth == 0:
                 current = reads[_defined_name([one.text for one in words[:index]])] = set()
             elif word in names and (word.text in self._variables.all or reads.get(word.text) is not current):
@@ -220,7 +228,7 @@ class Translation:
         algorithm, option = self.algorithm, self.options.fairness
         processes = algorithm.processes if algorithm.has_processes else ()
         is_main_fair = not algorithm.has_processes and option in ("wf", "sf")
-        fairness: list[Part] = ["WF_vars(Next)"] * (option == "wfNext" or algorithm.is_fair or is_main_fair)
+        fairness: list[Part] = ["WF_vars(Next)"] if option == "wfNext" or algorithm.is_fair or is_main_fair else []
         fairness += [owned(one.span, self._fairness(one)) for one in processes if one.fairness]
         # `--fair algorithm` overrides the option `nof` only if there are no processes.
         if not fairness or (option == "nof" and (algorithm.has_processes or not algorithm.is_fair)):
@@ -238,6 +246,7 @@ class Translation:
         for routine in (process, *(procedures[name] for name in self.algorithm.reachable_from(process))):
             argument = f"({own})" if process.is_set or routine is not process else ""
             labels = tree.labels_of(routine.body)
+            # The mark `-` exempts a label from fairness, and `+` makes it strongly fair.
             unfair = [f'"{label.text}"' for label in labels if label.mark == "-"]
             test = f"# {unfair[0]}" if len(unfair) == 1 else f"\\notin {{{', '.join(unfair)}}}"
             guard = f"(pc[{own}] {test}) /\\ " if unfair else ""
@@ -276,7 +285,7 @@ def _defined_name(before: list[str]) -> str:
     """Return the name of the definition whose `==` follows the words `before`."""
     depth = 0
     for text in reversed(before):
-        depth += (text in (")", "]")) - (text in ("(", "["))
+        depth += {")": 1, "]": 1, "(": -1, "[": -1}.get(text, 0)
         if depth == 0 and text not in ("(", "["):
             return text
     return ""

@@ -70,7 +70,7 @@ def decimal(value: int) -> str:
     while rest:
         rest, low = divmod(rest, 10**PYTHON_DIGITS)
         digits.append(str(low).zfill(PYTHON_DIGITS))
-    return "-" * (value < 0) + "".join(reversed(digits)).lstrip("0")
+    return ("-" if value < 0 else "") + "".join(reversed(digits)).lstrip("0")
 
 
 _model_values: dict[str, ModelValue] = {}
