@@ -1,6 +1,7 @@
 // Enumerates the subsets of a set in TLC's order.
 #include "subsets.hpp"
 
+// Merge the fixed elements with the chosen ones. Both are sorted by position in `base`, so the subset needs no sorting.
 V SubsetElements::element() const {
     Object* made = new_object(SET, fixed_count + size);
     V* out = made->items();
@@ -14,6 +15,8 @@ V SubsetElements::element() const {
     return value_of(made);
 }
 
+// Go to the next combination of `size` positions: raise the last position that has room, and put the later ones right
+// behind it. If none has room, go to the first combination of the next size.
 bool SubsetElements::advance() {
     u64 n = free_count;
     if (size > most || size > n) return false;
@@ -30,6 +33,7 @@ bool SubsetElements::advance() {
     return true;
 }
 
+// Return the array 0, 1, ..., size - 1.
 static u32* counting(u64 size) {
     u32* made = static_cast<u32*>(allocate((size + 1) * sizeof(u32)));
     for (u64 i = 0; i < size; i++) made[i] = u32(i);
