@@ -33,6 +33,8 @@ class RaftState(NamedTuple):
     """The index of the last applied entry."""
     durable: tuple[int, Name | None, int] | None = None
     """If writes are asynchronous: the term, the vote and the last index of this log that are on disk."""
+    durable_machine: bool = False
+    """True if the state machine is on disk, so that it need not start again from the snapshot after a restart."""
 
 
 class RaftWatcher:
@@ -66,6 +68,10 @@ class RaftWatcher:
         line = {"event": "state", "node": name, **fields}
         if restarted:
             line["restarted"] = True
+        if restarted and state.durable_machine:
+            line["durable_machine"] = True
+        if known is not None and known[1] > base == 0:
+            line["snapshot"] = {"index": 0, "term": 0}  # A line without the field keeps the earlier snapshot.
         if known is None and name in self._voters:
             line |= {"voters": self._voters, "deferred": self._deferred}
         if known is None or restarted or known[1] != base:

@@ -92,7 +92,8 @@ Init ==
                  deferred |-> FALSE]
   /\ elected = {}
   /\ committed = <<>>
-  /\ machine = [i \in Server |-> [after |-> {0}, restarted |-> FALSE]]
+  /\ machine = [i \in Server |-> [after |-> {0}, restarted |-> FALSE,
+                                  applies |-> FALSE, ahead |-> 0]]
   /\ reportedCommit = [i \in Server |-> 0]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
@@ -418,8 +419,8 @@ RewriteLog(i, l) ==
                  promise, termLog, elected, quietVars>>
 
 (*****************************************************************************)
-(* A server stores or acknowledges only entries that the leader of the term  *)
-(* has in its log.                                                           *)
+(* A server stores or acknowledges entries in a term only if a leader has    *)
+(* been elected in that term, and has them in its log.                       *)
 (*****************************************************************************)
 LeaderHasEntry(term, index) ==
   LET elected_in_term    == {e.leader : e \in {e \in elected : e.term = term}}
@@ -733,14 +734,15 @@ CommitUpTo(i, index) ==
 (*****************************************************************************)
 
 (*****************************************************************************)
-(* A server restarts in at least the term of its last vote or                *)
+(* A server's disk keeps at least the term of its last vote or               *)
 (* acknowledgement.                                                          *)
 (*****************************************************************************)
 KeepPromisedTerm(server, term) ==
   LET promised_term == promise[server].term IN term >= promised_term
 
 (*****************************************************************************)
-(* A server that restarts in the term of its last vote still has that vote.  *)
+(* A server's disk keeps its vote for as long as it keeps the term of that   *)
+(* vote.                                                                     *)
 (*                                                                           *)
 (* It needs none if its log ends with an entry of that term, as that of a    *)
 (* lone founder does: no candidate of that term has such a log.              *)
@@ -771,6 +773,12 @@ RestartFromDisk(i, term, vote, index, entry_term) ==
   /\ BecomeFollower(i)
   /\ UNCHANGED <<committed, messages, promise, termLog, elected, quietVars>>
 
+(*****************************************************************************)
+(* An entry on the disk of a lone voter that leads is as good as committed.  *)
+(* The mapping lets such a leader commit just before it crashes.             *)
+(*****************************************************************************)
+LeadsAlone(i) == role[i] = "Leader" /\ MembershipInForce(i).voters = {i}
+
 OpenNext ==
   \E i \in Server :
      \/ \E t \in Term :
@@ -797,6 +805,9 @@ OpenNext ==
 (* The state machine continues `after' its last command or an installed      *)
 (* snapshot. A log may leave open which, so that is a set of indexes. After  *)
 (* a restart it may also go back.                                            *)
+(*                                                                           *)
+(* Applications need not be logged. Until a server has logged one, and so    *)
+(* `applies', a snapshot that is `ahead' of them is only remembered.         *)
 (*****************************************************************************)
 
 SetMachine(i, state, commit) ==
@@ -807,6 +818,8 @@ SetMachine(i, state, commit) ==
 
 ContinueAfter(i, indexes) ==
   SetMachine(i, [machine[i] EXCEPT !.after = indexes], reportedCommit[i])
+
+HasNoCommand(i, first, last) == \A n \in first..last : log[i][n].value = NoOp
 
 (*****************************************************************************)
 (* A server applies the command that its log has at that index.              *)
@@ -828,19 +841,36 @@ ApplyOnce(server, index) ==
 (*****************************************************************************)
 ApplyInOrder(server, index) ==
   LET applied_up_to == machine[server].after
-  IN  \/ \E k \in applied_up_to :
-            /\ k < index \/ machine[server].restarted
-            /\ \A n \in (k + 1)..(index - 1) : log[server][n].value = NoOp
+  IN  \/ \E k \in applied_up_to : k < index /\ HasNoCommand(server, k + 1, index - 1)
       \/ \A k \in applied_up_to : k >= index
+
+(*****************************************************************************)
+(* After a restart, a server applies each command after its snapshot again,  *)
+(* unless its state machine is on disk (`durable_machine' in a state).       *)
+(*                                                                           *)
+(* Such a state machine may continue anywhere up to its position before the  *)
+(* crash.                                                                    *)
+(*****************************************************************************)
+ReplayAfterRestart(server, index) ==
+  LET applied_up_to == machine[server].after
+  IN  \E k \in applied_up_to : HasNoCommand(server, k + 1, index - 1)
+
+(*****************************************************************************)
+(* A server takes a snapshot only of commands that it has applied.           *)
+(*****************************************************************************)
+SnapshotAfterApply(server, early_snapshot) ==
+  LET applied_up_to == machine[server].after IN early_snapshot = 0
 
 ApplyEntry(i, index, value) ==
   /\ index \in 1..commitIndex[i]
   /\ ApplyLoggedCommand(i, index, value)
+  /\ SnapshotAfterApply(i, machine[i].ahead)
   /\ ApplyOnce(i, index)
-  /\ ApplyInOrder(i, index)
+  /\ IF machine[i].restarted THEN ReplayAfterRestart(i, index)
+                             ELSE ApplyInOrder(i, index)
   /\ LET later == {k \in machine[i].after : k > index /\ ~ machine[i].restarted}
-     IN  SetMachine(i, [after |-> {index} \cup later, restarted |-> FALSE],
-                    reportedCommit[i])
+     IN  SetMachine(i, [after |-> {index} \cup later, restarted |-> FALSE,
+                        applies |-> TRUE, ahead |-> 0], reportedCommit[i])
 
 (*****************************************************************************)
 (* A snapshot that a server takes ends with an entry of its own log.         *)
@@ -852,12 +882,20 @@ SnapshotOwnLog(server, index, entry_term) ==
 (*****************************************************************************)
 (* Taking a snapshot does not move the state machine.                        *)
 (*****************************************************************************)
+SaveMachine(i, index) ==
+  IF \E k \in machine[i].after : HasNoCommand(i, k + 1, index)
+    THEN UNCHANGED vars
+    ELSE IF machine[i].applies
+           THEN SnapshotAfterApply(i, index) /\ UNCHANGED vars
+           ELSE SetMachine(i, [machine[i] EXCEPT !.ahead = index], reportedCommit[i])
+
 TakeSnapshot(i, index, entry_term) ==
-  SnapshotOwnLog(i, index, entry_term) /\ UNCHANGED vars
+  SnapshotOwnLog(i, index, entry_term) /\ SaveMachine(i, index)
 
 InstallSnapshot(i, index) ==
   /\ index <= commitIndex[i]
-  /\ SetMachine(i, [after |-> {index}, restarted |-> FALSE], reportedCommit[i])
+  /\ SetMachine(i, [machine[i] EXCEPT !.after = {index}, !.restarted = FALSE],
+                reportedCommit[i])
 
 (*****************************************************************************)
 (* Server i has either taken or installed a snapshot. A leader installs      *)
@@ -868,11 +906,13 @@ OfferSnapshot(i, index) ==
   /\ index <= commitIndex[i]
   /\ LET after     == machine[i].after
          is_loaded == machine[i].restarted /\ 0 \in after /\ reportedCommit[i] <= index
-     IN  IF role[i] = "Leader" THEN UNCHANGED vars
+     IN  IF role[i] = "Leader" THEN SaveMachine(i, index)
          ELSE ContinueAfter(i, {index} \cup {k \in after : k > index \/ ~ is_loaded})
 
 RestartMachine(i) ==
-  SetMachine(i, [after |-> machine[i].after \cup {0}, restarted |-> TRUE], 0)
+  SetMachine(i, [machine[i] EXCEPT !.after = @ \cup {0}, !.restarted = TRUE], 0)
+
+LoseMachine(i) == ContinueAfter(i, {0})
 
 (*****************************************************************************)
 (* A server's commit index goes back only when it restarts.                  *)
@@ -917,11 +957,10 @@ ReportLastEntry(i, index, entry_term) ==
 LoadEntryExactly(server, index, entry_term, value, voters, old_voters) ==
   LET created == log[server][index]
   IN  /\ entry_term = created.term
-      /\ index > founding.index =>
-           /\ value = created.value
-           /\ IF voters = {} THEN created.members.since # index
-                             ELSE /\ voters = created.members.voters
-                                  /\ old_voters = created.members.old
+      /\ value = created.value
+      /\ IF voters = {} THEN created.members.since # index
+                        ELSE /\ voters = created.members.voters
+                             /\ old_voters = created.members.old
 
 ReportEntry(i, index, entry_term, value, voters, old_voters) ==
   /\ index \in 1..Len(log[i])
@@ -929,11 +968,23 @@ ReportEntry(i, index, entry_term, value, voters, old_voters) ==
                       ListedServers(old_voters))
   /\ UNCHANGED vars
 
+(*****************************************************************************)
+(* The disk of server i holds this term and vote, and its log up to `index'. *)
+(*****************************************************************************)
+ReportDisk(i, term, vote, index) ==
+  /\ index <= Len(log[i])
+  /\ KeepPromisedTerm(i, term)
+  /\ KeepPromisedVote(i, term, vote, TermAt(log[i], index))
+  /\ KeepAcknowledged(i, currentTerm[i], index, TermAt(log[i], index))
+  /\ UNCHANGED vars
+
 ReportTerm(i, term) == ActInCurrentTerm(i, term) /\ UNCHANGED vars
 
 MachineNext ==
   \E i \in Server :
      \/ RestartMachine(i)
+     \/ LoseMachine(i)
+     \/ \E t \in Term, c \in Server \cup {Nil}, k \in Index : ReportDisk(i, t, c, k)
      \/ \E t \in Term : ReportTerm(i, t)
      \/ \E k \in Index, t \in Term, v \in CommandText, new, old \in ServerList :
            ReportEntry(i, k, t, v, new, old)

@@ -220,7 +220,8 @@ Types ==
                    deferred : BOOLEAN]
   /\ elected \subseteq [term : Term, leader : Server]
   /\ committed \in Seq([entry : Entry, term : Term])
-  /\ machine \in [Server -> [after : SUBSET Index, restarted : BOOLEAN]]
+  /\ machine \in [Server -> [after : SUBSET Index, restarted : BOOLEAN,
+                            applies : BOOLEAN, ahead : Index]]
   /\ reportedCommit \in [Server -> Index]
   /\ \A i \in Server : \A k \in 1..N(i) : log[i][k].members.since <= k
   /\ \A t \in Led : \A k \in 1..Len(termLog[t]) : termLog[t][k].members.since <= k

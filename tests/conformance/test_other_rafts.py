@@ -33,6 +33,8 @@ FIELDS = {
     "snapshot_installed": "index entry_term",
     "loaded": "index entry_term value voters",
     "restarted": "index entry_term vote",
+    "machine_lost": "",
+    "saved": "index vote",
 }
 
 # A script lists events as `NODE EVENT TERM FIELD…`.
@@ -53,10 +55,15 @@ LONE = '1 bootstrapped 0 0 [1]; 1 campaigned 1 0 0; 1 elected 1; 1 appended 1 1 
 
 ALLOWED = {
     "lone founder": LONE + "1 campaigned 2 1 1; 1 elected 2",
+    "lone voter commits at a restart": LONE + "1 committed 1 1",
+    "lone voter drops its tail at a restart": LONE + "1 truncated 1 0",
+    "disk loses what was not promised": COPIED + "2 saved 1 0 1",
     "candidate gives up": VOTED + "3 campaigned 1 0 0; 1 voted 1 3; 3 elected 1",
     "commit index after a restart": COMMITTED + "1 restarted 1 1 1 1; 1 committed 1 0",
     "commit index below a snapshot": APPLIED + "3 snapshot 1 2 1; 3 committed 1 1",
-    "taken snapshot": APPLIED + '2 snapshot_taken 1 2 1; 2 applied 1 1 "x"',
+    "snapshot that finishes late": APPLIED + "1 snapshot_taken 1 1 1",
+    "snapshot in a log without applications": COMMITTED + "1 snapshot_taken 1 1 1; 1 snapshot 1 1 1",
+    "state machine in memory": APPLIED + '1 restarted 1 2 1 1; 1 machine_lost 1; 1 snapshot 1 1 1; 1 applied 1 2 "y"',
     "installed snapshot": APPLIED + '3 snapshot_installed 1 1 1; 3 appended 1 2 1 "y"; 3 applied 1 2 "y"',
     "replay": TWO + '1 applied 1 2 "y"; 1 restarted 1 2 1 1; 1 applied 1 1 "x"; 1 applied 1 2 "y"',
     "durable state machine": TWO + '1 committed 1 2; 1 restarted 1 2 1 1; 1 applied 1 2 "y"',
@@ -83,6 +90,15 @@ REFUSED = {
     "replay over a snapshot": (THREE + '1 snapshot 1 2 1; 1 applied 1 2 "y"', "ApplyOnce"),
     "replay over an installed snapshot": (THREE + '1 snapshot_installed 1 2 1; 1 applied 1 2 "y"', "ApplyOnce"),
     "skipped in a replay": (THREE + '1 applied 1 1 "x"; 1 applied 1 3 "z"', "ApplyInOrder"),
+    "no replay": (THREE + '1 machine_lost 1; 1 snapshot 1 1 1; 1 applied 1 3 "z"', "ReplayAfterRestart"),
+    "snapshot ahead": (TWO + "1 committed 1 2; 1 snapshot_taken 1 2 1", "SnapshotAfterApply"),
+    "leader's snapshot ahead": (TWO + "1 snapshot 1 2 1", "SnapshotAfterApply"),
+    "commit at a restart with other voters": (HELD + "1 restarted 1 1 1 1; 1 committed 1 1", "CommitAfterLeader"),
+    "disk loses an entry": (HELD + "2 saved 1 0 1", "KeepAcknowledged"),
+    "other initial entry": (
+        '1 bootstrapped 1 1 [1]; 1 restarted 1 1 1 null; 1 loaded 1 1 1 "x" []',
+        "LoadEntryExactly",
+    ),
     "other founders": (VOTED + "3 bootstrapped 0 0 [3]", "FoundersAgree"),
     "second bootstrap": (VOTED + "2 bootstrapped 0 0 [1,2,3]", "BootstrapOnce"),
     "no bootstrap entries": ("1 bootstrapped 1 1 [1,2]; 2 campaigned 2 0 0", "CampaignAfterBootstrap"),
@@ -125,8 +141,8 @@ REFUSED = {
     "snapshot of another log": (COMMITTED + "3 snapshot_taken 1 1 1", "SnapshotOwnLog"),
     "other result": (COMMITTED + '2 applied 1 1 "y"', "ApplyLoggedCommand"),
     "skipped command": (TWO + '1 committed 1 2; 2 applied 1 2 "y"', "ApplyInOrder"),
-    "skipped by a restart": (TWO + '1 committed 1 2; 2 restarted 1 2 1 1; 2 applied 1 2 "y"', "ApplyInOrder"),
-    "skipped by a taken snapshot": (TWO + '1 committed 1 2; 2 snapshot_taken 1 1 1; 2 applied 1 2 "y"', "ApplyInOrder"),
+    "skipped by a restart": (TWO + '1 committed 1 2; 2 restarted 1 2 1 1; 2 applied 1 2 "y"', "ReplayAfterRestart"),
+    "snapshot before any command": (APPLIED + '2 snapshot_taken 1 1 1; 2 applied 1 2 "y"', "SnapshotAfterApply"),
     "repeated command": (TWO + '1 applied 1 1 "x"', "ApplyOnce"),
     "repeated after a leader's snapshot": (APPLIED + '1 snapshot 1 1 1; 1 applied 1 2 "y"', "ApplyOnce"),
     "repeated after an install": (APPLIED + '2 snapshot_installed 1 1 1; 2 applied 1 1 "x"', "ApplyOnce"),
@@ -233,7 +249,7 @@ def test_coverage_counts_the_actions_although_next_is_infinite(tmp_path: Path) -
 @pytest.mark.slow
 def test_a_recorded_run_of_etcd_conforms(judge: Judge) -> None:
     result = judge(RECORDED)
-    absent = ["entered_term", "truncated", "snapshot_taken", "snapshot_installed", "loaded"]
+    absent = ["entered_term", "truncated", "snapshot_taken", "snapshot_installed", "machine_lost", "saved", "loaded"]
     assert (result.exit_code, result.data["absent_events"]) == (0, absent), result.text
 
 

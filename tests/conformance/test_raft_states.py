@@ -23,8 +23,23 @@ TWO = [*COMMITTED, ("a", {"log": [X, Y]}), ("b", {"log": [X, Y]}), ("a", {"commi
 STANDS_AGAIN = [*COMMITTED, ("a", {"term": 2, "role": "candidate"})]
 RESTART = {"restarted": True, "commit": 0, "applied": 0}
 LOADED = {"role": "follower", "snapshot": (2, 1), "log": [], **RESTART}
+THIRD = [*((node, {"log": [X, Y, X]}) for node in "ab"), ("a", {"commit": 3})]
+OLD_POSITION = {"role": "follower", "restarted": True, "commit": 2, "applied": 2}
+SAVED = [*ELECTED, ("b", {"log": [X], "durable": (1, "a", 1)}), ("a", {"commit": 1})]
 
 CONFORMING = {
+    "a candidate that stores entries": [
+        ("c", {"term": 1, "vote": "c", "role": "candidate"}),
+        *ELECTED,
+        ("c", {"log": [X]}),
+        ("a", {"commit": 1}),
+    ],
+    "a state machine on disk": [*TWO, *THIRD, ("a", {**OLD_POSITION, "durable_machine": True}), ("a", {"applied": 3})],
+    "a snapshot that goes back with its entries": [
+        *TWO,
+        ("a", {"snapshot": (2, 1), "log": []}),
+        ("a", {"snapshot": (1, 1), "log": [Y]}),
+    ],
     "a commit": COMMITTED,
     "a restart": [*TWO, ("b", RESTART), ("b", {"commit": 2, "applied": 2})],
     "an own snapshot": [*TWO, ("a", {"snapshot": (1, 1), "log": [Y]}), ("a", {"role": "follower", **RESTART})],
@@ -47,6 +62,18 @@ CONFORMING = {
     ],
 }
 REFUSED = {
+    "no replay": ([*TWO, *THIRD, ("a", OLD_POSITION), ("a", {"applied": 3})], "applied by a"),
+    "a snapshot beyond `applied`": ([*TWO, *THIRD, ("a", {"snapshot": (3, 1), "log": []})], "snapshot by a"),
+    "a snapshot that vanishes": (
+        [*TWO, ("a", {"snapshot": (2, 1), "log": []}), ("a", {"snapshot": (0, 0)})],
+        "truncated by a",
+    ),
+    "a disk that loses an entry": ([*SAVED, ("b", {"durable": (1, "a", 0)})], "saved by b"),
+    "a disk that loses a term": ([*SAVED, ("b", {"durable": (0, None, 1)})], "saved by b"),
+    "a disk that loses a vote": (
+        [*ELECTED, ("b", {"durable": (1, "a", 0)}), ("b", {"durable": (1, None, 0)})],
+        "saved by b",
+    ),
     "no majority": ([*ELECTED, ("a", {"commit": 1})], "committed by a"),
     "an unsaved copy": (
         [*ELECTED, ("b", {"log": [X], "durable": (1, "a", 0)}), ("a", {"commit": 1})],
@@ -139,6 +166,25 @@ def test_founders_have_the_same_entries(judge, tmp_path):
     state = {"event": "state", "role": "follower", "commit": 0, "restarted": True}
     path.write_text("".join(json.dumps(state | line) + "\n" for line in founders))
     assert "the founders' initial entries differ" in judge(path).text
+
+
+def test_a_snapshot_that_goes_back_leaves_no_gap(judge, tmp_path):
+    lines = [{"snapshot": {"index": index, "term": 1}, "commit": 2} for index in (2, 1)]
+    assert continued(judge, tmp_path, TWO, *lines).rules == ["KeepCommitted"]
+    assert "entries are missing" in continued(judge, tmp_path, TWO, lines[0], lines[1] | {"first": 3}).text
+
+
+@pytest.mark.parametrize(
+    ("loaded", "rules"),
+    [((1, None, "ab"), []), ((1, None, "a"), ["LoadEntryExactly"]), ((1, None), ["LoadEntryExactly"])],
+)
+def test_an_initial_entry_comes_back_unchanged(loaded, rules, tmp_path):
+    with (tmp_path / "run.ndjson").open("w") as file:
+        watcher = RaftWatcher(file, lambda log: RaftState(1, None, "follower", log, 0), "abc")
+        watcher.observe("a", [(1, None, "ab"), (1, None, "abc")])
+        watcher.observe("a", [loaded, (1, None, "abc")], restarted=True)
+    result = Judge("raft/RaftGeneral", hint_seconds=0)(tmp_path / "run.ndjson")
+    assert (result.exit_code, result.rules) == (len(rules), rules), result.text
 
 
 def test_a_rule_that_ties_an_event_to_the_log_cannot_be_waived(tmp_path):

@@ -32,7 +32,7 @@ SPELLINGS = {
     "entries": ("entries", "log"),
     "applied": ("applied", "lastapplied", "appliedindex"),
     "first": ("first", "firstindex"),
-    **{name: (name,) for name in ("durable", "snapshot", "restarted", "voters", "deferred")},
+    **{name: (name,) for name in ("durable", "snapshot", "restarted", "voters", "deferred", "durable_machine")},
 }
 """The optional fields, with other names that a program may give them."""
 
@@ -108,22 +108,25 @@ class _Fields:
             raise self.error(path, "an entry has both a `value` and `voters`", "`voters` only in a membership entry")
         return _Entry(term, "", voters, self.nodes(*path, "old_voters") or frozenset())
 
-    def state(self, snapshot: tuple[int, int], *, is_whole: bool) -> _State:
-        """Parse the line. `snapshot` applies if it names none. `is_whole` says that it must give the whole log."""
+    def state(self, snapshot: tuple[int, int], *, is_restart: bool) -> _State:
+        """Parse the line. `snapshot` applies if it names none."""
         term, role, commit = self.get(int, "term"), self.get(str, "role").lower(), self.get(int, "commit")
         if role not in ROLES:
             raise self.error(("role",), f"unknown role `{role}`", ", ".join(ROLES), did_you_mean(role, ROLES))
+        reason, earlier = "a restart" if is_restart else None, snapshot[0]
         if self.get(dict, "snapshot", default=None) is not None:
             snapshot = self.get(int, "snapshot", "index"), self.get(int, "snapshot", "term")
+        if snapshot[0] < earlier:
+            reason = "a state whose snapshot goes back"
         # Some languages write an empty array as null, or leave it out.
-        has_log = is_whole or not self.line.fields.keys().isdisjoint(("first", "entries"))
+        has_log = reason or not self.line.fields.keys().isdisjoint(("first", "entries"))
         listed = self.get(list, "entries", default=[] if has_log else None)
         entries = None if listed is None else [self.entry(index) for index in range(len(listed))]
         first = self.get(int, "first", default=snapshot[0] + 1)
         if not first:
             raise self.error(("first",), "indexes start at 1", "1 or more")
-        if is_whole and first > snapshot[0] + 1:
-            raise self.error(("first",), "entries are missing: a restart gives the whole log", str(snapshot[0] + 1))
+        if reason and first > snapshot[0] + 1:
+            raise self.error(("first",), f"entries are missing: {reason} gives the whole log", str(snapshot[0] + 1))
         saved = term, self.vote("vote"), None
         if self.get(dict, "durable", default=None) is not None:
             saved = self.get(int, "durable", "term"), self.vote("durable", "vote"), self.get(int, "durable", "index")
@@ -210,19 +213,18 @@ class RaftStates:
         is_founder = line.node not in self._nodes and fields.nodes("voters") is not None
         is_restart = fields.get(bool, "restarted", default=False) and not is_founder
         node = self._nodes.setdefault(line.node, _Node(line.node, line))
-        node.line, new = line, fields.state((0, 0) if is_restart else node.state.snapshot, is_whole=is_restart)
+        node.line, new = line, fields.state((0, 0) if is_restart else node.state.snapshot, is_restart=is_restart)
         if new.saved_index is None and node.state.saved_index is not None and not is_restart:
             raise fields.error((), "the state has no `durable`, unlike the node's previous one", KINDS[dict])
-        found: list[Line] = []
+        found = list(self._bootstrap(node, new, fields)) if is_founder else []
+        new = self._with_plain_start(new)
         if is_restart:
             found += self._restart(node, new, fields)
-        elif is_founder:
-            found += self._bootstrap(node, new, fields)
         old, node.state = node.state, new
         changes = [*self._election(node, old), *self._replication(node, old, fields)]
         if new.term < old.term or (new.term > old.term and all(one.fields["term"] < new.term for one in changes)):
             changes.insert(0 if new.term < old.term else len(changes), node.event("entered_term"))
-        found += changes
+        found += [*changes, *self._disk(node, old)]
         voters = fields.nodes("voters")
         node.voters = node.voters or voters
         if voters not in (None, node.voters) and not (new.snapshot[0] or any(one.voters for one in node.log)):
@@ -239,10 +241,32 @@ class RaftStates:
         if any(one.term == other.term and one != other for one, other in zip(initial, self._initial, strict=False)):
             raise fields.error(("entries",), "the founders' initial entries differ", "the same entries as the first")
         term = initial[0].term if initial else 0
-        node.log, node.state = list(initial), _State(term, saved_term=term)
+        node.log, node.state = [_Entry(term)] * len(initial), _State(term, saved_term=term)
         node.applied = node.last
         node.acknowledged = term, node.last
         yield node.event("bootstrapped", index=node.last)
+
+    def _with_plain_start(self, state: _State) -> _State:
+        """Turn the founders' initial entries into no-ops, as the specification has them, unless they have changed."""
+        initial = (self._initial or [])[state.first - 1 :]
+        if not (initial and state.entries):
+            return state
+        start = [
+            _Entry(one.term, "" if one[1:] == founded[1:] else "not the founders' initial entry")
+            for one, founded in zip(state.entries, initial, strict=False)
+        ]
+        return state._replace(entries=start + state.entries[len(start) :])
+
+    def _disk(self, node: _Node, old: _State) -> Iterator[Line]:
+        """Report an asynchronous disk that has less than before. It may lose only what the node has not promised."""
+        new = node.state
+        if old.saved_index is None or new.saved_index is None:
+            return
+        earlier = old.saved_term, old.saved_vote is not None
+        if (new.saved_term, new.saved_vote is not None) < earlier or new.saved_index < old.saved_index:
+            index = min(max(new.saved_index, new.snapshot[0]), node.last)
+            vote = self._no_vote if new.saved_vote is None else new.saved_vote
+            yield node.event("saved", new.saved_term, vote=vote, index=index)
 
     def _restart(self, node: _Node, new: _State, fields: _Fields) -> Iterator[Line]:
         applied, entries = min(node.applied, new.applied or 0), list(enumerate(new.entries or (), new.first))
@@ -255,6 +279,8 @@ class RaftStates:
         node.state = new._replace(role=FOLLOWER, commit=0, applied=None, **vote)
         node.acknowledged, node.applied = (0, 0), max(applied, node.applied)
         yield node.event("restarted", **node.end())
+        if not fields.get(bool, "durable_machine", default=False):
+            yield node.event("machine_lost")
         yield from (node.loaded(index, entry) for index, entry in entries if not is_known)
         if new.snapshot[0]:
             yield node.snapshot("snapshot")
@@ -347,8 +373,9 @@ class RaftStates:
         state = node.state
         term, index = state.saved_term, node.last if state.saved_index is None else min(state.saved_index, node.last)
         done = node.acknowledged[1] if node.acknowledged[0] == term else 0
-        leaders = self._leaders.get(term, {})
-        while state.role != CANDIDATE and index > done and (own := node.term_at(index)) is not None:
+        # A candidate has not heard from the leader, unless it has stored an entry of this term.
+        leaders = {} if state.role == CANDIDATE else self._leaders.get(term, {})
+        while index > done and (own := node.term_at(index)) is not None:
             if own in (term, leaders.get(index)) or (state.role == LEADER and term == state.term):
                 node.acknowledged = term, index
                 yield node.event("acknowledged", term, index=index)
