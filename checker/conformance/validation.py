@@ -284,7 +284,7 @@ class Validator:
             stuck = search.events[search.findings.refused].event
             shown = progress and (lambda *_, show=progress: show(matched, stuck))
             # Invariants take most of the time, and only rule behaviours out. So first try without them.
-            may_skip = search.has_halted and search.invariants is not None and search.findings.violation is None
+            may_skip = not (search.precedence.is_total or search.invariants is None or search.findings.violation)
             for checks in (False, True) if may_skip else (True,):
                 if (matched, checks) not in failed:
                     again = reread()

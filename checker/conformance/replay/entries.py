@@ -6,6 +6,7 @@ For example, each instance of `\A i \in Server : Len(log[i]) < 9` reads only `lo
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from ....model.semantics import ir
 from ...interpreted.program import Program
@@ -63,6 +64,26 @@ def entries_read(
     return {index: frozenset(found) for index, found in reader.entries.items() if index not in reader.whole}
 
 
+class Footprint(NamedTuple):
+    """The variables that an action may read or change as a whole, and those of which it touches only some entries."""
+
+    whole: frozenset[int]
+    entries: Positions
+
+
+def footprint(program: Program, action: ir.Expr, parameters: tuple[ir.Local, ...]) -> Footprint | None:
+    """Return the footprint of an action, or None if its steps depend on more than the state.
+
+    `UNCHANGED v` touches nothing, and `v' = [v EXCEPT ![p] = …]` only the entry `p`. Any other way to assign `v`
+    touches all of it. So each step leaves the rest of the state as it is, and is possible whatever that rest holds.
+    """
+    if program.analysis.facts(action).impure:
+        return None
+    reader = _Reader(program, None, len(parameters) - 1)
+    reader.visit(action, {local: position for position, local in enumerate(parameters)}, 0)
+    return Footprint(frozenset(reader.whole), {index: frozenset(found) for index, found in reader.entries.items()})
+
+
 class _Reader:
     def __init__(self, program: Program, within: Sequences | None, last: int) -> None:
         self.program = program
@@ -90,6 +111,14 @@ class _Reader:
                     self.whole.add(variable.index)
             case ir.VariableRef():
                 self.whole.add(node.variable.index)
+            case ir.Unchanged() if self._lists_variables(node.expr):
+                pass
+            case ir.Builtin(
+                args=[ir.Prime(expr=ir.VariableRef() as new), ir.Except(function=ir.VariableRef() as old) as change]
+            ) if node.operator.name == "=" and new.variable is old.variable:
+                for update in change.updates:
+                    for part in (ir.FunctionApplication(old.span, old, update.path[0]), *update.path[1:], update.value):
+                        self.visit(part, known, depth)
             case ir.Quantifier():
                 inner = dict(known)
                 for bound in node.bounds:
@@ -112,6 +141,15 @@ class _Reader:
             case _:
                 for child in ir.children(node):
                     self.visit(child, known, depth)
+
+    def _lists_variables(self, node: ir.Node) -> bool:
+        """Return True if `node` is a variable, or a tuple of such lists, perhaps under a name."""
+        if isinstance(node, ir.Call) and not node.args:
+            target = self.program.resolve(node.target)
+            return isinstance(target, ir.Definition) and not target.is_recursive and self._lists_variables(target.body)
+        return isinstance(node, ir.VariableRef) or (
+            isinstance(node, ir.Tuple) and all(map(self._lists_variables, node.elements))
+        )
 
     def _is_within(self, variable: ir.Variable, position: int | None) -> bool:
         """Return True if `variable[p]` is one of the sequences listed in `self.within`.

@@ -9,19 +9,24 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import reduce
 from operator import and_
+from typing import Any
 
-from ...interpreted.program import State
 from ..binding.values import MAX_CACHED
 from .precedence import Ready
-from .search import ORDER_STEPS, BudgetsLeft, Cut, Search, StepLimitReached
+from .search import ORDER_STEPS, Cut, Search, StepLimitReached
 from .segments import Segments
+from .step_cache import Point, StepCache, Uncached
 
 STRIDE = 100
-STEPS_PER_EVENT = 20
+STEPS_PER_EVENT = 300
 """Unless a limit is given, a sweep of a partial order gives up after ORDER_STEPS, and so many more for each event."""
+MAX_EVALUATIONS = 20_000
+"""The cache of steps is emptied after so many."""
 
-Level = dict[int, dict[tuple[State, BudgetsLeft], None]]
+Level = dict[int, dict[Point, None]]
 """A bit set of the segment's matched events → the states that they can lead to."""
+Packed = dict[int, dict[Any, None]]
+"""A level whose states are in the form of a cache."""
 
 
 def matches_at_most(events: int, segments: Segments, search_of: Callable[[Cut | None], Search]) -> bool:
@@ -37,7 +42,7 @@ def matches_at_most(events: int, segments: Segments, search_of: Callable[[Cut | 
             level = {0: dict.fromkeys((one.state, one.left) for one in search.beginnings())}
         try:
             earlier = segments.earlier
-            steps = ORDER_STEPS + STEPS_PER_EVENT * events - earlier.evaluated
+            steps = ORDER_STEPS + STEPS_PER_EVENT * earlier.deepest - earlier.evaluated
             level = _swept(search, level, events - earlier.deepest, None if search.precedence.is_total else steps)
         except StepLimitReached:
             return False
@@ -52,11 +57,12 @@ def matches_at_most(events: int, segments: Segments, search_of: Callable[[Cut | 
         segments.keep(rest)
 
 
-def _swept(search: Search, level: Level, events: int, steps: int | None) -> Level | None:
+def _swept(search: Search, start: Level, events: int, steps: int | None) -> Level | None:
     """Advance until no state is left, or an unread event may come next. Return None if more than `events` match."""
     precedence, cut = search.precedence, search.cut
-    ready = {taken: precedence.ready(taken) for taken in level}
+    ready = {taken: precedence.ready(taken) for taken in start}
     upcoming = [sum(1 << index for index in after) for after in cut.upcoming] if cut else []
+    cache, level = _packed(search, start)
     while level:
         depth = next(iter(level)).bit_count()
         if depth > events:
@@ -70,15 +76,28 @@ def _swept(search: Search, level: Level, events: int, steps: int | None) -> Leve
             search.subject.order.trim(MAX_CACHED)
             if search.progress is not None:
                 search.progress(depth, None)
-        next_level: Level = {}
+        if cache.size > MAX_EVALUATIONS:
+            cache, level = _packed(search, {taken: cache.unpacked(states) for taken, states in level.items()})
+        next_level: Packed = {}
         next_ready: dict[int, Ready] = {}
         for taken, states in level.items():
-            if steps is not None and search.max_steps is None and search.findings.evaluated > steps:
+            if (
+                steps is not None
+                and search.max_steps is None
+                and search.findings.evaluated > steps + STEPS_PER_EVENT * depth
+            ):
                 raise StepLimitReached
-            for one in search.outcomes(states, ready[taken]):
-                more = taken | 1 << one.event
+            for event, state in cache.outcomes(states, ready[taken]):
+                more = taken | 1 << event
                 if more not in next_level:
-                    next_level[more], next_ready[more] = {}, precedence.ready_after(ready[taken], one.event, more)
-                next_level[more][one.state, one.left] = None
+                    next_level[more], next_ready[more] = {}, precedence.ready_after(ready[taken], event, more)
+                next_level[more][state] = None
         level, ready = next_level, next_ready
-    return level
+    return {taken: cache.unpacked(states) for taken, states in level.items()}
+
+
+def _packed(search: Search, level: Level) -> tuple[StepCache | Uncached, Packed]:
+    """Return an empty cache, and the level in its form."""
+    sample = next((state for states in level.values() for state, _ in states), None)
+    cache = StepCache(search, sample) if sample is not None and StepCache.suits(search) else Uncached(search)
+    return cache, {taken: cache.packed(states) for taken, states in level.items()}
