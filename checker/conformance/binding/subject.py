@@ -31,6 +31,7 @@ from ..trace import Trace
 from .bound import Step
 from .constants import Constants, constants_of, model_config, unused_replacements
 from .disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, equality, occurrences, unfollowed_call
+from .labels import read_labels
 from .monitor import Monitor
 from .selection import Choice, Given, Selection, Successors, open_choice
 from .trace_program import TraceProgram
@@ -188,6 +189,7 @@ class Subject(OpenModel):
         self._beginning: ir.Expr | None = None
         self._calls = CallGraph(self.problem)
         self._occurrences: dict[tuple[ir.Definition | None, Given, Rules], list[Occurrence]] = {}
+        self.labels = read_labels(module)
         self.waived = frozenset(mapping.waivers)
         self._check_waivers()
         self._stricter: dict[tuple[ir.Definition | None, Given, Rules], Successors] = {}
@@ -532,11 +534,11 @@ class Subject(OpenModel):
 
     def _waiver(self, waived: Rules | None) -> Rewrite:
         waived = self.waived if waived is None else waived
-        return Waiver(self.problem, waived) if waived else lambda expr: expr
+        return Waiver(self.problem, self.labels, waived) if waived else lambda expr: expr
 
     def _guards(self, action: ir.Definition | None, given: Given) -> Rules:
         """Return the names of the predicates that are guards of an action, or of Next."""
-        waiver = Waiver(self.problem, frozenset())
+        waiver = Waiver(self.problem, self.labels, frozenset())
         for one in self.occurrences(action, given, frozenset()):
             waiver(one.expr)
         return frozenset(waiver.met)

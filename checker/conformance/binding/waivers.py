@@ -1,7 +1,9 @@
 """Removes the rules that a mapping waives from the guards of actions.
 
-A rule is a named predicate without primes. A waiver replaces its calls by TRUE, but only where it is a guard: there, a
-TRUE can only add steps. In a condition, in a value and in an invariant, the predicate keeps its meaning.
+A rule is a formula without primes that a definition or a label names. A waiver replaces it by TRUE, but only where it
+is a guard: there, a TRUE can only add steps.
+
+In a condition, in a value and in an invariant, the predicate keeps its meaning.
 """
 
 from __future__ import annotations
@@ -16,6 +18,7 @@ from ....model.semantics import ir
 from ....model.semantics.substitute import unfold
 from ....model.structs import replace
 from ..trace import Event
+from .labels import Labels
 
 
 @dataclass(slots=True)
@@ -40,14 +43,19 @@ def is_predicate(definition: ir.Definition) -> bool:
 class Waiver:
     """Rewrites formulas without the given rules. `met` collects the names of all predicates that are guards in them."""
 
-    def __init__(self, problem: Problem, rules: frozenset[str]) -> None:
-        self._problem, self._rules = problem, rules
+    def __init__(self, problem: Problem, labels: Labels, rules: frozenset[str]) -> None:
+        self._problem, self._labels, self._rules = problem, labels, rules
         self.met: set[str] = set()
         self._local: set[ir.Definition] = set()
         self._copies: dict[ir.Definition, ir.Definition] = {}
 
     def __call__(self, expr: ir.Expr) -> ir.Expr:
         """Return a copy of `expr` without the rules, or `expr` itself if it has none."""
+        label = self._labels.get(expr.span) if self._labels else None
+        if label is not None and label.can_be_waived:
+            self.met.add(label.name)
+            if label.name in self._rules:
+                return ir.Literal(expr.span, True)
         match expr:
             case ir.Junction():
                 return _with(expr, items=tuple(map(self, expr.items)))

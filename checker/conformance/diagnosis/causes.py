@@ -57,7 +57,7 @@ def find_refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
 def explain_violation(subject: Subject, violation: Violation) -> Causes:
     definition = subject.module.definitions.get(violation.invariant)
     with suppress(BudgetExhausted, RecursionError):  # The report then shows the whole state.
-        finder, state = RuleFinder(Evaluator(subject.program)), tuple(violation.values.values())
+        finder, state = RuleFinder(Evaluator(subject.program), {}), tuple(violation.values.values())
         return Causes(violated=definition and finder.of_invariant(definition, state))
     return Causes()
 

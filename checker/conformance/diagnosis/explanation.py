@@ -209,7 +209,7 @@ class Explainer:
         # Attempts with fewer silent steps were found first. The sort is stable, so they stay first among attempts
         # that come equally close to a match.
         ranked = sorted(found.values(), key=lambda refusal: refusal.rank, reverse=True)[:MAX_REFUSALS]
-        finder = RuleFinder(Evaluator(self.search.subject.program))
+        finder = RuleFinder(Evaluator(self.search.subject.program), self.search.subject.labels)
         with suppress(BudgetExhausted, RecursionError):  # The remaining refusals then show only their formulas.
             for index, refusal in enumerate(ranked):
                 ranked[index] = self._named(finder, event, refusal)

@@ -1,13 +1,14 @@
 """Names the definition that is false when a step is disabled or an invariant is violated.
 
-The way from the action to the false formula leads through calls of definitions. The rule is the outermost predicate on
-that way that has a comment above it, or else the outermost predicate. If there is none, the action stands in for it.
+The way from the action to the false formula leads through calls of definitions. The rule is the innermost formula on
+that way that has a label, or the outermost predicate that has a comment above it, or else the outermost predicate. If
+there is none, the action stands in for it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import islice
 from typing import NamedTuple
 
@@ -20,12 +21,15 @@ from ...explain.operands import named_parts
 from ...explain.predicates import MAX_CANDIDATES, progress
 from ...explain.quoting import comment_above, source_text, value_text
 from ...interpreted.program import State
+from ..binding.labels import Label, Labels
 from ..binding.values import MISSING, Keys, look_up
 from ..binding.waivers import is_predicate
 
 MAX_VALUES = 8
 """Maximum number of values shown with a false formula."""
 MAX_NAME = 80
+MAX_LEAD = 80
+"""An operand of a labelled guard whose name and value are longer is shown only with the formula."""
 MAX_DEPTH = 50
 UNSHOWN = (sets.Combined, sets.Union, sets.Subset, sets.FunctionSet, sets.RecordSet, sets.Product)
 """Lazy sets. To print one, a filter in it may have to test a vast number of candidates."""
@@ -83,6 +87,7 @@ class Breach:
     is_empty_choice: bool = False
     parts: tuple[Location, ...] = ()
     """The parts of the state that the definition reads."""
+    is_action: bool = False
 
 
 class _Way(NamedTuple):
@@ -91,13 +96,15 @@ class _Way(NamedTuple):
     expr: ir.Expr
     scope: Scope
     bound: tuple[ir.Local, ...] = ()
+    labelled: tuple[ir.Expr, Scope] | None = None
+    """The last formula on the way that has a label."""
 
 
 class RuleFinder:
     """Finds breaches. Its methods raise BudgetExhausted if that takes too long."""
 
-    def __init__(self, evaluator: Evaluator) -> None:
-        self._evaluator = evaluator
+    def __init__(self, evaluator: Evaluator, labels: Labels) -> None:
+        self._evaluator, self._labels = evaluator, labels
 
     def of_step(
         self, action: str, formulas: Iterable[tuple[ir.Expr, Scope]], is_nearest: Callable[[ir.Expr], bool]
@@ -111,16 +118,39 @@ class RuleFinder:
         if not guards:
             return None
         ways = (self._innermost(_Way(one.expr, one.scope)) for one in _latest(guards))
-        way = max(ways, key=lambda one: self._rule(one) is not None)
+        way = max(ways, key=lambda one: (self._label(one) is not None, self._rule(one) is not None))
         names = [one.entered.definition.name for one in self._named(way)]
         start = names.index(action) if action in names else 0
+        if (label := self._label(way)) is not None:
+            return self._labelled(label, action, way, names[start:])
         called = self._rule(way) or next((one for one in reversed(self._named(way)[start:]) if _comment(one)), None)
         called = called or next((one for one in way.scope.calls if one.entered.definition.name == action), None)
         if called is None:  # A condition of Next is false.
             return self._breach(action, None, (), way, (), is_rule=False)
         definition, body = called.entered.definition, (called.entered.body, called.entered.scope)
         values, is_rule = tuple(self._parameters(called)), is_predicate(definition)
-        return self._breach(definition.name, _comment(called), values, way, names[start:], [body], is_rule=is_rule)
+        breach = self._breach(definition.name, _comment(called), values, way, names[start:], [body], is_rule=is_rule)
+        return replace(breach, is_action=not is_rule)
+
+    def _label(self, way: _Way) -> Label | None:
+        empty = self._empty_bound(way)
+        label = None if empty is None else self._labels.get(empty.span)
+        return label or (None if way.labelled is None else self._labels[way.labelled[0].span])
+
+    def _labelled(self, label: Label, action: str, way: _Way, callers: Sequence[str]) -> Breach:
+        """Describe a guard that has no parameters of its own by those of its action, and by its short operands."""
+        readers = [] if way.labelled is None else [way.labelled]
+        breach = self._breach(label.name, label.sentence, (), way, callers, readers, is_rule=label.can_be_waived)
+        called = next((one for one in way.scope.calls if one.entered.definition.name == action), None)
+        given = (Shown(local.name, value) for local, value in way.scope.values.items())
+        values = {one.name: one for one in (given if called is None else self._parameters(called))}
+        short = (one for one in breach.operands if len(one.name + value_text(one.value)) <= MAX_LEAD)
+        values |= {one.name: one for one in short if one.origin}
+        return replace(breach, values=tuple(values.values()))
+
+    def _empty_bound(self, way: _Way) -> ir.Bound | None:
+        bounds = way.expr.bounds if isinstance(way.expr, ir.Quantifier) else ()
+        return next((one for one in bounds if self._evaluator.elements(one.set, way.scope) in ([], ())), None)
 
     def of_invariant(self, definition: ir.Definition, state: State) -> Breach | None:
         """Explain why a predicate without parameters is false. Return None if it is not known to be."""
@@ -146,9 +176,7 @@ class RuleFinder:
         is_rule: bool,
     ) -> Breach:
         evaluator, expr, scope = self._evaluator, way.expr, way.scope
-        place, shown, relation, empty = expr.span, [expr], None, None
-        if isinstance(expr, ir.Quantifier):
-            empty = next((one for one in expr.bounds if evaluator.elements(one.set, scope) in ([], ())), None)
+        place, shown, relation, empty = expr.span, [expr], None, self._empty_bound(way)
         if empty is not None:
             place, shown = empty.span, [empty.set]
         elif isinstance(expr, ir.Builtin):
@@ -176,9 +204,12 @@ class RuleFinder:
         return next(filter(_comment, predicates), predicates[0] if predicates else None)
 
     def _innermost(self, way: _Way) -> _Way:
-        while len(way.scope.calls) < MAX_DEPTH and (inner := self._inner(way)) is not None:
+        while True:
+            if way.expr.span in self._labels:
+                way = way._replace(labelled=(way.expr, way.scope))
+            if len(way.scope.calls) >= MAX_DEPTH or (inner := self._inner(way)) is None:
+                return way
             way = inner
-        return way
 
     def _inner(self, way: _Way) -> _Way | None:
         """Return the part of a false formula that makes it false, or None if no single part does."""
@@ -188,12 +219,12 @@ class RuleFinder:
             case ir.Let():
                 return way._replace(expr=expr.body, scope=scope.inside(expr))
             case ir.Call() if (entered := evaluator.enter(expr, scope)) is not None:
-                return _Way(entered.body, entered.within(scope), way.bound)
+                return way._replace(expr=entered.body, scope=entered.within(scope))
             case ir.Quantifier():
                 return self._instance(way, expr)
             case ir.Junction() if expr.is_and:
                 part = next((one for one in expr.items if evaluator.truth(one, scope) is False), None)
-            case ir.Junction() if self._rule(way) is None:
+            case ir.Junction() if self._rule(way) is None and way.labelled is None:
                 arms = (self._innermost(way._replace(expr=one)) for one in reversed(expr.items))
                 return next((one for one in arms if (rule := self._rule(one)) and _comment(rule)), None)
             case ir.If() if (truth := evaluator.truth(expr.condition, scope)) is not None:
@@ -213,7 +244,7 @@ class RuleFinder:
             candidates = islice(instances, MAX_CANDIDATES)
             found = max(candidates, key=lambda one: progress(evaluator, expr.body, one), default=None)
         names = (local for bound in expr.bounds for local in bound.locals)
-        return found and _Way(expr.body, found, (*way.bound, *names))
+        return found and way._replace(expr=expr.body, scope=found, bound=(*way.bound, *names))
 
     # --- values -------------------------------------------------------------------------------------------------------
 

@@ -193,7 +193,7 @@ def _lead_lines(result: Result) -> Iterator[str]:
     breach = result.refusals[0].breach if result.refusals else None
     if breach is None or not (breach.is_rule or breach.comment):
         return
-    yield from _breach_lines(breach, "" if breach.is_rule else " is not possible. The specification says of it")
+    yield from _breach_lines(breach, " is not possible. The specification says of it" * breach.is_action)
     if not breach.comment and (comment := _comment_of(result.refusals[0].step)):
         yield f"{INDENT}{breach.callers[0]}, which needs it: {comment}"
     writes = _Origins(result, result.refusals[0]).last_writes

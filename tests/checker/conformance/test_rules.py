@@ -224,3 +224,25 @@ def test_the_header_of_a_trace_can_replace_the_option_spec():
     assert runner.invoke(command, ["sim.ndjson"]).exit_code == 0
     result = runner.invoke(command, [str(written(OVERDRAWN))])
     assert result.exit_code == 2 and "--spec" in result.output
+
+
+def test_a_file_beside_the_module_can_name_a_guard():
+    Path("Bank.rules.toml").write_text("[BeCustomer]\nsays = \"Only customers pay.\"\nPay = 'HasAccount('\n")
+    result = judged("ann pay 1")
+    assert result.text.split("\n")[1:3] == ["  BeCustomer: Only customers pay.", "    c = ann, amount = 1, open = {}"]
+    assert judged("ann pay 1", waivers={"BeCustomer": ""}).data["waived"][0]["uses"] == 1
+    assert judged("ann take 0", waivers={"BeCustomer": ""}).rules == ["HasAccount"]
+
+
+@pytest.mark.parametrize(
+    ("table", "message"),
+    [
+        ("Pay = 'HasAccount('", "the rule `R` is malformed"),
+        ("says = 'S.'\nPai = 'HasAccount('", "`Pai` is not defined"),
+        ("says = 'S.'\nClose = 'NoOverdraft('", "no guard in `Close` starts with this text"),
+    ],
+)
+def test_a_name_that_fits_no_guard_is_an_error(table, message):
+    Path("Bank.rules.toml").write_text(f"[R]\n{table}\n")
+    result = judged("ann open")
+    assert result.exit_code == 2 and message in result.text and "Bank.rules.toml:1:2" in result.text, result.text

@@ -1,0 +1,100 @@
+"""Reads `<Module>.rules.toml`, which names the guards of a module without changing its text.
+
+Search checkpoints and coverage files are valid only for one text of a module, and some modules are not the user's to
+edit. The file quotes the start of each guard, so it cannot silently drift away from the specification.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ....model.diagnostics import did_you_mean
+from ....model.files import is_file, read_source
+from ....model.semantics import ir
+from ....model.semantics.resolved import ResolvedModule
+from ....model.source import Source, Span
+from ....model.toml_file import parse_toml
+from ..mapping import MappingError
+
+SUFFIX = ".rules.toml"
+SENTENCE = "says"
+
+
+class Label(NamedTuple):
+    """The name and sentence of a guard. The set of a quantifier, or a formula with primes, cannot be waived."""
+
+    name: str
+    sentence: str
+    can_be_waived: bool
+
+
+Labels = dict[Span, Label]
+
+
+def read_labels(module: ResolvedModule) -> Labels:
+    """Return the labels of a module and of those that it extends. Raises InputError or MappingError."""
+    paths = dict.fromkeys(one.path.with_suffix(SUFFIX) for one in module.sources if one.path is not None)
+    return {span: label for path in filter(is_file, paths) for span, label in _labels(read_source(path), module)}
+
+
+def _labels(source: Source, module: ResolvedModule) -> Iterator[tuple[Span, Label]]:
+    for name, table in parse_toml(source, MappingError).items():
+        is_table = isinstance(table, dict) and all(isinstance(text, str) and text.strip() for text in table.values())
+        if not is_table or SENTENCE not in table or len(table) < 2:
+            expected = f"`{SENTENCE} = \"a sentence\"`, and `Definition = 'the start of a guard in it'`"
+            raise MappingError(f"the rule `{name}` is malformed", _place(source, name), expected=expected)
+        sentence = table.pop(SENTENCE)
+        for within, text in table.items():
+            if within not in module.definitions:
+                message, hint = f"`{within}` is not defined", did_you_mean(within, module.definitions)
+                raise MappingError(message, _place(source, name), hint=hint)
+            guards = _starting_with(module.definitions[within].body, " ".join(text.split()))
+            if not guards:
+                raise MappingError(f"no guard in `{within}` starts with this text", _place(source, name), got=text)
+            for guard in (part for one in guards for part in _with_conjuncts(one)):
+                is_predicate = isinstance(guard, ir.Expr) and module.levels.level_of(guard) <= ir.Level.STATE
+                yield guard.span, Label(name, sentence, is_predicate)
+
+
+def _starting_with(node: ir.Node, text: str) -> list[ir.Node]:
+    """Return the smallest guards within `node` that start with `text`."""
+    span = node.span
+    found = [one for part in _guards_of(node) for one in _starting_with(part, text)]
+    if found or not span.source.line(span.line).startswith(text[0], span.column - 1):
+        return found
+    return [node] if " ".join(span.text.split()).startswith(text) else []
+
+
+def _guards_of(node: ir.Node) -> Sequence[ir.Node]:
+    """Return the parts of a formula that are guards if it is one."""
+    match node:
+        case ir.Junction():
+            return node.items
+        case ir.Quantifier():
+            return (*node.bounds, node.body)
+        case ir.Let():
+            return (node.body,)
+        case ir.If():
+            return node.then, node.otherwise
+        case ir.Case():
+            return [body for _, body in (*node.arms, (None, node.other)) if body is not None]
+        case ir.Builtin() if node.operator.name == "=>":
+            return node.args[1:]
+        case _:
+            return ()
+
+
+def _with_conjuncts(node: ir.Node) -> Iterator[ir.Node]:
+    """Yield a formula and its conjuncts, since a diagnosis looks at them one by one."""
+    yield node
+    if isinstance(node, ir.Let):
+        yield from _with_conjuncts(node.body)
+    for item in node.items if isinstance(node, ir.Junction) and node.is_and else ():
+        yield from _with_conjuncts(item)
+
+
+def _place(source: Source, name: str) -> Span:
+    found = re.search(rf"\b{re.escape(name)}\b", source.text)
+    return source.place(found.start() if found else 0)
