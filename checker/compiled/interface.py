@@ -10,7 +10,7 @@ from ...model.structs import Struct
 from .. import operators
 from ..interpreted.program import Label, Values
 from ..liveness.formula import Atom
-from .optimise.effects import Dependence
+from .mode import Mode
 
 Key = tuple[object, ...]
 
@@ -53,15 +53,9 @@ def key_of(expr: ir.Expr, values: Values, *, on_steps: bool) -> Key:
 class Interface:
     """Describes a translated model. `runs.translation_cache` stores these attributes."""
 
-    def __init__(self, dependence: Dependence = Dependence.STATE) -> None:
-        self.dependence = dependence
-        self.is_ordered = False
-        """True if the search must use a single worker and evaluate in the same order as the interpreter.
-
-        Only such a search may create strings, because strings compare in the order of their creation.
-        """
-        self.counts_all = False
-        """True if no evaluation may be skipped or repeated, because coverage counts or side effects would show it."""
+    def __init__(self, mode: Mode) -> None:
+        self.mode = mode
+        """The mode for which the code was generated, and in which it must run."""
         self.has_canonical_states = False
         self.packing: Mapping[str, object] = {}
         """The layouts of the variables, as a checkpoint describes them."""

@@ -113,7 +113,7 @@ class Trial:
         if problem.temporal_properties:
             import_module("..compiled.driver.behaviours", __package__)  # or else each forked process would load numpy
         if self._simulation is not None:
-            self._run.choose_sampled_properties(self._simulation, is_compiled=False)
+            self._run.choose_sampled_properties(is_compiled=False)
         if engine == "interpreted" or self._run.needs_interpreter:
             return run_one(self._check)
         most = max(1, INTERPRETED_STATES // len(self._schema.used))

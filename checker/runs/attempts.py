@@ -93,7 +93,7 @@ class Attempts(EngineSearch):
 
     def _compiled(self, plan: Plan, task: Limits | Simulation, least_distinct: int) -> CheckResult:
         from .compilation import Compilation
-        from .compiled_search import CompiledSearch
+        from .compiled_search import CompiledHunt, CompiledSearch, CompiledSimulation
 
         compilation, built = Compilation(self._run, plan), self._built
         if built is None or (built.plan.packs, built.plan.creates_strings) != (plan.packs, plan.creates_strings):
@@ -104,13 +104,14 @@ class Attempts(EngineSearch):
             built = compilation.compile()
         self._built = built
         self._run.search_starts()
-        search = CompiledSearch(self._run, plan, compilation.checkpoints, self._workers, least_distinct)
         with holding(built.executable):  # a long search starts it many times
             if isinstance(task, Simulation):
-                return search.simulate(built.unit, built.executable, task)
+                return CompiledSimulation(self._run, built, self._workers).simulate(task)
             if self._run.options.search == HUNT:
-                return search.hunt(built.unit, built.executable, task)
-            return search.check(built.unit, built.executable, task)
+                return CompiledHunt(self._run, built, self._workers).hunt(task)
+            return CompiledSearch(self._run, built, self._workers, plan, compilation.checkpoints, least_distinct).check(
+                task
+            )
 
 
 def _engine_name(plan: Plan) -> str:

@@ -9,14 +9,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
-from ...model.structs import Struct
+from ...model.structs import Struct, replace
 from ..analysis.reachable import searched
 from ..compiled.driver.process import HINT, SearchFailed
 from ..compiled.interface import Interface, NotCompilable
-from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
+from ..compiled.mode import Cause, Feature, Mode
+from ..compiled.optimise.effects import callback_uses
 from ..compiled.toolchain import build
 from ..compiled.toolchain.translation import Translation
-from ..engine.interface import COMPILED, DEPTH_FIRST
+from ..engine.interface import COMPILED
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..liveness.plan import Obligation
@@ -87,7 +88,7 @@ class Compilation:
     def cached(self) -> Built | None:
         """Return the executable of an earlier run, if the model has not changed since."""
         with suppress(build.CompilerMissing):  # building reports that
-            found = self._cache and self._cache.restore(self.compiler)
+            found = self._cache and self._cache.restore(self.compiler, self._mode())
             return found and Built(self.plan, *found)
 
     def generate(self) -> tuple[Unit, Translation]:
@@ -138,32 +139,28 @@ class Compilation:
         from ..compiled.generate.unit import Unit
 
         run = self._run
-        if run.options.search == DEPTH_FIRST and run.records_graph:
-            raise NotCompilable("a compiled depth-first search has no graph for temporal properties, --why or --dump")
-        if run.keeps_violated():
-            raise NotCompilable("a compiled search that continues would skip the effects of violated invariants")
-        dependence = dependence_of_search(run.program)
-        if dependence is Dependence.ORDER:
+        mode = self._mode()
+        if reason := mode.why_not(Feature.COMPILING):
+            raise NotCompilable(reason)
+        if Cause.ORDER in mode.causes:
             self._evaluate_constants_in_order()
-        group = run.symmetry_group()
-        packed = self._layouts(dependence, bool(group))
+        packed = self._layouts() if mode.allows(Feature.PACKING) else None
         optimisations = run.program.optimisations
         if self.checkpoints is not None and not self.checkpoints.allows_canonical_states:
             optimisations = optimisations.without("canonical_states")
         return Unit(
             run.program,
-            group,
+            run.symmetry_group(),
             run.program.coverage,
             self._obligations(),
             optimisations=optimisations,
-            # Labelling steps by fairness condition can give one action several numbers, but a checkpoint needs exactly
-            # one number for each action. So do the random choices of a simulation, which also lacks most steps.
-            labels_fairness=run.checkpointing is None and not run.program.progress.is_simulation,
             layouts=packed,
-            dependence=dependence,
-            creates_strings=self.plan.creates_strings,
+            mode=mode,
             numbers=Numbering(self._lineage),
         )
+
+    def _mode(self) -> Mode:
+        return self._run.decide_mode(replace(self.plan, engine=COMPILED))
 
     def _obligations(self) -> Sequence[Obligation]:
         run = self._run
@@ -196,18 +193,10 @@ class Compilation:
         paths = map(run.program.registers.files.resolve, names)
         return sum(path.stat().st_size for path in paths if path.is_file()) >= LOG_BYTES
 
-    def _layouts(self, dependence: Dependence, is_symmetric: bool) -> Layouts | None:
-        """Return how to pack each variable into bits, or None if states must be stored unpacked.
-
-        Packing is off under SYMMETRY, which can permute only unpacked values. It is also off if `--coverage` counts
-        every evaluation, or if the order of evaluations matters. The reason is that the C++ for packed values does not
-        evaluate exactly the same expressions as the interpreter.
-        """
+    def _layouts(self) -> Layouts | None:
+        """Return how to pack each variable into bits, or None if that has failed before or would not pay."""
         program = self._run.program
-        coverage = program.coverage
-        counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
-        packs = self.plan.packs and program.optimisations.packed_states
-        if not packs or is_symmetric or counts_all or self.plan.creates_strings or self._follows_a_log():
+        if not (self.plan.packs and program.optimisations.packed_states) or self._follows_a_log():
             return None
         from ..compiled.optimise.layouts import model_layouts
 

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack, closing, nullcontext
-from functools import cache, partial
-from pathlib import Path
+from contextlib import ExitStack, closing
+from functools import cache
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError
@@ -18,8 +17,7 @@ from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
 from ..compiled.driver.hunt import Hunt, HuntSettings
 from ..compiled.driver.replay import Unrepeatable, replay
 from ..compiled.external.ranks import JOINED, Resources
-from ..compiled.interface import Interface
-from ..compiled.optimise.effects import Dependence
+from ..compiled.mode import Feature
 from ..engine.interface import DEPTH_FIRST, Limits, Simulation
 from ..engine.interrupts import STOP_REQUESTS
 from ..interpreted.predicates import compile_predicates
@@ -51,6 +49,7 @@ if TYPE_CHECKING:
     from ..liveness.branches import Branch
     from ..liveness.formula import Atom
     from .checkpoints.compiled import Checkpoints
+    from .compilation import Built
 
 MAX_WORKERS = 256
 """The most worker threads that the C++ runtime supports (`runtime/search/search.hpp`)."""
@@ -80,69 +79,129 @@ class Finished(Struct, frozen=False):
         return None
 
 
-class CompiledSearch:
-    """One attempt to check or simulate a model in a child process.
+class CompiledAttempt:
+    """One attempt in a child process. The subclasses differ in how the child chooses its states."""
 
-    `least_distinct` is the number of distinct states that an earlier attempt has found.
-    """
+    def __init__(self, run: Run, built: Built, workers: int) -> None:
+        self._run, self._built, self._unit = run, built, built.unit
+        self._mode = run.mode = built.unit.mode
+        self._workers = min(workers, MAX_WORKERS) if self._mode.allows(Feature.ANY_ORDER) else 1
+        self._labels = [run.program.add_label(label) for label in built.unit.labels]
+        """The interpreter's number for each action number of the child."""
+
+    def _report(self, search: SearchRecord, stats: Stats) -> None:
+        search.stats = stats
+        if self._run.observer is not None:
+            self._run.observer.progress(stats)
+
+    def _replay(
+        self, search: SearchRecord, answer: Answer, callbacks: HostCallbacks | None = None
+    ) -> tuple[Violation, ...]:
+        """Confirm in the interpreter the violations that the C++ process found, and return them.
+
+        A counterexample is never taken on trust. Raise SpecError if the C++ process met an evaluation error.
+        """
+        if answer.found is None and not answer.violations:
+            return ()
+        run = self._run
+        try:
+            search.identity, search.predicates = run.make_identity(), compile_predicates(run.program)
+            unrepeatable = None
+            if callbacks is not None and not self._mode.allows(Feature.ANY_ORDER):
+                unrepeatable = Unrepeatable(callbacks.labels, callbacks.failure if answer.what == NO_VALUE else None)
+            replay(search, answer, unrepeatable)
+        except EVALUATION_FAILURES as failure:
+            raise run.locate(failure) from failure
+        return search.violations()
+
+    def _behaviours_in_child(
+        self, spare_bytes: Callable[[process.SearchProcess], int], search: SearchRecord, child: process.SearchProcess
+    ) -> GraphQueries:
+        """Have the C++ process look for the behaviours that violate a temporal property.
+
+        The state graph is fetched from that process only if it finds a possible violation.
+        """
+        from ..compiled.driver.fairness import FairnessQuestions
+
+        program = self._run.program
+        fairness = FairnessQuestions(child, program, self._unit.questions, self._unit.labelled)
+
+        @cache
+        def recorded() -> RecordedSearch:
+            from ..compiled.driver.behaviours import RecordedGraph, RecordedSearch
+
+            graph = RecordedGraph(child, program)
+            return RecordedSearch(graph, self._labels, fairness, search.stats.generated, spare_bytes(child))
+
+        def behaviours_for(branch: Branch) -> Behaviours | None:
+            # Normally the C++ process looks for a violating behaviour first. If every evaluation is counted, as for
+            # `--coverage`, leave the whole check to Python, so that both engines report the same counts.
+            candidate = fairness.candidate(branch) if self._mode.allows(Feature.SKIPPING) else None
+            return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
+
+        def ever_holds(atom: Atom) -> bool:
+            found = fairness.ever_holds(atom, search.stats.distinct)
+            return recorded().behaviours(None).ever_holds(atom) if found is None else found
+
+        return GraphQueries(behaviours_for, ever_holds)
+
+
+class CompiledSearch(CompiledAttempt):
+    """An exhaustive search. `least_distinct` is the number of distinct states that an earlier attempt has found."""
 
     def __init__(
-        self, run: Run, plan: Plan, checkpoints: Checkpoints | None, workers: int, least_distinct: int
+        self, run: Run, built: Built, workers: int, plan: Plan, checkpoints: Checkpoints | None, least_distinct: int
     ) -> None:
-        self._run, self._plan, self._checkpoints = run, plan, checkpoints
-        self._workers, self._least_distinct = workers, least_distinct
+        super().__init__(run, built, workers)
+        self._plan, self._checkpoints, self._least_distinct = plan, checkpoints, least_distinct
 
-    # --- exhaustive search --------------------------------------------------------------------------------------------
-
-    def check(self, unit: Interface, executable: Path, limits: Limits) -> CheckResult:
-        run, checkpoints = self._run, self._checkpoints
+    def check(self, limits: Limits) -> CheckResult:
+        """Search in memory, then on disk if need be. Confirm the violations, and check the temporal properties."""
+        run, unit, checkpoints, progress = self._run, self._unit, self._checkpoints, self._run.program.progress
         search = run.traversal = SearchRecord(run.program)
-        registers = run.program.registers
-        temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
-        registers.begin_attempt()
+        temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels)
+        run.program.registers.begin_attempt()
         saving = None if checkpoints is None else checkpoints.saving(unit, run.program.coverage, packs=self._plan.packs)
-        spilling = Spilling(run, unit, saving, self._plan)
-        walks = SideHunt(run, unit, executable, self._worker_count(unit), limits, self._replay)
+        spilling = Spilling(run, self._built, self._workers, saving, self._plan)
+        walks = SideHunt(run, self._built, self._workers, limits, self._replay)
+        # The child outlives its answer, because it holds the state graph. `stack` ends it.
         with spilling.explaining(), closing(walks), ExitStack() as stack:
             child, answer = None, None
-            polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
-            with run.program.progress.searching(callbacks), polled:
+            with progress.searching(callbacks), run.polled():
                 if not spilling.starts_on_disk:
-                    child = self._start_process(unit, executable, limits, callbacks, saving, spilling.memory())
-                    answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling, walks)
+                    child = stack.enter_context(self._start_process(limits, callbacks, saving, spilling.memory()))
+                    answer = self._in_memory(child, search, temporal, spilling, walks)
                     walks.close()
                 if answer is None or answer.verdict == OUTGROWN:
                     outgrown = (child, answer) if child and answer else None
                     STOP_REQUESTS.interrupt_at(run.problem.deadline)  # a search on disk does not read the clock
-                    workers = self._worker_count(unit)
-                    answer = spilling.search(executable, workers, search, limits, callbacks.answer, outgrown)
+                    answer = spilling.search(search, limits, callbacks.answer, outgrown)
             if answer.queue:
-                run.program.progress.must_exit()
+                progress.must_exit()  # notes whether it was the time limit that left these states unexplored
             self._require_consistent(answer, search.stats)
-            not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
-            search.stats = self._stats(unit, answer, time.monotonic() - search.started)
+            search.stats = self._stats(answer, time.monotonic() - search.started)
             search.is_complete = answer.verdict == "pass"
             violations = self._replay(search, answer, callbacks) or temporal.early_violations()
-            run.program.progress.run = Finished(search.stats, answer.initial)
+            progress.run = Finished(search.stats, answer.initial)
+            not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
             self._report_checkpoint_failures(not_saved, is_last=answer.verdict == "incomplete")
-            self._add_hits(unit, answer.hits)
+            self._add_hits(answer.hits)
             if temporal.is_needed_at_end(violations):
-                assert child is not None
-                is_pure = unit.dependence is Dependence.STATE
-                queries = (
-                    partial(self._behaviours_in_child, spilling.spare_bytes) if is_pure else self._behaviours_copied
-                )
-                violations += temporal.check_at_end(queries(search, unit, child))
-                self._add_hits(unit, child.hits())
+                assert child is not None, "a search with a state graph stays in memory"
+                if self._mode.allows(Feature.RECOMPUTING):
+                    queries = self._behaviours_in_child(spilling.spare_bytes, search, child)
+                else:
+                    queries = self._behaviours_copied(search, child)
+                violations += temporal.check_at_end(queries)
+                self._add_hits(child.hits())
                 search.stats.usage = Usage(child.peak_bytes() + resident_bytes(), answer.disk_bytes)
-            graph = self._copy_graph(search, unit, child) if child and run.needs_all_states else None
-            stack.close()
+            graph = self._copy_graph(search, child) if child and run.needs_all_states else None
+            stack.close()  # free the child's memory for the walks
             if answer.verdict == "incomplete" and not violations:
                 walks.catch_up(search.stats)
         if checkpoints is not None:
             run.warnings.extend(checkpoints.warnings)
-        verdict = violations[0].verdict if violations else VERDICTS[answer.verdict]
-        result = run.result(verdict, search.stats, violations)
+        result = run.result(violations[0].verdict if violations else VERDICTS[answer.verdict], search.stats, violations)
         result = replace(result, graph=graph if run.options.record_graph else None)
         return run.with_reports(result, search, has_all_hits=checkpoints is None or not checkpoints.lacks_hits)
 
@@ -150,7 +209,6 @@ class CompiledSearch:
         self,
         child: process.SearchProcess,
         search: SearchRecord,
-        unit: Interface,
         temporal: TemporalCheck,
         spilling: Spilling,
         walks: SideHunt,
@@ -165,7 +223,7 @@ class CompiledSearch:
             walks.poll(search.stats)
 
         def check_early(count: int) -> int:
-            queries = self._behaviours_in_child(spilling.spare_bytes, search, unit, child)
+            queries = self._behaviours_in_child(spilling.spare_bytes, search, child)
             return temporal.check_early(queries.behaviours_for, count)
 
         try:
@@ -173,30 +231,28 @@ class CompiledSearch:
         except process.OverBudget:
             if not spilling.is_restartable:
                 raise
-            answer = None
-        search.started -= child.seconds_before
+            answer = None  # one level was too large for the child to hand its states over
+        search.started -= child.seconds_before  # a resumed search also counts the time before its checkpoint
         if answer is None or (answer.verdict == OUTGROWN and answer.distinct == 0):
             raise process.Outgrown("the search does not fit in memory")
         return replace(answer, memory_bytes=answer.memory_bytes + resident_bytes())
 
     def _start_process(
         self,
-        unit: Interface,
-        executable: Path,
         limits: Limits,
         callbacks: HostCallbacks,
         saving: process.CheckpointArguments | None,
         memory: process.MemoryArguments,
     ) -> process.SearchProcess:
         run, options = self._run, self._run.options
-        is_pure = unit.dependence is Dependence.STATE
+        recomputes = self._mode.allows(Feature.RECOMPUTING)
         return process.SearchProcess(
-            executable,
-            self._worker_count(unit),
+            self._built.executable,
+            self._workers,
             limits,
             run.problem.check_deadlock,
             records_graph=run.records_graph,
-            keeps_all_steps=run.needs_all_states or not is_pure,
+            keeps_all_steps=run.needs_all_states or not recomputes,
             keeps_going=options.keep_going,
             seconds_left=run.program.progress.seconds_left,
             fingerprint=options.fingerprint,
@@ -204,7 +260,7 @@ class CompiledSearch:
             answering=callbacks.answer,
             saving=saving,
             is_depth_first=options.search == DEPTH_FIRST,
-            pause_at=run.first_early_check if is_pure and run.checks_early() else 0,
+            pause_at=run.first_early_check if recomputes and run.checks_early else 0,
         )
 
     def _require_consistent(self, answer: Answer, last_progress: Stats) -> None:
@@ -234,62 +290,30 @@ class CompiledSearch:
             raise failures[-1]
         self._run.warnings.extend(dict.fromkeys(failure.message for failure in failures))
 
-    def _stats(self, unit: Interface, answer: Answer, seconds: float) -> Stats:
+    def _stats(self, answer: Answer, seconds: float) -> Stats:
         program = self._run.program
         stats = Stats(answer.generated, answer.distinct, answer.depth, answer.queue, seconds)
         stats.fingerprints = _fingerprints(answer, self._run.options.fingerprint)
         stats.usage = Usage(answer.memory_bytes, answer.disk_bytes)
+        # Actions may share a name, and the child has several numbers for an action that is in several fair actions.
         for index in program.action_labels:
             label = program.labels[index]
             name = label.name or UNNAMED_ACTION
-            counts = [answer.actions[number] for number, one in enumerate(unit.labels) if one == label]
+            counts = [answer.actions[number] for number, one in enumerate(self._unit.labels) if one == label]
             generated, distinct = map(sum, zip(stats.actions.get(name, (0, 0)), *counts, strict=True))
             stats.actions[name] = (generated, distinct)
         return stats
 
+    def _add_hits(self, hits: Sequence[int]) -> None:
+        """Set the coverage counts to the sum of the C++ process's counts, `hits`, and those from before it started."""
+        coverage = self._run.program.coverage
+        if coverage is not None:
+            self._run.reset_hits()
+            self._unit.add_hits(coverage.hits, hits)
+
     # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
-    def _behaviours_in_child(
-        self,
-        spare_bytes: Callable[[process.SearchProcess], int],
-        search: SearchRecord,
-        unit: Interface,
-        child: process.SearchProcess,
-    ) -> GraphQueries:
-        """Have the C++ process look for the behaviours that violate a temporal property.
-
-        The state graph is fetched from that process only if it finds a possible violation.
-        """
-        from ..compiled.driver.fairness import FairnessQuestions
-
-        program = self._run.program
-        fairness = FairnessQuestions(child, program, unit.questions, unit.labelled)
-
-        @cache
-        def recorded() -> RecordedSearch:
-            from ..compiled.driver.behaviours import RecordedGraph, RecordedSearch
-
-            return RecordedSearch(
-                RecordedGraph(child, program),
-                self._labels(unit),
-                fairness,
-                search.stats.generated,
-                spare_bytes(child),
-            )
-
-        def behaviours_for(branch: Branch) -> Behaviours | None:
-            # Normally the C++ process looks for a violating behaviour first. If every evaluation is counted, as for
-            # `--coverage`, leave the whole check to Python, so that both engines report the same counts.
-            candidate = None if unit.counts_all else fairness.candidate(branch)
-            return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
-
-        def ever_holds(atom: Atom) -> bool:
-            found = fairness.ever_holds(atom, search.stats.distinct)
-            return recorded().behaviours(None).ever_holds(atom) if found is None else found
-
-        return GraphQueries(behaviours_for, ever_holds)
-
-    def _behaviours_copied(self, search: SearchRecord, unit: Interface, child: process.SearchProcess) -> GraphQueries:
+    def _behaviours_copied(self, search: SearchRecord, child: process.SearchProcess) -> GraphQueries:
         """Copy the whole state graph from the C++ process, to check temporal properties on it.
 
         The copy is needed if Next depends on more than the current state, for example through TLCGet. The interpreter
@@ -302,90 +326,97 @@ class CompiledSearch:
 
             found = list(search.states), list(search.parents), list(search.labels)
             keeps_states = not isinstance(self._run.make_identity(), Exact)
-            recording = copy_graph(child, search, self._labels(unit), keeps_states=keeps_states)
+            recording = copy_graph(child, search, self._labels, keeps_states=keeps_states)
             behaviours = recorded_behaviours(self._run.program, search, recording)
             add_found(search, *found)
             return behaviours
 
         return GraphQueries.of(copied)
 
-    def _copy_graph(self, search: SearchRecord, unit: Interface, child: process.SearchProcess) -> StateGraph:
+    def _copy_graph(self, search: SearchRecord, child: process.SearchProcess) -> StateGraph:
         from ..compiled.driver.behaviours import copy_graph
 
-        return state_graph(search, copy_graph(child, search, self._labels(unit)))
+        return state_graph(search, copy_graph(child, search, self._labels))
 
-    # --- simulation ---------------------------------------------------------------------------------------------------
 
-    def simulate(self, unit: Interface, executable: Path, simulation: Simulation) -> CheckResult:
-        """Check the same random behaviours as the interpreter. Replace the child whenever it has used up its memory."""
+class CompiledSimulation(CompiledAttempt):
+    """Checks the same random behaviours as the interpreter would."""
+
+    def simulate(self, simulation: Simulation) -> CheckResult:
+        """Run the behaviours in rounds. A child stops when it has used up its memory, and a new one goes on."""
         from ..compiled.external.simulation import SpreadSimulation
         from ..interpreted.simulation import nothing_to_simulate
 
-        run, registers = self._run, self._run.program.registers
+        run, progress, executable = self._run, self._run.program.progress, self._built.executable
         search = run.traversal = SearchRecord(run.program)
         total = Stats(behaviours=0)
-        callbacks = HostCallbacks(run.program, unit, self._labels(unit), is_simulation=True)
-        workers, spread = self._worker_count(unit), None
+        callbacks = HostCallbacks(run.program, self._unit, self._labels, is_simulation=True)
+        workers, spread = self._workers, None
         if (ranks := JOINED.get()) is not None:
-            require_distributable(run, unit)
+            require_distributable(self._unit)
             spread = SpreadSimulation(ranks, Resources(executable, workers, budget_of(None, None)), callbacks.answer)
-        registers.begin_attempt()
+        run.program.registers.begin_attempt()
 
-        def progress(generated: int, started: int, longest: int, _queue: int) -> None:
+        def report(generated: int, started: int, longest: int, _queue: int) -> None:
             self._report(search, _added(total, generated, started, longest, time.monotonic() - search.started))
 
         # The graph of a batch is small. A record without counts makes a counterexample come from all of it.
         sampled = SearchRecord(run.program)
-        temporal, batch = TemporalCheck(run, sampled), FIRST_BATCH
+        temporal, batch, has_violation = TemporalCheck(run, sampled), FIRST_BATCH, False
 
         def check_batch(child: process.SearchProcess, count: int) -> int:
-            nonlocal batch
-            queries = self._behaviours_in_child(lambda _: 0, sampled, unit, child)
-            with registers.muted():
-                batch = temporal.check_early(queries.behaviours_for, count) and next_batch(batch)
-            return batch
+            """Check the temporal properties. Return the size of the next batch, or 0 to end the simulation."""
+            nonlocal batch, has_violation
+            queries = self._behaviours_in_child(lambda _: 0, sampled, child)
+            with run.program.registers.muted():
+                has_violation = temporal.check_early(queries.behaviours_for, count) == 0
+            batch = next_batch(batch)
+            return 0 if has_violation else batch
 
         run.reset_hits()
         while True:
-            sampling = process.Sampling(batch * run.samples_temporal, run.problem.view is not None, check_batch)
-            search.stats = total
-            lengths = run.program.progress.schedule.lengths
-            with run.program.progress.searching(callbacks):
-                share = (_started(total), simulation, run.problem.check_deadlock)
+            search.stats, first = total, _started(total)
+            lengths = progress.schedule.lengths  # callbacks overwrite these with the child's own
+            with progress.searching(callbacks):
                 if spread is None:
-                    hooks = (progress, callbacks.answer, sampling)
+                    pause_at = batch if run.samples_temporal else 0
+                    sampling = process.Sampling(pause_at, run.problem.view is not None, check_batch)
+                    task = (executable, workers, first, simulation, run.problem.check_deadlock)
                     answer = process.simulate(
-                        executable, workers, *share, *hooks, seconds_left=run.program.progress.seconds_left
+                        *task, report, callbacks.answer, sampling, seconds_left=progress.seconds_left
                     )
                 else:
-                    answer = spread.round(*share)
-                    progress(answer.generated, answer.behaviours, answer.depth, 0)
+                    answer = spread.round(first, simulation, run.problem.check_deadlock)
+                    report(answer.generated, answer.behaviours, answer.depth, 0)
             seconds = time.monotonic() - search.started
             total = search.stats = _added(total, answer.generated, answer.behaviours, answer.depth, seconds)
             if run.program.coverage is not None:
-                unit.add_hits(run.program.coverage.hits, answer.hits)
-            run.program.progress.schedule.lengths = lengths
-            run.program.progress.schedule.add_lengths(answer.lengths)
-            is_done = _started(total) >= simulation.behaviours or not batch
-            if answer.verdict != "incomplete" or is_done or run.program.progress.must_exit():
+                self._unit.add_hits(run.program.coverage.hits, answer.hits)
+            progress.schedule.lengths = lengths
+            progress.schedule.add_lengths(answer.lengths)
+            is_done = _started(total) >= simulation.behaviours or has_violation
+            if answer.verdict != "incomplete" or is_done or progress.must_exit():
                 break
         if answer.verdict == "nothing":
             raise nothing_to_simulate(run.problem)
         sampled.stats, run.traversal = total, sampled
         violations = self._replay(sampled, answer, callbacks) or temporal.early_violations()
-        run.program.progress.run = Finished(total, 0)
+        progress.run = Finished(total, 0)
         return run.result(Verdict.INCOMPLETE, total, violations)
 
-    # --- hunting ------------------------------------------------------------------------------------------------------
 
-    def hunt(self, unit: Interface, executable: Path, limits: Limits) -> CheckResult:
+class CompiledHunt(CompiledAttempt):
+    """Looks for a deep violation with random walks alone (`--search hunt`)."""
+
+    def hunt(self, limits: Limits) -> CheckResult:
         """Take guided random walks until one finds a violation, or a limit is reached."""
         run, problem = self._run, self._run.problem
         search = run.traversal = SearchRecord(run.program, stats=Stats(behaviours=0))
-        memory, workers = budget_of(run.options.memory_bytes, None).free_bytes(), self._worker_count(unit)
-        settings = HuntSettings(executable, workers, limits, problem.check_deadlock, problem.seed or 0, memory)
+        memory = budget_of(run.options.memory_bytes, None).free_bytes()
+        seed = problem.seed or 0
+        settings = HuntSettings(self._built.executable, self._workers, limits, problem.check_deadlock, seed, memory)
         settings = replace(settings, shortens=run.options.shortens)
-        callbacks = HostCallbacks(run.program, unit, ())
+        callbacks = HostCallbacks(run.program, self._unit, ())
 
         def progress(generated: int, walks: int, longest: int, _queue: int) -> None:
             seconds, hint = time.monotonic() - search.started, SHORTENING if hunt.is_slow_to_shorten else None
@@ -408,47 +439,6 @@ class CompiledSearch:
         if found is not None and not refutes(found):  # an error in Init, or a limit of the engine
             return replace(found, stats=search.stats)
         return run.partial_result()
-
-    # --- shared by all ------------------------------------------------------------------------------------------------
-
-    def _report(self, search: SearchRecord, stats: Stats) -> None:
-        search.stats = stats
-        if self._run.observer is not None:
-            self._run.observer.progress(stats)
-
-    def _worker_count(self, unit: Interface) -> int:
-        return 1 if unit.is_ordered else min(self._workers, MAX_WORKERS)
-
-    def _labels(self, unit: Interface) -> list[int]:
-        """Map each action number of the child process to the interpreter's number for the same action."""
-        return [self._run.program.add_label(label) for label in unit.labels]
-
-    def _replay(
-        self, search: SearchRecord, answer: Answer, callbacks: HostCallbacks | None = None
-    ) -> tuple[Violation, ...]:
-        """Confirm in the interpreter the violations that the C++ process found, and return them.
-
-        Raise SpecError if the C++ process met an evaluation error.
-        """
-        if answer.found is None and not answer.violations:
-            return ()
-        run = self._run
-        try:
-            search.identity, search.predicates = run.make_identity(), compile_predicates(run.program)
-            unrepeatable = None
-            if callbacks is not None and callbacks.is_ordered:
-                unrepeatable = Unrepeatable(callbacks.labels, callbacks.failure if answer.what == NO_VALUE else None)
-            replay(search, answer, unrepeatable)
-        except EVALUATION_FAILURES as failure:
-            raise run.locate(failure) from failure
-        return search.violations()
-
-    def _add_hits(self, unit: Interface, hits: Sequence[int]) -> None:
-        """Set the coverage counts to the sum of the C++ process's counts, `hits`, and those from before it started."""
-        coverage = self._run.program.coverage
-        if coverage is not None:
-            self._run.reset_hits()
-            unit.add_hits(coverage.hits, hits)
 
 
 def _fingerprints(answer: Answer, kind: str) -> Fingerprints:

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 
 from ...model.values.steps import watched_by
 from ..compiled.driver.budget import resident_bytes
+from ..compiled.mode import Cause
 from ..engine.notices import warn
 from ..interpreted.failures import deeper_stack
 from ..interpreted.search import Search
@@ -195,7 +196,6 @@ class CompilerHandover:
 
     def _finish(self) -> None:
         """Handle the end of the C++ compilation: raise HandedOver if it succeeded, or add a warning if it failed."""
-        from ..compiled.optimise.effects import Dependence
         from ..compiled.toolchain import build
         from .compilation import Built
 
@@ -203,7 +203,7 @@ class CompilerHandover:
         if self._failure is None:
             assert self._unit is not None and self._executable is not None
             self.built, search = Built(self._plan, self._unit, self._executable), self._run.traversal
-            is_repeatable = self.built.unit.dependence is not Dependence.ORDER  # the clock may bound a search
+            is_repeatable = Cause.ORDER not in self._unit.mode.causes  # the clock may bound a search
             raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure

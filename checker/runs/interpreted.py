@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
 from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
+from ..compiled.mode import Feature
 from ..engine.interface import DEPTH_FIRST, INTERPRETED, Limits, Simulation
 from ..interpreted.depth_first import DepthFirstSearch
 from ..interpreted.predicates import compile_predicates
@@ -17,6 +17,7 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import Checkpoints, Handover, Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries
 from ..results.check_result import CheckResult, Verdict
+from .plan import Plan
 from .run import Engine, EngineSearch, Run
 from .temporal import TemporalCheck
 
@@ -51,10 +52,11 @@ class InterpretedSearch(EngineSearch):
 
     def check(self, limits: Limits) -> CheckResult:
         run = self._run
+        run.mode = run.decide_mode(Plan(INTERPRETED))
         try:
             search, recording = self._make_search(limits)
             temporal = TemporalCheck(run, search)
-            if recording is not None and run.checks_early():
+            if recording is not None and run.checks_early:
                 search.goes_on = self._early_checks(temporal, search, recording)
             verdict = search.run()
         except EVALUATION_FAILURES as failure:
@@ -104,7 +106,7 @@ class InterpretedSearch(EngineSearch):
             observer=run.observer,
             graph=recording,
             keep_going=run.options.keep_going,
-            keeps_violated=run.keeps_violated(),
+            keeps_violated=not run.mode.allows(Feature.DROPPING),
             checkpoints=checkpoints,
             handover=self._handover,
             most_findings=run.options.counterexamples,
@@ -140,9 +142,8 @@ class InterpretedSearch(EngineSearch):
             if count < due or (self._handover is not None and self._handover.is_expected):
                 # Skip this early liveness check: the compiled engine may soon take over, and is faster at it.
                 return True
-            interruption = None if run.checkpointing is None else run.checkpointing.interruption
             try:
-                with nullcontext() if interruption is None else interruption.polled(is_polled=False):
+                with run.polled(is_polled=False):
                     due = temporal.check_early(behaviours_for, count)
             except KeyboardInterrupt:
                 # If the user asked to stop, do not raise. The search will notice the request itself, and will write a

@@ -8,6 +8,7 @@ and the warnings.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, nullcontext
 from typing import TYPE_CHECKING
 
 from ...model import exit_codes
@@ -26,9 +27,22 @@ from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..analysis.apalache import stand_in_warnings
+from ..analysis.reachable import searched
 from ..analysis.repeatable import changing_uses, unrepeatable_uses
 from ..codegen.coverage import Coverage
-from ..engine.interface import HUNT, Interrupted, Limits, Observer, Options, Simulation
+from ..compiled.mode import Cause, Feature, Mode
+from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
+from ..engine.interface import (
+    COMPILED,
+    DEPTH_FIRST,
+    HUNT,
+    INTERPRETED,
+    Interrupted,
+    Limits,
+    Observer,
+    Options,
+    Simulation,
+)
 from ..engine.notices import listening
 from ..interpreted.failures import false_assumption
 from ..interpreted.generate.namespace import SharedConstants
@@ -127,6 +141,12 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
         return result
 
 
+def _is_distributed() -> bool:
+    from ..compiled.external.ranks import JOINED  # a short check does not load the driver of compiled code
+
+    return JOINED.get() is not None
+
+
 class Run(OpenModel):
     """One check of one model."""
 
@@ -155,6 +175,8 @@ class Run(OpenModel):
         """True if this is a simulation that checks the temporal properties."""
         self.needs_interpreter = False
         """True if only the interpreter can check them."""
+        self.mode = Mode()
+        """The mode of the current attempt."""
         self.hunted = Hunted(problem)
         self._obligations: list[Obligation] | None = None
         self._group: Group | None = None
@@ -193,9 +215,6 @@ class Run(OpenModel):
 
     def _prepare_hunt(self) -> None:
         """Record what a hunt does not check. Raise SpecError if it cannot check the model at all."""
-        from ..analysis.reachable import searched
-        from ..compiled.optimise.effects import Dependence, callback_uses
-
         problem = self.problem
         if problem.init is None or problem.next is None:
             raise InputError("there is nothing to hunt: the configuration names no initial predicate and no action")
@@ -219,7 +238,7 @@ class Run(OpenModel):
             return violated
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
-        self.choose_sampled_properties(simulation, is_compiled=is_compiled)
+        self.choose_sampled_properties(is_compiled=is_compiled)
         simulation = self._scheduled(simulation)
         result = self.search.explore(simulation)
         if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
@@ -236,8 +255,6 @@ class Run(OpenModel):
 
     def _scheduled(self, simulation: Simulation) -> Simulation:
         """Arrange that the actions are tried one at a time, on request or if the model has effects."""
-        from ..compiled.optimise.effects import Dependence, dependence_of_search
-
         if simulation.allows or self.problem.schema:
             return simulation
         has_effects = dependence_of_search(self.program) is Dependence.ORDER
@@ -249,7 +266,7 @@ class Run(OpenModel):
         schedule.split, schedule.generates = split, simulation.generates
         return replace(simulation, actions=len(split.actions))
 
-    def choose_sampled_properties(self, simulation: Simulation, *, is_compiled: bool) -> None:
+    def choose_sampled_properties(self, *, is_compiled: bool) -> None:
         """Decide which temporal properties a simulation checks, and record the others as unchecked."""
         names = [item.name for item in self.problem.temporal_properties]
         try:
@@ -258,24 +275,10 @@ class Run(OpenModel):
             self.skip(names, error.message)
             return
         self.samples_temporal = self.skip_unrepeatable()
-        obstacle = self._sampling_obstacle(simulation) if self.samples_temporal else None
-        if obstacle and is_compiled:
+        obstacle = self.decide_mode(Plan(INTERPRETED)).why_not(Feature.COMPILED_SAMPLING)
+        if self.samples_temporal and obstacle and is_compiled:
             self.samples_temporal = self.skip_where(lambda *_: f"{obstacle}; use the default engine")
         self.needs_interpreter = self.samples_temporal and obstacle is not None
-
-    def _sampling_obstacle(self, simulation: Simulation) -> str | None:
-        """Return why a compiled simulation cannot check the temporal properties, or None if it can."""
-        from ..compiled.external.ranks import JOINED
-        from ..compiled.optimise.effects import Dependence, dependence_of_search
-
-        if JOINED.get() is not None:
-            return "a distributed simulation cannot check it"
-        if simulation.draws_instances:
-            return "the compiled engine cannot check it if actions are drawn as in TLC"
-        has_impure_view = self.problem.view is not None and self.program.analysis.facts(self.problem.view.expr).impure
-        if has_impure_view or dependence_of_search(self.program) is not Dependence.STATE:
-            return "the compiled engine cannot check it in a simulation with effects"
-        return None
 
     def skip(self, names: Iterable[str], reason: str) -> None:
         """Record that temporal properties are not checked, so that the run cannot pass."""
@@ -305,18 +308,41 @@ class Run(OpenModel):
         self._obligations = remaining
         return bool(remaining)
 
-    def keeps_violated(self) -> bool:
-        """Return whether violated predicates are still evaluated, for the sake of their effects."""
-        if not (self.options.keep_going and self.options.keeps_effects):
-            return False
-        predicates = (*self.problem.invariants, *self.problem.initial_properties, *self.problem.action_properties)
-        return any(changing_uses(self.program, (one.expr for one in predicates)))
+    def decide_mode(self, plan: Plan) -> Mode:
+        """Collect the facts that restrict how an attempt may evaluate."""
+        program, problem, options = self.program, self.problem, self.options
+        simulation, dependence = program.progress.simulation, dependence_of_search(program)
+        checks = [one.expr for one in (*problem.invariants, *problem.initial_properties, *problem.action_properties)]
+        keeps_effects = options.keep_going and options.keeps_effects
+        temporal = () if simulation else atoms(self.obligations())
+        facts = {
+            Cause.LEVEL: dependence is Dependence.LEVEL,
+            Cause.ORDER: dependence is Dependence.ORDER,
+            Cause.NEW_STRINGS: plan.creates_strings,
+            Cause.EXITED: program.progress.is_exiting,
+            Cause.IMPURE_VIEW: problem.view and program.analysis.facts(problem.view.expr).impure,
+            Cause.IMPURE_TEMPORAL: any(program.analysis.facts(atom.expr).impure for atom in temporal),
+            Cause.IMPURE_CHECKS: keeps_effects and any(changing_uses(program, checks)),
+            Cause.VIEW: problem.view,
+            # An interpreted simulation never evaluates the SYMMETRY, which may fail.
+            Cause.SYMMETRY: (not simulation or plan.engine == COMPILED) and self.symmetry_group(),
+            Cause.GRAPH: not simulation and self.records_graph,
+            Cause.COVERAGE: options.coverage,
+            Cause.CONTINUE: options.keep_going,
+            Cause.CHECKPOINTS: self.checkpointing,
+            Cause.DEPTH_FIRST: options.search == DEPTH_FIRST,
+            Cause.EXACT: options.fingerprint == "exact",
+            Cause.WIDE: options.fingerprint == "128",
+            Cause.DISTRIBUTED: self.samples_temporal and _is_distributed(),
+            Cause.SIMULATION: simulation,
+            Cause.DRAWN_ACTIONS: simulation and simulation.draws_instances,
+        }
+        return Mode.of(facts)
 
+    @property
     def checks_early(self) -> bool:
-        """Return whether temporal properties are also checked while a search runs."""
-        if self.options.keep_going or self.options.coverage or not self.obligations():
-            return False
-        return not any(self.program.analysis.facts(atom.expr).impure for atom in atoms(self.obligations()))
+        """True if temporal properties are also checked while the search runs."""
+        return bool(self.obligations()) and self.mode.allows(Feature.EARLY_CHECKS)
 
     def check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
@@ -421,6 +447,10 @@ class Run(OpenModel):
     def is_interrupted(self) -> bool:
         """True if checkpoints are enabled and the user has asked the search to stop."""
         return self.checkpointing is not None and self.checkpointing.interruption.is_requested
+
+    def polled(self, *, is_polled: bool = True) -> AbstractContextManager[None]:
+        """Say whether a block looks at `is_interrupted` by itself. If so, Ctrl-C lets it write a checkpoint first."""
+        return self.checkpointing.interruption.polled(is_polled=is_polled) if self.checkpointing else nullcontext()
 
     # --- shared by the engines ----------------------------------------------------------------------------------------
 
@@ -542,7 +572,7 @@ class Run(OpenModel):
     def note_interruption(self) -> None:
         """Say that the temporal properties get no final check. Without early checks, they had none at all."""
         names = dict.fromkeys(one.name for one in self.obligations())
-        if self.checks_early():
+        if self.checks_early:
             self.warnings.append(f"{', '.join(names)}: {NO_FINAL_CHECK}")
         else:
             self.skip(names, "the search did not finish")
@@ -586,7 +616,7 @@ class Run(OpenModel):
         warnings = (*self.warnings, *self.notices, *self._warnings_about_no_states(verdict, stats))
         if verdict is Verdict.INCOMPLETE:
             warnings += self._growth.warnings(stats)
-        if self.options.keep_going and not self.keeps_violated():
+        if self.options.keep_going and self.mode.allows(Feature.DROPPING):
             warnings += tuple(dropped_effects(self.program, violations))
         if is_cut_short:
             warnings += ("the search stopped before the end, so more properties may be violated",)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
 from ...model.diagnostics import SpecError
 from ...model.structs import replace
@@ -19,11 +18,11 @@ from ..compiled.driver.callbacks import HostCallbacks
 from ..compiled.driver.hunt import MOST_LEVELS, Hunt, HuntSettings
 from ..compiled.driver.process import EncodingOverflow
 from ..compiled.driver.replay import EngineLimit
-from ..compiled.interface import Interface
-from ..compiled.optimise.effects import Dependence
-from ..engine.interface import BREADTH_FIRST, Limits, SearchFailed
+from ..compiled.mode import Feature
+from ..engine.interface import Limits, SearchFailed
 from ..interpreted.search import SearchRecord
 from ..results.check_result import CheckResult, Stats, Violation
+from .compilation import Built
 from .hunted import refutes
 from .results import with_display_states
 from .run import Run
@@ -46,23 +45,16 @@ Replay = Callable[[SearchRecord, Answer], tuple[Violation, ...]]
 class SideHunt:
     """The walks beside one attempt at a search."""
 
-    def __init__(
-        self, run: Run, unit: Interface, executable: Path, workers: int, limits: Limits, replay: Replay
-    ) -> None:
-        options, problem = run.options, run.problem
+    def __init__(self, run: Run, built: Built, workers: int, limits: Limits, replay: Replay) -> None:
+        options, problem, unit = run.options, run.problem, built.unit
         self._run, self._unit, self._replay, self._limits = run, unit, replay, limits
         self._memory_bytes = budget_of(options.memory_bytes, None).memory_bytes
         memory = min(self._memory_bytes // MEMORY_RATIO, MOST_BYTES)
         own = Limits(limits.max_states and max(1, limits.max_states // STATES_RATIO), limits.max_depth)
-        self._settings = HuntSettings(executable, workers, own, problem.check_deadlock, problem.seed or 0, memory)
+        self._settings = HuntSettings(built.executable, workers, own, problem.check_deadlock, problem.seed or 0, memory)
         self._hunt: Hunt | None = None
-        self._is_wanted = (
-            options.is_assisted
-            and options.search == BREADTH_FIRST
-            and not (options.keep_going or options.coverage or unit.is_ordered or run.hunted)
-            and unit.dependence is Dependence.STATE  # a walk reaches a state at another level than the search
-            and memory >= LEAST_BYTES
-        )
+        is_allowed = options.is_assisted and unit.mode.allows(Feature.WALKS)
+        self._is_wanted = is_allowed and not run.hunted and memory >= LEAST_BYTES
 
     def close(self) -> None:
         if self._hunt is not None:
@@ -75,7 +67,7 @@ class SideHunt:
             self.close()
         elif self._is_wanted and stats.generated >= LEAST_GENERATED and stats.seconds >= LEAST_SECONDS:
             permille = PERMILLE_PER_WORKER * self._settings.workers
-            self._wait(stats, CALLBACK_SECONDS * bool(self._unit.sites), workers=1, permille=permille)
+            self._wait(stats, CALLBACK_SECONDS if self._unit.sites else 0, workers=1, permille=permille)
         if self._hunt is None or self._hunt.is_slow_to_shorten:
             self._show(stats)
 

@@ -17,7 +17,8 @@ from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, budget_of, resident_bytes
 from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.interface import Interface
-from ..engine.interface import DEPTH_FIRST, Checkpointing, Limits
+from ..compiled.mode import Feature
+from ..engine.interface import Checkpointing, Limits
 from ..interpreted.search import SearchRecord
 from ..results.check_result import Stats
 from .plan import Plan
@@ -25,6 +26,7 @@ from .run import Run
 
 if TYPE_CHECKING:
     from ..compiled.external.search import ExternalSearch, Job, Saved
+    from .compilation import Built
 
 GRAPH_CHECK_FACTOR = 1.5
 """The memory for checking temporal properties on a state graph, relative to that for building it."""
@@ -35,11 +37,14 @@ BLOCK_STATES = 256
 class Spilling:
     """The memory budget of one compiled search."""
 
-    def __init__(self, run: Run, unit: Interface, saving: process.CheckpointArguments | None, plan: Plan) -> None:
-        self._run, self._unit, self._saving, self._packs = run, unit, saving, plan.packs
+    def __init__(
+        self, run: Run, built: Built, workers: int, saving: process.CheckpointArguments | None, plan: Plan
+    ) -> None:
+        self._run, self._unit, self._saving, self._packs = run, built.unit, saving, plan.packs
+        self._executable, self._workers = built.executable, workers
         self._ranks = JOINED.get() or Ranks()
         self._budget = budget_of(run.options.memory_bytes, run.options.spill, self._ranks.neighbours)
-        self._obstacle = _obstacle(run, unit, run.records_graph)
+        self._obstacle = self._unit.mode.why_not(Feature.DISK)
         self._resumes = saving is not None and saving.resume is not None
         self._resumes_on_disk = False
         if saving is not None and saving.resume is not None:
@@ -50,7 +55,7 @@ class Spilling:
             raise process.Renumbered(self._obstacle)
         self.starts_on_disk = plan.on_disk or self._resumes_on_disk or JOINED.get() is not None
         if JOINED.get() is not None:
-            require_distributable(run, unit, self._obstacle)
+            require_distributable(self._unit, self._obstacle)
             if self._resumes and not self._resumes_on_disk:
                 hint = "resume it without --distributed until it has moved to disk"
                 raise InputError("--distributed cannot resume a search in memory", hint=hint)
@@ -87,8 +92,6 @@ class Spilling:
 
     def search(
         self,
-        executable: Path,
-        workers: int,
         traversal: SearchRecord,
         limits: Limits,
         answering: process.Answering,
@@ -109,7 +112,7 @@ class Spilling:
         with ExitStack() as stack:
 
             def start(folder: Path) -> ExternalSearch:
-                own = Resources(executable, workers, replace(self._budget, folder=folder))
+                own = Resources(self._executable, self._workers, replace(self._budget, folder=folder))
                 started = ExternalSearch(job, own, self._ranks, leader)
                 stack.callback(started.close)
                 if outgrown is None or not started.take_over(*outgrown):
@@ -117,7 +120,7 @@ class Spilling:
                 return started
 
             try:
-                with self._ranks.leading(partial(follow, job), executable):
+                with self._ranks.leading(partial(follow, job), self._executable):
                     search = start(self._budget.folder)
                     answer = search.run()
             except BrokenPipeError:
@@ -196,28 +199,11 @@ def _demand(needed: int, distinct: int, expanded: int, records_graph: bool) -> s
     )
 
 
-def require_distributable(run: Run, unit: Interface, obstacle: str | None = None) -> None:
+def require_distributable(unit: Interface, obstacle: str | None = None) -> None:
     """Raise UnsupportedModelError if there is an `obstacle`, or if the model needs the interpreter of rank 0."""
     site = unit.sites[0] if unit.sites else None
+    obstacle = unit.mode.why_not(Feature.DISTRIBUTING) or obstacle
     if site is not None:
         obstacle = f"Python evaluates `{site.key[1]}`"
-    elif unit.is_ordered or run.program.progress.is_exiting:
-        obstacle = "it depends on evaluation order"
     if obstacle is not None:
         raise UnsupportedModelError(f"--distributed cannot check this model, since {obstacle}", site and site.span)
-
-
-def _obstacle(run: Run, unit: Interface, records_graph: bool) -> str | None:
-    """Return why the search cannot keep its states on disk, or None if it can."""
-    fingerprint = run.options.fingerprint
-    obstacles = {
-        "a depth-first search cannot move to disk": run.options.search == DEPTH_FIRST,
-        "temporal properties, --why and --dump keep the state graph in memory": records_graph,
-        "a model that depends on evaluation order keeps all states in memory": (
-            unit.is_ordered or run.program.progress.is_exiting
-        ),
-        "--fingerprint exact keeps all states in memory": fingerprint == "exact",
-        "--fingerprint 128 keeps all values of the VIEW in memory": fingerprint == "128"
-        and run.problem.view is not None,
-    }
-    return next((reason for reason, applies in obstacles.items() if applies), None)

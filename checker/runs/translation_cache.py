@@ -20,6 +20,7 @@ from ...model.structs import values_of
 from ...model.values.order import string_order
 from ..analysis.reachable import evaluated, nodes_of
 from ..compiled.interface import Interface
+from ..compiled.mode import Mode
 from ..compiled.optimise.effects import Dependence, dependence_of, needs_callback
 from ..compiled.toolchain import build
 from ..compiled.toolchain.cache import digest_of
@@ -60,7 +61,7 @@ class TranslationCache:
     def _key(self, graph: ObjectGraph) -> bytes:
         return digest_of(_version(), self._choices, graph.digest, repr(string_order())).encode()
 
-    def restore(self, compiler: build.Compiler) -> tuple[Interface, Path] | None:
+    def restore(self, compiler: build.Compiler, mode: Mode) -> tuple[Interface, Path] | None:
         """Return the interface and the executable if both are cached, and prepare the run as translating would."""
         program, graph = self._run.program, self._graph
         if graph is None or (stored := caching.load(self._name, self._key(graph))) is None:
@@ -68,7 +69,7 @@ class TranslationCache:
         source, attributes, labels, actions, points = graph.loads(stored)
         if (executable := build.find_program(source, compiler)) is None:
             return None
-        interface = Interface()
+        interface = Interface(mode)
         vars(interface).update(attributes)
         numbers = list(map(program.add_label, labels))
         program.action_labels |= dict.fromkeys(numbers[index] for index in actions)
@@ -84,7 +85,7 @@ class TranslationCache:
         program, graph = self._run.program, self._graph
         if graph is None or any(map(self._has_effect, nodes_of(program, *evaluated(program.problem)))):
             return
-        attributes = {name: getattr(interface, name) for name in vars(Interface())}
+        attributes = {name: getattr(interface, name) for name in vars(Interface(Mode())) if name != "mode"}
         points = program.coverage and program.coverage.exported(self._run.initial_hits())
         with suppress(Opaque):
             data = graph.dumps((source, attributes, program.labels, list(program.action_labels), points))

@@ -10,6 +10,7 @@ from random import Random
 
 import pytest
 from comitia.checker.compiled.generate.unit import Unit
+from comitia.checker.compiled.mode import Cause, Mode
 from comitia.checker.engine.interface import Options
 from comitia.checker.interpreted.interning import InternTable
 from comitia.checker.interpreted.program import FAILURES, Program
@@ -260,7 +261,9 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
     """Create a C++ generator that does not fold constants, so that the compiled search has to evaluate them."""
     program = compilation._run.program
     optimisations = program.optimisations.without("constant_folding")
-    return Unit(program, optimisations=optimisations, creates_strings=compilation.plan.creates_strings)
+    return Unit(
+        program, optimisations=optimisations, mode=Mode.of({Cause.NEW_STRINGS: compilation.plan.creates_strings})
+    )
 
 
 @pytest.mark.sampled(2)

@@ -36,6 +36,7 @@ from ...interpreted.search import behaviour
 from ...operators import ROWS, Effect, Trait
 from ...results.check_result import Counterexample, Stats
 from ..interface import CallbackSite, Interface
+from ..mode import Feature
 from ..notation import NotEncodable, Reader, encode
 from ..optimise.effects import GET
 from .process import UnorderedString
@@ -75,7 +76,7 @@ class HostCallbacks:
         self.names = unit.names
         self.known = len(self.names)
         """The number of strings that were compiled in. The child knows these by number; others are spelled out."""
-        self.is_ordered = unit.is_ordered
+        self.is_ordered = not unit.mode.allows(Feature.ANY_ORDER)
         self.is_simulation = is_simulation
         # The child's position in the search, as of its last request. `progress.Traversal` defines these attributes.
         self.stats = Stats(behaviours=0 if is_simulation else None)

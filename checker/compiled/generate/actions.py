@@ -15,6 +15,7 @@ from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed
 from ...codegen.walk import Walk
+from ..mode import Feature
 from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import Array, Enumeration, Layout
 from .bits import word_count
@@ -110,7 +111,7 @@ class CppWalk(Walk):
         writer.add(path if invocation is None else Do(invocation))
 
     def arm(self, body: ir.Expr, emit: Callable[[], None]) -> None:
-        if self.emitter.unit.counts_all:
+        if not self.emitter.unit.mode.allows(Feature.SKIPPING):
             emit()  # a function of its own might evaluate a lazy value again
         else:
             super().arm(body, emit)

@@ -21,7 +21,7 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     """Return the value of an operator that has no C++ implementation."""
     unit, key = emitter.unit, (operator.module, operator.name)
     register = register_name(key, args)
-    if dependence_of(operator, args) > unit.dependence:
+    if dependence_of(operator, args) > unit.mode.dependence:
         # This operator depends on the search depth or on evaluation order, and the search was not set up for that. This
         # happens if the operator is inside a constant expression that could not be evaluated before the search.
         # `optimise/effects.py` ignores constant expressions when it sets up the search.

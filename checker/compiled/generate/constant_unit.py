@@ -13,7 +13,7 @@ from ....model.values.core import Value
 from ...codegen.context import Context
 from ...codegen.tree import Name, Return, call, prim
 from ...interpreted.program import Program
-from ..optimise.effects import Dependence
+from ..mode import Cause, Mode
 from ..optimise.folding import Folding
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, Cpp, global_name
 from .cpp_emitter import CppEmitter
@@ -63,12 +63,12 @@ class ConstantUnit(Unit):
         self, main: Program, expr: ir.Expr, needed_later: Collection[object], *, may_create_strings: bool
     ) -> None:
         self._expr, self._loopless = expr, _LooplessProgram(main, expr, needed_later)
-        super().__init__(
-            self._loopless,
-            coverage=main.coverage,
-            dependence=Dependence.ORDER if main.analysis.facts(expr).impure else Dependence.STATE,
-            creates_strings=may_create_strings and main.strings.traits(expr, in_constants=True).suggests_creation,
-        )
+        facts = {
+            Cause.ORDER: main.analysis.facts(expr).impure,
+            Cause.NEW_STRINGS: may_create_strings and main.strings.traits(expr, in_constants=True).suggests_creation,
+            Cause.COVERAGE: main.coverage is not None and main.coverage.everything,
+        }
+        super().__init__(self._loopless, coverage=main.coverage, mode=Mode.of(facts))
         if not self._is_formula(expr):
             self._once[id(expr)] = (expr, None)  # the value need not outlive Init
 

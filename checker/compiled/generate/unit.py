@@ -27,6 +27,7 @@ from ...interpreted.symmetry_group import Group
 from ...liveness.plan import Obligation, atoms
 from ...operators import key_of, native_of, row_of
 from ..interface import NotCompilable
+from ..mode import Feature, Mode
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence, callback_uses
 from ..optimise.fair_actions import FairActions, NextWalk, to_compile
@@ -72,18 +73,14 @@ class Unit(UnitBase):
         obligations: Sequence[Obligation] = (),
         *,
         optimisations: Optimisations | None = None,
-        labels_fairness: bool = True,
         layouts: Layouts | None = None,
-        dependence: Dependence = Dependence.STATE,
-        creates_strings: bool = False,
+        mode: Mode = Mode(),  # noqa: B008
         numbers: Numbering | None = None,
     ) -> None:
         chosen = program.optimisations if optimisations is None else optimisations
-        if not labels_fairness or dependence is not Dependence.STATE:
-            chosen = chosen.without("fairness_labels")
         layouts = Layouts() if layouts is None else layouts
         numbers = numbers or Numbering()
-        super().__init__(program, coverage, layouts, chosen, dependence, numbers, creates_strings=creates_strings)
+        super().__init__(program, coverage, layouts, chosen, mode, numbers)
         self.group = group or Group()
         self.has_canonical_states = chosen.canonical_states and bool(self.group.sets)
         self.obligations = obligations
@@ -120,7 +117,7 @@ class Unit(UnitBase):
 
     def _is_better_computed(self, node: ir.Expr, value: Value) -> bool:
         """Test whether a constant is a large set that the search can compute itself."""
-        if type(value) is not frozenset or len(value) <= MAX_WRITTEN_ELEMENTS or self.counts_all:
+        if type(value) is not frozenset or len(value) <= MAX_WRITTEN_ELEMENTS or not self.mode.allows(Feature.SKIPPING):
             return False
         return not any(callback_uses(self.program, [node], in_constants=True))
 
@@ -275,7 +272,7 @@ class Unit(UnitBase):
             emitter.writer.return_(emitter.value(view, Context({})).boxed)
         self.add_function(emitter.writer)
         variables = variables_of(self.program, view)
-        if self.group and variables is not None and not (self.counts_all or must_permute):
+        if self.group and variables is not None and self.mode.allows(Feature.SKIPPING) and not must_permute:
             self._viewed = self.table("u8", (int(index in variables) for index in range(self.program.variable_count)))
 
     def _assembled(self) -> Translation:
@@ -317,7 +314,7 @@ class Unit(UnitBase):
         predicates = problem.invariants + problem.initial_properties + problem.action_properties + problem.constraints
         is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
         may_skip = is_pure and self.optimisations.skipping_repeated_steps
-        dependence = Dependence.ORDER if self.is_ordered else self.dependence
+        dependence = self.mode.dependence if self.mode.allows(Feature.ANY_ORDER) else Dependence.ORDER
         constants, points = _by_number(self._constants, encode(0)), self.numbers.sizes["hits"]
         compared = ", ".join(map(str, [*problem.module.comparison_order, 0]))
         return [
@@ -349,7 +346,7 @@ class Unit(UnitBase):
             f"    {{{', '.join(str(len(predicates)) for _, predicates, _ in _predicates(problem))}}},",
             f"    {printed(self._view)}, {printed(self._viewed)},",
             f"    {symmetry_fields},",
-            f"    {points}, {str(self.counts_all).lower()},",
+            f"    {points}, {str(not self.mode.allows(Feature.SKIPPING)).lower()},",
             f"    state_tests, step_tests, {str(may_skip).lower()}, Dependence::{dependence.name}, comparison_order,",
             f"    {str(self._has_pure_init()).lower()}}};",
             "",

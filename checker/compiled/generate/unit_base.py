@@ -27,8 +27,8 @@ from ...interpreted.program import Label, Program
 from ...liveness.formula import Atom
 from ...operators import Row, native_of
 from ..interface import CallbackSite, Interface, NotCompilable
+from ..mode import Feature, Mode
 from ..notation import NotEncodable, encode
-from ..optimise.effects import Dependence
 from ..optimise.folding import Folding
 from ..optimise.layouts import Layout, Layouts
 from ..toolchain.translation import Definition
@@ -62,26 +62,20 @@ class UnitBase(Interface, ABC):
         coverage: Coverage | None,
         layouts: Layouts,
         optimisations: Optimisations,
-        dependence: Dependence,
+        mode: Mode,
         numbers: Numbering,
-        *,
-        creates_strings: bool,
     ) -> None:
-        super().__init__(dependence)
+        super().__init__(mode)
         self.program = program
         self.coverage = coverage
         self.layouts = layouts
         self.numbers = numbers
-        self.is_ordered = creates_strings or dependence is Dependence.ORDER
-        self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
-        if coverage is not None and coverage.everything:
-            optimisations = optimisations.keeping_all_evaluations()
-        self.optimisations = optimisations.keeping_order() if self.is_ordered else optimisations
-        self.orders_operands = self.is_ordered or any(
+        self.optimisations = mode.restricted(optimisations)
+        self.orders_operands = not mode.allows(Feature.ANY_ORDER) or any(
             program.analysis.facts(expr).impure for expr in searched(program.problem)
         )
         """True if the order of evaluation within an expression can be observed, for example through Print."""
-        self.folding = Folding(program, leaves_large=not self.counts_all)
+        self.folding = Folding(program, leaves_large=mode.allows(Feature.SKIPPING))
         self.label_conditions: list[Conditions] = []
         """For each entry of `labels`, the fairness conditions WF_v(A) or SF_v(A) for which its steps are A steps."""
         self.ranges: dict[Expr, range] = {}

@@ -26,6 +26,7 @@ from ...codegen.coverage import Coverage
 from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments, Renumbered
 from ...compiled.interface import Interface
+from ...compiled.mode import Feature
 from ...compiled.optimise.layouts import Layouts
 from ...engine.interface import COMPILED, Checkpointing, Options
 from ...interpreted.open_model import OpenModel
@@ -143,7 +144,7 @@ class Checkpoints:
             byte_order=sys.byteorder,
             strings=unit.names,
             layouts=packs,
-            ordered=unit.is_ordered,
+            ordered=not unit.mode.allows(Feature.ANY_ORDER),
             canonical=unit.has_canonical_states,
             variables=unit.packing,
             labels=labels,
@@ -166,7 +167,12 @@ class Checkpoints:
         # numbers. The C++ search verifies how many actions there are, and checks restored states again.
         label_numbers = renumbering(header.get("labels", labels), labels)
         stored_points = header.get("points")
-        if not has_names(header) and unit.is_ordered and self.needs_hits and not self.problem.possible:
+        if (
+            not has_names(header)
+            and not unit.mode.allows(Feature.ANY_ORDER)
+            and self.needs_hits
+            and not self.problem.possible
+        ):
             # This checkpoint has an old format that does not name its coverage counters, so assume that they are
             # numbered as now. The counts cannot be recomputed, because the model depends on evaluation order. A wrong
             # assumption cannot change a verdict.
@@ -206,7 +212,7 @@ def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Interface) ->
     """
     stored = header["strings"]
     if _has_made_names(path):
-        return unit.names == stored and (has_names(header) or unit.is_ordered)
+        return unit.names == stored and (has_names(header) or not unit.mode.allows(Feature.ANY_ORDER))
     return unit.names[: len(stored)] == stored
 
 

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.generate.unit import Unit
+from comitia.checker.compiled.mode import Cause, Feature, Mode
 from comitia.checker.compiled.optimise import layouts
 from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.results.check_result import CheckResult, Verdict
@@ -106,11 +107,17 @@ def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
     translation = Unit.translation
 
     def reversed_translation(unit: Unit) -> object:
-        first = Unit(unit.program, unit.group, unit.coverage, unit.obligations, labels_fairness=False)
+        first = Unit(
+            unit.program,
+            unit.group,
+            unit.coverage,
+            unit.obligations,
+            mode=Mode(unit.mode.causes & (Cause.CHECKPOINTS | Cause.COVERAGE)),
+        )
         translation(first)
         unit.labels, unit.label_conditions = first.labels[::-1], first.label_conditions[::-1]
         unit._label_numbers = {key: len(first.labels) - 1 - number for key, number in first._label_numbers.items()}
-        if unit.counts_all:
+        if not unit.mode.allows(Feature.SKIPPING):
             unit.points = {index: unit.numbers.new("hits") for index in reversed(first.points)}
         return translation(unit)
 

@@ -20,6 +20,7 @@ from comitia.checker.compiled.driver.process import EncodingOverflow, Outgrown, 
 from comitia.checker.compiled.external import files, mpi, seen, slices
 from comitia.checker.compiled.external.mpi import World
 from comitia.checker.compiled.external.ranks import JOINED, Resources, Task
+from comitia.checker.compiled.mode import Cause, Feature, Mode
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
 from comitia.checker.engine.interface import Interruption, Limits, Options
 from comitia.checker.results.check_result import CheckResult
@@ -91,17 +92,18 @@ def compare(problem: Problem, max_states: int, options: Options, random: Random)
     """Run one compiled program in memory and on each group of ranks. Return the verdict, or what went wrong."""
     outcomes = ["no search"]
 
-    def search_all(search: CompiledSearch, unit, executable: Path, limits: Limits) -> CheckResult:
-        expected = attempt(search, None, unit, executable, limits)
+    def search_all(search: CompiledSearch, limits: Limits) -> CheckResult:
+        expected = attempt(search, None, limits)
         if options.keep_going:
             limits = Limits(random.randint(1, 2 * expected.stats.distinct + 1))
-            expected = attempt(search, None, unit, executable, limits)
+            expected = attempt(search, None, limits)
         wanted = facts(expected)
-        is_in_memory = spilling._obstacle(search._run, unit, False)
+        unit = search._unit
+        is_in_memory = not Mode(unit.mode.causes & ~Cause.GRAPH).allows(Feature.DISK)
         outcomes.append("in memory" if is_in_memory else "one rank" if unit.sites else str(expected.verdict))
         for size in () if is_in_memory else [1] if unit.sites else GROUPS:
             with on_disk(expected.stats.distinct // (size * random.randint(2, 10)) + 1):
-                found = attempt(search, GROUPS[size], unit, executable, limits)
+                found = attempt(search, GROUPS[size], limits)
             if facts(found) != wanted:
                 print(f"{limits} {options}\nin memory: {wanted}\n{size} ranks:   {facts(found)}", file=sys.stderr)
                 outcomes.append("different")
