@@ -512,13 +512,9 @@ def make_engine(name: str, workers: int) -> Engine:
         from .runs.interpreted import InterpretedEngine
 
         return InterpretedEngine()
-    if name == "compiled":
-        from .runs.compiled import CompiledEngine
+    from .runs.compiled import AutoEngine, CompiledEngine
 
-        return CompiledEngine(workers)
-    from .runs.auto import AutoEngine
-
-    return AutoEngine(workers)
+    return CompiledEngine(workers) if name == "compiled" else AutoEngine(workers)
 
 
 def seeded_simulation(behaviours: int, depth: int, seed: int | None) -> Simulation:

@@ -12,7 +12,7 @@ from ...model.problem import Problem
 from ..interactive.refusal import refusal_of
 from ..interactive.saved import Replayed, SavedTrace, read_trace, replay
 from ..interactive.session import Session
-from ..interpreted.watching import with_watches
+from ..interpreted.display import with_watches
 from ..report.itf import to_itf
 from ..report.styled import Printer
 from ..report.terminal import counterexample_lines

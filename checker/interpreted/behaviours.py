@@ -23,12 +23,11 @@ from ..liveness.graph import BehaviourGraph, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
 from ..results.check_result import Counterexample
-from .depth_first import DepthFirstSearch
 from .failures import checked_program, reproduced
 from .program import Program, State, Values
 from .recording import Recording
 from .runtime import EVALUATION_FAILURES
-from .search import SearchRecord, behaviour
+from .search import DepthFirstSearch, SearchRecord, behaviour
 
 UNLABELLED = -1
 """The action number given to a stuttering step, which belongs to no action."""

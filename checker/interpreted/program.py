@@ -51,9 +51,8 @@ from .generate.actions import PythonWalk, finish_state
 from .generate.emitter import PythonEmitter
 from .generate.expressions import Emitter
 from .generate.namespace import Function, Label, Namespace, Probe
-from .generate.nesting import compiled
 from .generate.operands import FALSE, FOUND, NEXT, TRUE, Py
-from .generate.printer import Place, lines_of, source_of
+from .generate.printer import Place, compiled, lines_of, source_of
 from .runtime import FAILURES, components
 
 __all__ = ["FAILURES", "Found", "Function", "Label", "Program", "State"]

@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import product as combinations  # noqa: F401
+from types import CellType, FunctionType
 from typing import Any, NoReturn, Self, TypeVar
 
 from ...model.diagnostics import EvaluationError, did_you_mean
@@ -569,3 +570,42 @@ def pairs_of(function: Value) -> Iterator[tuple[Value, Value]]:
     """Iterate over the (argument, value) pairs of a function."""
     function = as_function(function)
     return zip(function[0].keys_in_order, function[1:], strict=True)
+
+
+# --- closures ---------------------------------------------------------------------------------------------------------
+
+DETACHED = "<detached>"
+"""The `__qualname__` that marks a closure as already copied, so that it has its own captured Python locals."""
+EMPTY_CELL = CellType()
+
+
+def detached(function: Callable[..., Any], copies: dict[object, Any] | None = None) -> Callable[..., Any]:
+    """Return a copy of a closure that keeps the current values of the Python locals that it captures.
+
+    A Python closure shares its variables with the enclosing function, and so sees their last values. A lazy set or
+    function may outlive the round of the loop that made it, and must keep the values of that round.
+
+    Functions and thunks among these values are copied in the same way. `copies` holds the functions copied so far,
+    because they may be recursive.
+    """
+    if type(function) is not FunctionType or not function.__closure__ or function.__qualname__ is DETACHED:
+        return function
+    if copies is None:
+        copies = {}
+    elif function in copies:
+        return copies[function]
+    cells = tuple([CellType() for _ in function.__closure__])
+    copy = copies[function] = FunctionType(function.__code__, function.__globals__, None, function.__defaults__, cells)
+    copy.__qualname__ = DETACHED
+    for own, shared in zip(cells, function.__closure__, strict=True):
+        if shared == EMPTY_CELL:
+            continue
+        value = shared.cell_contents
+        if type(value) is FunctionType:
+            value = detached(value, copies)
+        elif type(value) is Thunk:
+            # Do not copy a thunk (a lazily evaluated argument), or it could be evaluated twice. Copy only the closure
+            # inside it.
+            value.compute = detached(value.compute, copies)
+        own.cell_contents = value
+    return copy

@@ -25,9 +25,8 @@ from ..engine.notices import warn
 from ..interpreted.library.files import Files
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
-from ..runs.attempts import Attempts
-from ..runs.auto import AutoEngine
 from ..runs.compilation import Built, Compilation
+from ..runs.compiled import Attempts, AutoEngine
 from ..runs.interpreted import InterpretedSearch
 from ..runs.plan import Plan
 from ..runs.run import Engine, EngineSearch, Run

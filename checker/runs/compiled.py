@@ -1,15 +1,33 @@
-"""The compiled engine: translates a model to C++, builds it, and runs the search as a child process."""
+"""The two engines that may compile a model, and their loop that starts a search again until an attempt has a result.
+
+The modules that generate and run C++ are imported only when needed, because most checks end in the interpreter.
+"""
 
 from __future__ import annotations
 
-from ...model.diagnostics import UnsupportedModelError
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from ...model.cache_limit import holding
+from ...model.diagnostics import SpecError, UnsupportedModelError
 from ...model.problem import Problem
-from ..engine.interface import COMPILED, Options
+from ...model.semantics import ir
+from ..compiled.optimise.folding import Folding
+from ..engine.interface import AUTO, COMPILED, HUNT, INTERPRETED, Limits, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
-from .attempts import Attempts
-from .compilation import Compilation
-from .plan import Plan
-from .run import Engine, Run
+from ..results.check_result import CheckResult
+from .constants import Offloading
+from .handover import CompilerHandover
+from .history import LastHandover
+from .interpreted import InterpretedSearch
+from .plan import HandedOver, Plan, next_plan, resuming
+from .run import Engine, EngineSearch, Run
+
+if TYPE_CHECKING:
+    from .compilation import Built
+
+PATIENCE_SECONDS = 0.3
+"""The time to compile a short specification. A search that is expected to take less stays in the interpreter."""
 
 
 class CompiledEngine(Engine):
@@ -24,14 +42,124 @@ class CompiledEngine(Engine):
         super().__init__(lambda run: Attempts(run, Plan(), workers))
 
 
+class AutoEngine(Engine):
+    """The default engine. It starts in the interpreter, and switches to compiled code if the search takes long.
+
+    If the model cannot be compiled, or the compiled search meets a value that it cannot represent, the interpreter does
+    the whole search and a warning says why.
+    """
+
+    name = AUTO
+
+    def __init__(self, workers: int = 1, patience_seconds: float | None = None) -> None:
+        seconds = PATIENCE_SECONDS if patience_seconds is None else patience_seconds
+        super().__init__(lambda run: Attempts(run, Plan(AUTO, may_interpret=True), workers, seconds))
+
+
 def translation(problem: Problem, options: Options) -> str:
     """Return the C++ for a model.
 
     Raise UnsupportedModelError if the compiled engine cannot check the model, and SpecError if it is invalid.
     """
+    from .compilation import Compilation
+
     if problem.init is None or problem.next is None:
         raise UnsupportedModelError("a model without behaviours has no C++: only its assumptions are checked")
     with prepared_interpreter():
         run = Run(problem, None, options, CompiledEngine().make_search)
         run.program.optimisations = run.program.optimisations.without("earlier_runs")  # equal models give equal text
         return Compilation(run, Plan()).translate()[1].text
+
+
+class Attempts(EngineSearch):
+    """The attempts at one search or simulation. `built` is the executable for `plan`, if there is one already."""
+
+    def __init__(
+        self, run: Run, plan: Plan, workers: int = 1, patience_seconds: float = 0.0, built: Built | None = None
+    ) -> None:
+        super().__init__(run)
+        if run.options.search == HUNT and plan.engine != COMPILED:
+            plan = Plan()  # only compiled code can hunt
+        self.name = _engine_name(plan)
+        self._first, self._workers, self._patience_seconds, self._built = plan, workers, patience_seconds, built
+        self._offloading = Offloading(run.program)
+
+    def prepare(self) -> None:
+        checkpointing = self._run.checkpointing
+        if checkpointing is not None and checkpointing.resume is not None:
+            self._first = resuming(self._first, checkpointing.resume)
+            if self._first.engine == COMPILED:
+                from .checkpoints.compiled import adopt_string_order
+
+                self.name = COMPILED
+                adopt_string_order(self._run, checkpointing.resume)
+
+    def false_assumption(self) -> ir.Assumption | None:
+        violated = self._offloading.false_assumption()
+        if self._offloading.has_compiled and self._run.problem.next is None:
+            self.name = COMPILED
+        return violated
+
+    def explore(self, task: Limits | Simulation) -> CheckResult:
+        plan, least_distinct = self._first, 0
+        last = LastHandover(self._run, task)
+        while True:
+            self.name = _engine_name(plan)
+            self._run.begin_attempt(plan)
+            try:
+                if plan.engine != COMPILED:
+                    return self._interpreted(plan, task, was_long=last.generated is not None)
+                result = self._compiled(plan, task, least_distinct)
+                last.forget_if_short(result.stats.generated)
+                return result
+            except (HandedOver, SpecError) as failure:
+                if isinstance(failure, HandedOver):
+                    least_distinct = failure.least_distinct
+                    if self._run.traversal is not None:
+                        last.record(self._run.traversal.stats.generated)
+                if (plan := next_plan(plan, failure)) is None:
+                    raise
+
+    def _interpreted(self, plan: Plan, task: Limits | Simulation, *, was_long: bool) -> CheckResult:
+        run = self._run
+        if plan.engine != AUTO or run.needs_interpreter or run.options.counterexamples > 1:
+            return InterpretedSearch(run).explore(task)
+        handover = CompilerHandover(run, plan, self._patience_seconds)
+        try:
+            # Interpreting is wasted if the last check of this model was long, or if a constant set is huge.
+            if was_long and run.problem.deadline is None and handover.compilation.is_quick():
+                handover.compile_now()
+            if isinstance(task, Simulation):
+                return InterpretedSearch(run, handover).simulate(task)
+            if handover.is_expected and not run.options.coverage and Folding(run.program).has_large_constant():
+                handover.compile_now()
+            return InterpretedSearch(run, handover).check(task)
+        finally:
+            handover.stop_compiler()
+            self._built = handover.built
+
+    def _compiled(self, plan: Plan, task: Limits | Simulation, least_distinct: int) -> CheckResult:
+        from .compilation import Compilation
+        from .compiled_search import CompiledHunt, CompiledSearch, CompiledSimulation
+
+        compilation, built = Compilation(self._run, plan), self._built
+        if built is None or (built.plan.packs, built.plan.creates_strings) != (plan.packs, plan.creates_strings):
+            built = compilation.compile()
+        elif plan.is_rebuilt and not built.plan.is_rebuilt:  # the cached executable did not start
+            with suppress(OSError):
+                built.executable.unlink()
+            built = compilation.compile()
+        self._built = built
+        self._run.search_starts()
+        with holding(built.executable):  # a long search starts it many times
+            if isinstance(task, Simulation):
+                return CompiledSimulation(self._run, built, self._workers).simulate(task)
+            if self._run.options.search == HUNT:
+                return CompiledHunt(self._run, built, self._workers).hunt(task)
+            return CompiledSearch(self._run, built, self._workers, plan, compilation.checkpoints, least_distinct).check(
+                task
+            )
+
+
+def _engine_name(plan: Plan) -> str:
+    return COMPILED if plan.engine == COMPILED else INTERPRETED

@@ -1,8 +1,10 @@
 """Switches a running check from the interpreter to the compiled engine.
 
-The interpreter polls a `CompilerHandover` between states. Once compiling seems to pay (see `forecast`), a poll
-translates the model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`,
-which abandons the interpreted search. No states are carried over: the compiled search starts from the beginning.
+The interpreter polls a `CompilerHandover` between states. Once a forecast says that compiling pays, a poll translates
+the model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`, which
+abandons the interpreted search. No states are carried over: the compiled search soon finds them again.
+
+The time of the switch depends on the machine's load. The result does not, because both engines have the same counts.
 """
 
 from __future__ import annotations
@@ -19,14 +21,14 @@ from ..compiled.driver.budget import resident_bytes
 from ..compiled.mode import Cause
 from ..engine.notices import warn
 from ..interpreted.failures import deeper_stack
-from ..interpreted.search import Search
-from .forecast import compile_seconds, interpreter_seconds
+from ..interpreted.search import Search, SearchRecord
 from .plan import HandedOver, Plan
 from .run import Run
 
 if TYPE_CHECKING:
     from ..compiled.generate.unit import Unit
     from ..compiled.toolchain.build import Compiler
+    from ..interpreted.simulation import RandomBehaviours
     from .compilation import Built, Compilation
 
 PAUSE_SECONDS = 3.0
@@ -208,3 +210,37 @@ class CompilerHandover:
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure
         warn(build.fallback_warning(self._failure))
+
+
+# --- the forecast -----------------------------------------------------------------------------------------------------
+
+# All times are processor times, so the load of the machine does not change the answer. The factors were chosen on the
+# models of tlaplus/Examples.
+
+GENERATION_SECONDS = 0.125
+"""Code that takes this long to generate for the interpreter doubles the shortest time to compile a model."""
+DESCENDANTS = 8
+"""The number of states that each queued state is expected to lead to."""
+FAIRNESS_FACTOR = 3
+"""How many times longer a check takes if it evaluates fair actions again on each state and step."""
+
+
+def compile_seconds(shortest_seconds: float, generation_seconds: float) -> float:
+    """Estimate the time to translate and compile a model from the time that generating its Python code took."""
+    return shortest_seconds * (1 + generation_seconds / GENERATION_SECONDS)
+
+
+def interpreter_seconds(traversal: SearchRecord | RandomBehaviours, spent_seconds: float) -> float:
+    """Estimate the whole time of a search or simulation. A short sample is never extrapolated far."""
+    if not isinstance(traversal, SearchRecord):
+        return spent_seconds * min(traversal.simulation.behaviours / (traversal.stats.behaviours or 1), 1 + DESCENDANTS)
+    assert isinstance(traversal, Search), "only the interpreter hands over"
+    if traversal.is_complete:
+        return spent_seconds / 3  # the temporal check imports numpy, which says nothing about the size of the model
+    found, expanded, problem = len(traversal.states), traversal.position, traversal.problem
+    growth = 1 + DESCENDANTS * ((found - expanded) / expanded if expanded else 0.5)
+    if traversal.limits.max_states is not None and found:
+        growth = min(growth, traversal.limits.max_states / found)
+    if problem.temporal_properties and problem.fairness:
+        growth *= FAIRNESS_FACTOR
+    return spent_seconds * min(growth, 1 + DESCENDANTS)

@@ -9,12 +9,11 @@ from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
 from ..compiled.mode import Feature
 from ..engine.interface import DEPTH_FIRST, INTERPRETED, Limits, Simulation
-from ..interpreted.depth_first import DepthFirstSearch
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.recording import Recording, state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.search import Checkpoints, Handover, Search
+from ..interpreted.search import Checkpoints, DepthFirstSearch, Handover, Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries
 from ..results.check_result import CheckResult, Verdict
 from .plan import Plan

@@ -99,12 +99,10 @@ def with_display_states(program: Program, result: CheckResult) -> CheckResult:
     if result.counterexample is None and not result.violations and result.violated_at is None:
         return result
     from ..explain.violations import with_explanations
-    from ..interpreted.arguments import with_arguments
+    from ..interpreted.display import Alias, with_arguments, with_watches
 
     result = with_explanations(program, with_arguments(program, result))
     if program.problem.watches and (first := result.counterexample) is not None:
-        from ..interpreted.watching import with_watches
-
         watched = with_watches(program, first)
         others = [
             replace(one, counterexample=watched) if one.counterexample is first else one for one in result.violations
@@ -112,8 +110,6 @@ def with_display_states(program: Program, result: CheckResult) -> CheckResult:
         result = replace(result, counterexample=watched, violations=tuple(others))
     if program.problem.alias is None or result.counterexample is None:
         return result
-    from ..interpreted.alias import Alias
-
     alias = Alias(program, program.problem.alias.expr)
     counterexamples = (result.counterexample, *(one.counterexample for one in result.violations))
     shown = {id(found): alias.shown(found) for found in counterexamples}

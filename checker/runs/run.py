@@ -544,7 +544,7 @@ class Run(OpenModel):
         if options.why is not None:
             result = replace(result, why=action_report(options.why, search))
         if options.edge_arguments and result.graph is not None:
-            from ..interpreted.arguments import with_edge_arguments
+            from ..interpreted.display import with_edge_arguments
 
             result = with_edge_arguments(self.program, result, self.make_identity())
         return result

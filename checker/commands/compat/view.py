@@ -5,7 +5,7 @@ from __future__ import annotations
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
 from ....model.structs import replace
-from ...interpreted.alias import ERROR_FIELD, Alias
+from ...interpreted.display import ERROR_FIELD, Alias
 from ...interpreted.program import Program
 from ...results.check_result import CheckResult, Counterexample, Step
 

@@ -20,7 +20,6 @@ from ...codegen.optimisations import Optimisations, configured
 from ...codegen.tree import Const, Name, Role, call
 from .. import library, runtime
 from ..choices import choice_of, subset_choice, tentatively
-from ..closures import detached
 from ..interning import InternTable
 from .operands import FALSE_VALUE, TRUE_VALUE, Py, literal
 
@@ -135,7 +134,6 @@ class Namespace(AnalysedProblem):
             "choice_of": choice_of,
             "subset_choice": subset_choice,
             "tentatively": tentatively,
-            "detached": detached,
             "registers": self.registers,
             "progress": self.progress,
             "incomplete": self._incomplete,

@@ -11,7 +11,7 @@ from comitia.checker.compiled.generate import constant_unit, rounds
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import constants
-from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compiled import AutoEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem

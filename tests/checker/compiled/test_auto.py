@@ -14,8 +14,7 @@ from comitia.checker.engine.interface import Limits, Options, Simulation
 from comitia.checker.interpreted.search import Search
 from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs import handover
-from comitia.checker.runs.auto import AutoEngine
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 

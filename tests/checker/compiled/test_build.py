@@ -25,8 +25,7 @@ from comitia.checker.engine.interface import Limits
 from comitia.checker.engine.notices import listening
 from comitia.checker.report.progress import ProgressLine
 from comitia.checker.runs import constants
-from comitia.checker.runs.auto import AutoEngine
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.diagnostics import InputError
 

@@ -13,9 +13,8 @@ from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine.interface import FINGERPRINTS, Checkpointing, Limits, Options, Simulation
 from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.results.check_result import CheckResult, Verdict
-from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
-from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.plan import Plan
 from comitia.checker.runs.run import Run

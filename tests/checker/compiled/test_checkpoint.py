@@ -17,9 +17,8 @@ from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine.interface import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.runs import handover
-from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.checkpoints.header import FILE, read_header
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 from comitia.model.structs import replace

@@ -11,8 +11,7 @@ from comitia.checker.compiled.driver.callbacks import HostCallbacks
 from comitia.checker.engine.interface import Options, Simulation
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import constants
-from comitia.checker.runs.auto import AutoEngine
-from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine, translation
 from comitia.checker.runs.handover import CompilerHandover
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.values import steps

@@ -8,7 +8,7 @@ from comitia.checker.compiled.optimise import folding
 from comitia.checker.interpreted import implied
 from comitia.checker.interpreted.program import Program
 from comitia.checker.results.check_result import Verdict
-from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compiled import AutoEngine
 
 from .test_shortcuts import agreed, posed
 

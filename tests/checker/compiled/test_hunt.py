@@ -16,7 +16,7 @@ from comitia.checker.compiled.driver import hunt, process
 from comitia.checker.compiled.driver.replay import EngineLimit
 from comitia.checker.engine.interface import HUNT, Interrupted, Limits, Options
 from comitia.checker.explain import violations
-from comitia.checker.interpreted import arguments as action_arguments
+from comitia.checker.interpreted import display
 from comitia.checker.report.progress import ProgressLine
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import compiled_search, side_hunt
@@ -282,7 +282,7 @@ def test_an_interrupt_does_not_lose_a_violation(tmp_path, monkeypatch, request, 
 def test_repeated_interrupts_do_not_lose_a_violation(tmp_path, monkeypatch, request, phase, beside):
     if beside:
         request.getfixturevalue("walks_first")
-    module = compiled_search if phase == "replay" else action_arguments
+    module = compiled_search if phase == "replay" else display
     monkeypatch.setattr(module, phase, Mock(side_effect=KeyboardInterrupt))
     options = ASSISTED if beside else Options(search=HUNT)
     with pytest.raises(Interrupted) as caught:

@@ -9,9 +9,8 @@ from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver import process, replay
 from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.report.json_report import report_object
-from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.checkpoints.header import FILE, line_of
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.compiled_search import CompiledSearch
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.plan import Plan, next_plan

@@ -24,9 +24,8 @@ from comitia.checker.compiled.toolchain.incremental import Linkage
 from comitia.checker.engine.interface import Checkpointing, Limits, Options, Simulation
 from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs import compiled
-from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.handover import CompilerHandover
 from comitia.checker.runs.interpreted import InterpretedSearch
 from comitia.checker.runs.run import Engine

@@ -1,19 +1,23 @@
-"""Recovers the action arguments of a counterexample or a state graph, so that `Receive(m)` shows the value of m.
+"""Adds to a counterexample what a report shows besides its states: arguments of actions, `--watch`, and the ALIAS.
 
-The search stores only the action of each step. This module generates the successors of each state again to find the
-arguments. If several argument values give the same step, a counterexample shows the first one.
+The search stores only the action of each step, to save memory. To show the value of m in `Receive(m)`, the successors
+of each state are generated again. If several values give the same step, a counterexample shows the first one.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from itertools import pairwise
 
 from ...model.diagnostics import SpecError
+from ...model.semantics import ir
 from ...model.structs import replace
-from ...model.values.core import Value
+from ...model.values import is_function
+from ...model.values.core import Value, written_out
 from ..analysis.repeatable import unrepeatable_uses
 from ..results.check_result import CheckResult, Counterexample, Step
+from .failures import checked_program, reproduced
 from .program import Program, State
 from .reduction import Identity
 from .runtime import EVALUATION_FAILURES
@@ -127,3 +131,77 @@ class _Lookup:
         with suppress(_Found, SpecError, *EVALUATION_FAILURES):
             self.successors(before, look)
         return found
+
+
+# --- --watch ----------------------------------------------------------------------------------------------------------
+
+
+def with_watches(program: Program, behaviour: Counterexample) -> Counterexample:
+    """Fill in `Step.watched`. An expression with primes is evaluated on the step that leads to each state."""
+    checked = checked_program(program)
+    closing, count = behaviour.closing_step, len(behaviour.steps)
+    columns = {one.name: _column(checked, one.expr, behaviour.steps, closing) for one in program.problem.watches}
+    rows = [{name: column[index] for name, column in columns.items() if index in column} for index in range(count + 1)]
+    steps = tuple(replace(step, watched=row) for step, row in zip(behaviour.steps, rows, strict=False))
+    return replace(behaviour, steps=steps, closing_watched=rows[count])
+
+
+def _column(checked: Program, expr: ir.Expr, steps: Sequence[Step], closing: Step | None) -> dict[int, Value]:
+    """Map the index of each step to the value there. A failed evaluation gives its message, as a string."""
+    is_action = checked.problem.levels.level_of(expr) is ir.Level.ACTION
+    states = [tuple(step.state.values()) for step in ([*steps, closing] if is_action and closing else steps)]
+    evaluate: Callable[..., Value] | None = None
+    values: dict[int, Value] = {}
+    so_far: list[Step] = []
+    for index in range(is_action, len(states)):
+        so_far.append(steps[index - is_action])
+        try:
+            evaluate = evaluate or checked.compile_value(expr, action=is_action)
+            with checked.progress.along(so_far):
+                values[index] = written_out(evaluate(*states[index - is_action : index + 1]))
+        except SpecError as error:
+            values[index] = f"error: {error.message}"
+        except RecursionError:
+            values[index] = "error: the evaluation recurses too deeply"
+    return values
+
+
+# --- ALIAS ------------------------------------------------------------------------------------------------------------
+
+ERROR_FIELD = "_ALIASEvalError"
+
+
+class Alias:
+    """Replaces each state of a counterexample with the record that the ALIAS evaluates to.
+
+    As in TLC (tlc2/tool/impl/Tool.java, evalAlias), the alias is evaluated on a state and its successor. The successor
+    of the last state is the first state of the loop, or else that state itself. If the value is not a record, the state
+    is shown unchanged. If the evaluation fails, the state gets an extra variable with the error message.
+    """
+
+    def __init__(self, program: Program, expr: ir.Expr) -> None:
+        self.program = program
+        self.expr = expr
+        self._value = program.compile_value(expr, action=True)
+
+    def shown(self, counterexample: Counterexample) -> Counterexample:
+        """Return the counterexample with the alias applied to each state."""
+        states = [tuple(step.state.values()) for step in counterexample.steps]
+        if not states:
+            return counterexample
+        last = -1 if counterexample.loop is None else counterexample.loop
+        steps: list[Step] = []
+        for step, (state, successor) in zip(counterexample.steps, pairwise([*states, states[last]]), strict=True):
+            with self.program.progress.along(counterexample.steps[: len(steps) + 1]):
+                steps.append(replace(step, state=self._fields(step, state, successor)))
+        return replace(counterexample, steps=tuple(steps))
+
+    def _fields(self, step: Step, state: State, successor: State) -> dict[str, object]:
+        try:
+            value = self._value(state, successor)
+        except EVALUATION_FAILURES as failure:
+            again = lambda checked: checked.compile_value(self.expr, action=True)(state, successor)  # noqa: E731
+            return {**step.state, ERROR_FIELD: reproduced(failure, self.program, again).message}
+        if not is_function(value) or not all(type(key) is str for key in value[0]):
+            return step.state
+        return {name: value[position] for name, position in value[0].items()} or step.state
