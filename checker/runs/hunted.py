@@ -4,7 +4,8 @@ A finding is recorded as soon as the walks make it. If the search is cut short, 
 the search has a counterexample of its own.
 
 How far the walks get depends on the machine's load, so they must not decide the verdict of a complete search. Only a
-VIEW or SYMMETRY lets such a search miss what they find. Its verdict then stands, as in TLC, with a warning.
+VIEW or SYMMETRY lets such a search miss what they find. Its verdict then stands, as in TLC, with a warning. Without
+either, a miss means that fingerprints have collided. The search was not complete after all, and the finding counts.
 """
 
 from __future__ import annotations
@@ -51,8 +52,11 @@ class Hunted:
             self._replayed, self._replay = self._replay(), None
         return self._replayed
 
-    def apply(self, result: CheckResult, *, may_replay: bool = True) -> CheckResult:
-        """Apply the rule to the result of the search. A finding without a replay is an error, never a verdict."""
+    def apply(self, result: CheckResult, *, is_complete: bool = False, may_replay: bool = True) -> CheckResult:
+        """Apply the rule to the result of the search. A finding without a replay is an error, never a verdict.
+
+        `is_complete` says that the search has expanded all states, whatever has happened after that.
+        """
         if not self or refutes(result):
             return result
         found = self.replayed() if may_replay else self._replayed
@@ -62,7 +66,7 @@ class Hunted:
             return replace(result, verdict=Verdict.ERROR, error=error, warnings=(*result.warnings, *causes))
         if not refutes(found):
             return result
-        if not causes and result.verdict is not Verdict.INCOMPLETE and self._is_reduced:
+        if is_complete and self._is_reduced:
             return replace(result, warnings=(*result.warnings, HIDDEN.format(found.violated or found.verdict)))
         found = replace(found, warnings=(*result.warnings, *causes, NOT_SHORTEST))
         return replace(found, stats=result.stats, unchecked=result.unchecked, graph=result.graph, why=result.why)

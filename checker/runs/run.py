@@ -125,7 +125,8 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
         for may_evaluate in (True, True, False):
             try:
                 searched = run.result_after(endings[-1], searched) if endings else work()
-                result = run.hunted.apply(searched, may_replay=may_evaluate)
+                is_complete = isinstance(run.traversal, SearchRecord) and run.traversal.is_complete
+                result = run.hunted.apply(searched, is_complete=is_complete, may_replay=may_evaluate)
                 result = with_display_states(run.program, result) if may_evaluate else result
                 break
             except (KeyboardInterrupt, Exception) as ending:

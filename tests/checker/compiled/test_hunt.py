@@ -52,6 +52,7 @@ Shallow == TLCGet("level") < 40
 Steps == [][stage' < 30]_stage
 Ends == <>(stage = 50)
 Never == FALSE
+Undefined == <<>>[1]
 Noise == noise
 ====
 """
@@ -344,7 +345,7 @@ def test_a_search_that_reaches_its_limit_completes_its_walks(tmp_path, monkeypat
     assert plain.stats.generated == assisted.stats.generated
 
 
-@pytest.mark.parametrize("more", ["", " POSTCONDITION Never"])
+@pytest.mark.parametrize("more", ["", " POSTCONDITION Never", " POSTCONDITION Undefined"])
 def test_a_violation_that_a_view_hides_is_reported(tmp_path, walks_first, more):
     result = CompiledEngine().check(problem(tmp_path, BUGGY + " VIEW Noise" + more, MODULE), options=ASSISTED)
     alone = CompiledEngine().check(problem(tmp_path, BUGGY + " VIEW Noise" + more, MODULE))
