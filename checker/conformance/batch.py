@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 from ...model import exit_codes
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
-from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
+from ..engine.interrupts import END_CHILD, POLL_SECONDS, STOP_REQUESTS, leave_signals_to_parent
 from ..page.options import DiagramOptions
 from .follow import follow
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
@@ -417,10 +417,8 @@ def _pool(judge: Judge, workers: int) -> ProcessPoolExecutor:
     return ProcessPoolExecutor(workers, get_context("spawn"), _start, (judge,))
 
 
-def _follow(judge: Judge, path: Path, answer: Connection) -> None:
-    # Ctrl-C reaches the whole process group. Ignore it, and wait for the parent's one request to stop.
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+def _follow(judge: Judge, path: Path, answer: Connection, parent: int) -> None:
+    leave_signals_to_parent(parent)
     answer.send(judge.follow(path))
 
 
@@ -440,7 +438,7 @@ def followed(judge: Judge, paths: Sequence[Path]) -> Iterator[Judgement]:
     try:
         for path in paths:
             receiver, sender = context.Pipe(duplex=False)
-            process = context.Process(target=_follow, args=(judge, path, sender), daemon=True)
+            process = context.Process(target=_follow, args=(judge, path, sender, os.getpid()), daemon=True)
             process.start()
             sender.close()
             processes.append(process)
@@ -449,7 +447,8 @@ def followed(judge: Judge, paths: Sequence[Path]) -> Iterator[Judgement]:
             yield from _received(waiting, None)
         except KeyboardInterrupt:
             for process in processes:
-                process.terminate()
+                if process.is_alive() and process.pid is not None:
+                    os.kill(process.pid, END_CHILD)
             yield from _received(waiting, STOP_SECONDS)
             raise
     finally:

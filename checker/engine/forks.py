@@ -7,7 +7,6 @@ import math
 import os
 import resource
 import signal
-import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator, Mapping
@@ -15,6 +14,8 @@ from contextlib import redirect_stderr, suppress
 from multiprocessing import Pipe
 from multiprocessing.connection import wait
 from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
+
+from .interrupts import END_CHILD, leave_signals_to_parent
 
 T = TypeVar("T")
 Check = Callable[[], T | None]
@@ -80,7 +81,7 @@ def run_each(
 def _stop(reader: Any, process: int, start: float) -> float:
     """End a process, even if it ignores the request or is inside a solver. Return its CPU time."""
     with reader, suppress(ProcessLookupError):
-        os.kill(process, signal.SIGTERM)
+        os.kill(process, END_CHILD)
         reader.poll(GRACE_SECONDS)
         os.kill(process, signal.SIGKILL)
     return _reap(process, start)
@@ -95,18 +96,10 @@ def _reap(process: int, start: float) -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def _end_with(parent: int) -> None:
-    while os.getppid() == parent:
-        time.sleep(0.5)
-    os.kill(os.getpid(), signal.SIGTERM)
-
-
 def _serve(check: Check[object], send: Callable[[object], None], cpu_seconds: float | None, parent: int) -> NoReturn:
     try:
         gc.freeze()  # a collection would copy the pages that are shared with the parent
-        signal.signal(signal.SIGINT, signal.SIG_IGN)
-        signal.signal(signal.SIGTERM, signal.default_int_handler)  # lets the check end its own child
-        threading.Thread(target=_end_with, args=(parent,), daemon=True).start()
+        leave_signals_to_parent(parent)
         inherited = resource.getrlimit(resource.RLIMIT_CPU)[1]
         if cpu_seconds is not None and (inherited == resource.RLIM_INFINITY or cpu_seconds < inherited):
             resource.setrlimit(resource.RLIMIT_CORE, (0, 0))

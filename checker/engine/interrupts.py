@@ -3,6 +3,10 @@
 All four have the same effect. A search that regularly checks for a stop request (`Interruption`) stops between two
 states and writes its checkpoint. Any other work is ended by an exception. A signal that was ignored when the command
 started, as under `nohup`, stays ignored.
+
+Only the main process decides what a signal means. A terminal, systemd or a batch system signals every process of a job,
+in any order. A child that ended first would look like a check that ran out of memory, and would be reported as one. So
+children ignore these signals (`leave_signals_to_parent`), and the parent ends them with one of its own.
 """
 
 from __future__ import annotations
@@ -23,6 +27,9 @@ if TYPE_CHECKING:
     from .interface import Interruption
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+END_CHILD = signal.SIGUSR1
+"""The signal with which a parent asks a child process to end."""
+ORPHAN_SECONDS = 0.5
 REPEAT_SECONDS = 1.0
 """Two SIGTERM or SIGHUP signals within this time count as one request to stop.
 
@@ -77,6 +84,21 @@ def interruptible(work: Callable[[], T], cancel: Callable[[], None], waiting: Ca
     if failures:
         raise failures.pop()
     return results[0]
+
+
+def leave_signals_to_parent(parent: int) -> None:
+    """In a child process, ignore requests to stop. Raise KeyboardInterrupt after END_CHILD, or if `parent` is gone."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: None)  # a compiler would inherit SIG_IGN, and could not be ended in turn
+    signal.signal(END_CHILD, signal.default_int_handler)
+
+    def end_with_parent() -> None:
+        while os.getppid() == parent:
+            time.sleep(ORPHAN_SECONDS)
+        os.kill(os.getpid(), END_CHILD)
+
+    Thread(target=end_with_parent, daemon=True).start()
 
 
 def _import_depth(frame: FrameType | None) -> int:

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import ctypes
+import json
 import signal
 import subprocess
 import sys
 import threading
+import time
 
 import comitia
+import psutil
 import pytest
 import z3
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
-from comitia.checker.engine.interrupts import keeping_interrupts
+from comitia.checker.engine.forks import run_one
+from comitia.checker.engine.interrupts import SIGNALS, keeping_interrupts
 from comitia.checker.explain import violations
 from comitia.checker.symbolic import cardinality
 from comitia.model.caching import CACHE_VARIABLE
@@ -137,3 +141,38 @@ def test_proofs_about_quorums_leave_the_signal_to_python(monkeypatch):
     cardinality.decide.cache_clear()
     assert CliRunner().invoke(main, ["prove", "quorums"]).exit_code == 130
     assert settings["ctrl_c"] is False
+
+
+@pytest.mark.parametrize("number", SIGNALS)
+def test_a_forked_check_leaves_a_signal_to_its_parent(number):
+    assert run_one(lambda: signal.raise_signal(number) or 7).result == 7
+
+
+ENDLESS = r"""---- MODULE M ----
+EXTENDS Naturals
+VARIABLE x
+Init == x = 0
+Next == x' = x + 1
+====
+"""
+
+
+@pytest.mark.slow
+def test_a_suite_is_reported_as_stopped_if_its_children_are_signalled_first(tmp_path):
+    (tmp_path / "M.tla").write_text(ENDLESS)
+    (tmp_path / "M.cfg").write_text("INIT Init NEXT Next")
+    command = [sys.executable, "-m", "comitia", "test", "--engine", "interpreted", "--json", "out.json"]
+    with subprocess.Popen(command, cwd=tmp_path) as job:
+        try:
+            while not any(one.cpu_times().user > 0.1 for one in psutil.Process(job.pid).children()):
+                assert job.poll() is None
+                time.sleep(0.05)
+            children = psutil.Process(job.pid).children()
+            for child in children:
+                child.terminate()
+            psutil.wait_procs(children, timeout=0.5)
+        finally:
+            job.terminate()
+    report = json.loads((tmp_path / "out.json").read_text())
+    assert (job.returncode, [one["verdict"] for one in report["tests"]]) == (143, ["not finished"])
+    assert not any(child.is_running() for child in children)

@@ -397,7 +397,7 @@ def test_a_bad_value_is_located_in_the_suite(text: str, line: int, message: str)
 
 def test_a_stopped_test_fails_and_records_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comitia.checker.engine.forks.GRACE_SECONDS", 0.1)
-    Path("mine/deaf.py").write_text("import signal; signal.signal(signal.SIGTERM, signal.SIG_IGN); signal.pause()")
+    Path("mine/deaf.py").write_text("import signal; signal.signal(signal.SIGUSR1, signal.SIG_IGN); signal.pause()")
     text = f"{MODEL}constants.N = 1000000000\n{SEARCH}system = 'deaf.py:s'"
     result = run_suite(text, "--stop-after", "0.3", "--record", "--workers", "1", "--json", "-")
     assert result.exit_code == 1 and Path("mine/models.toml").read_text() == text

@@ -7,14 +7,16 @@ None, DIED or INTERRUPTED.
 
 from __future__ import annotations
 
+import atexit
 import multiprocessing
-import signal
+import os
 import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from multiprocessing.connection import Connection
 from typing import Any
 
+from ...engine.interrupts import END_CHILD, leave_signals_to_parent
 from ..driver.process import SearchFailed
 from .ranks import Ranks
 
@@ -29,9 +31,10 @@ class Farm:
         context = multiprocessing.get_context("spawn")
         self._ranks = ranks
         self._pipe, other_end = context.Pipe()
-        self._worker = context.Process(target=_serve, args=(work, other_end), daemon=True)
+        self._worker = context.Process(target=_serve, args=(work, other_end, os.getpid()), daemon=True)
         self._worker.start()
         other_end.close()
+        atexit.register(self._end_worker)  # multiprocessing would send SIGTERM, and then wait for ever
 
     def results(self, jobs: Iterable[Any]) -> Iterator[Any]:
         """On rank 0, yield the results in the order of the jobs. Raise SearchFailed if a subprocess dies."""
@@ -65,13 +68,18 @@ class Farm:
         """On rank 0, cancel the jobs that are still running."""
         self._turn([STOP] * self._ranks.count)
 
+    def _end_worker(self) -> None:
+        """End the subprocess, after giving it time to remove its files."""
+        if self._worker.is_alive() and self._worker.pid is not None:
+            os.kill(self._worker.pid, END_CHILD)
+            self._worker.join(100 * TURN_SECONDS)
+            self._worker.kill()
+
     def _turn(self, orders: list[Any]) -> list[Any]:
         """Carry out the order of rank 0. Return the reports of all ranks, or none after the order to stop."""
         order = self._ranks.exchange(orders)[0]
         if order == STOP:
-            self._worker.terminate()
-            self._worker.join(100 * TURN_SECONDS)
-            self._worker.kill()
+            self._end_worker()
             return []
         try:
             if order is not None:
@@ -83,9 +91,8 @@ class Farm:
         return self._ranks.gather(INTERRUPTED if self._ranks.is_interrupted else report)
 
 
-def _serve(work: Callable[[Any], Any], pipe: Connection) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # lets a cancelled job remove its files
+def _serve(work: Callable[[Any], Any], pipe: Connection, parent: int) -> None:
+    leave_signals_to_parent(parent)
     with suppress(KeyboardInterrupt, EOFError, BrokenPipeError):  # the rank has cancelled the job, or has ended
         while True:
             number, job = pipe.recv()
