@@ -132,10 +132,15 @@ Decide(entry) ==
 
 Submit == Decide(Call)
 
+(* A member votes for the build that it runs, also if it has gone back from a later version. *)
+Accepts(m, v, b) ==
+    /\ offered[m] = v => built[m] = b
+    /\ program[m].latest = v => program[m].build = b
+
 (* The entry for a version may be repeated, and may arrive late. *)
 Propose(v, b) ==
     /\ (\A m \in Member : offered[m] >= v) \/ "AllOffer" \in DroppedGuards
-    /\ (\A m \in Member : offered[m] = v => built[m] = b) \/ "SameBuild" \in DroppedGuards
+    /\ (\A m \in Member : Accepts(m, v, b)) \/ "SameBuild" \in DroppedGuards
     /\ Decide([version |-> v, build |-> b])
 
 (* Members whose folders have different first states exchange no messages. *)
