@@ -26,11 +26,12 @@ def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator,
     It is true if A leads from the current state to some state from which B leads to the next state.
     """
     name = emitter.name("f", emitter.FUNCTION_TYPE, Role.FUNCTION)
-    current, following = emitter.current_state, emitter.next_state
+    current, next_state = emitter.current_state, emitter.next_state
 
     def finish(walk: Walk) -> None:
+        """Test B on the step from the state that A has reached to the given next state."""
         reached = walk.assigned
-        emitter.current_state, emitter.next_state = dict(reached), following
+        emitter.current_state, emitter.next_state = dict(reached), next_state
         with emitter.another_step(), walk.when(emitter.test(node.args[1], context.at_step())):
             walk.succeed()
         emitter.current_state, emitter.next_state = current, reached
@@ -39,13 +40,14 @@ def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator,
     walk = walks(emitter, finish, is_test=True)
     with emitter.another_step(), walk.function(name):
         walk.run(node.args[0], context.at_step())
-    emitter.next_state = following
+    emitter.next_state = next_state
     return call(name)
 
 
 def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Context) -> Expr:
     """Return the code for `ENABLED A`, which enumerates the next states of A and is true at the first one."""
     name, program = emitter.name("enabled", emitter.FUNCTION_TYPE, Role.FUNCTION), emitter.program
+    # The action takes a step of its own, so the emitter's states are replaced while it is translated.
     outside = emitter.current_state, emitter.next_state, emitter.is_init, emitter.own_variables
     is_in_next_state = context.primed or emitter.is_init
     if is_in_next_state:
@@ -84,6 +86,7 @@ def _closed(action: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
         return definitions[binding]
 
     def target(name: Name, binding: Binding) -> Any:
+        """Return what a free name becomes: a definition of the new LET, a global operator, or a name for a value."""
         match binding:
             case Deferred():
                 return define(name, binding, (), binding.expr, binding.context.env)
@@ -99,6 +102,7 @@ def _closed(action: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
                 return local
 
     def close(expr: ir.Expr, env: Env, renamed: dict[Any, Any]) -> ir.Expr:
+        """Return an expression with each name that `env` binds replaced by its target."""
         given: dict[ir.Local, ir.Argument] = {}
         for name in free_names(expr):
             if name in renamed or name not in env:

@@ -546,6 +546,7 @@ class Binder(ABC, Generic[T]):
         seen: set[ir.Definition] = set()
 
         def is_unbuilt(part: ir.Node, within: Context, applications: int, *, in_constant: bool = False) -> bool:
+            """Test `part` after that many applications. `f[a]` is unbuilt if the body of f's constructor is."""
             is_constant = in_constant or self.analysis.is_closed(part)
             if isinstance(part, ir.FunctionConstructor):
                 if part.this is not None:  # a recursive function evaluates its entries on demand anyway

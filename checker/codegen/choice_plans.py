@@ -98,6 +98,7 @@ class Planner:
             if step is None:
                 break
             steps.append(step)
+        # A test that prunes nothing is needed only to guard those after it.
         while steps and not _prunes(steps[-1]):
             steps.pop()
         return steps
@@ -150,6 +151,7 @@ class Planner:
                 return None
 
     def _step(self, node: ir.Expr, context: Context, *, is_action: bool) -> Step | None:
+        """Return the step for a conjunct that assigns no other variable, or None if the conjunct does not qualify."""
         if self._of_subsets and (reads := self._elementwise(node, context)):
             return self._element_test(Test((node, context), is_action, reads))
         uses = list(self._uses(node, context))
@@ -185,6 +187,8 @@ class Planner:
         return ForAll(bounds, context.bind({domain.local: self.domain}), is_action, bindings, steps)
 
     def _elementwise(self, node: ir.Expr, context: Context) -> Reads | None:
+        r"""Recognise `\A e \in x : p`, `x \subseteq T`, `T \subseteq x` and `x \cap T = {}`, for the chosen x."""
+
         def relates(subset: ir.Node, other: ir.Node) -> bool:
             return self._is_chosen(subset, context) and not self._depends(other, context)
 
@@ -192,7 +196,9 @@ class Planner:
             case _, ir.Quantifier(is_forall=True, bounds=(ir.Bound(locals=(_,)) as bound,), body=body):
                 return Reads.MEMBERS if relates(bound.set, body) else None
             case r"\subseteq", ir.Builtin(args=(left, right)):
-                return Reads.MEMBERS if relates(left, right) else Reads.NON_MEMBERS if relates(right, left) else None
+                if relates(left, right):
+                    return Reads.MEMBERS
+                return Reads.NON_MEMBERS if relates(right, left) else None
             case "=", ir.Builtin(args=(ir.Builtin(args=(left, right)) as both, ir.SetEnumeration(elements=()))):
                 is_disjoint = builtin_name(both) == r"\cap" and (relates(left, right) or relates(right, left))
                 return Reads.MEMBERS if is_disjoint else None
@@ -228,22 +234,25 @@ class Planner:
         return self._depends(operator, context) or any(self._emitter.analysis.facts(part).primed for part, _ in parts)
 
     def _direct_use(self, node: ir.Node, context: Context) -> Formula | Reads | None:
-        match self._of_subsets, builtin_name(node), node:
-            case (False, _, ir.FunctionApplication(function=whole, arg=key)) | (
-                True,
-                r"\in" | r"\notin",
-                ir.Builtin(args=(key, whole)),
-            ):
-                assert isinstance(key, ir.Expr)
-                return (key, context) if self._is_chosen(whole, context) and self._is_key(key, context) else None
-            case (True, "Cardinality", ir.Builtin(args=(whole,))) | (
-                True,
-                "=" | "#",
-                ir.Builtin(args=(whole, ir.SetEnumeration(elements=()))),
-            ):
-                return Reads.SIZE if self._is_chosen(whole, context) else None
+        r"""Return the key of `x[key]` or `key \in x`, or SIZE for `Cardinality(x)` and `x = {}`, for the chosen x."""
+        name = builtin_name(node)
+        match node:
+            case ir.FunctionApplication(function=whole, arg=key) if not self._of_subsets:
+                pass
+            case ir.Builtin(args=(key, whole)) if self._of_subsets and name in (r"\in", r"\notin"):
+                pass
+            case ir.Builtin(args=(whole,)) if self._of_subsets and name == "Cardinality":
+                key = None
+            case ir.Builtin(args=(whole, ir.SetEnumeration(elements=()))) if self._of_subsets and name in ("=", "#"):
+                key = None
             case _:
                 return None
+        if not self._is_chosen(whole, context):
+            return None
+        if key is None:
+            return Reads.SIZE
+        assert isinstance(key, ir.Expr)
+        return (key, context) if self._is_key(key, context) else None
 
     def _is_key(self, node: ir.Expr, context: Context) -> bool:
         size = sum(self._emitter.analysis.facts(part).size for part, _ in self._emitter.parts([node], context))

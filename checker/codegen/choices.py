@@ -57,9 +57,8 @@ def pruned_witnesses(
     with ExitStack() as loops:
         if len(singles) > 1:  # TLC evaluates all the sets first, and so fails on one even if another is empty
             tests = (ir.Quantifier(span, False, (bound,), ir.Literal(span, True)) for bound in singles)
-            for has_elements in [
-                emitter.writer.let(emitter.name("t", "bool"), emitter.test(one, context)) for one in tests
-            ]:
+            results = [emitter.writer.let(emitter.name("t", "bool"), emitter.test(one, context)) for one in tests]
+            for has_elements in results:
                 loops.enter_context(walk.when(has_elements))
         while singles:
             bound, chosen = singles[-1], Evaluated(None)

@@ -35,6 +35,8 @@ def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Conti
     if is_short or not walk.emitter.optimisations.shared_continuations:
         emit(then)
         return
+    # The functions must be declared before the branches, but only writing the branches shows which are needed: one for
+    # each way in which the variables are assigned at a branch's end. So capture the branches, and add them last.
     names: dict[tuple[tuple[int, Expr], ...], Name] = {}
 
     def jump() -> None:
@@ -43,6 +45,7 @@ def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Conti
 
     with walk.emitter.writer.capture() as statements, walk.path():
         emit(Continuation(jump, 1))
+    # Branches can share a function if they differ only in values that can be passed as arguments.
     groups: dict[object, dict[Name, Assigned]] = {}
     for assigned, name in names.items():
         variables = tuple((index, None if _is_passable(value) else value) for index, value in assigned)
@@ -64,7 +67,7 @@ def _write_functions(walk: PathWriter, functions: Mapping[Name, Assigned], then:
     common = walk.function_name("k") if others else name
     with _function(walk, common, joined):
         then.emit()
-    if others:
+    if others:  # each branch has already called its own name, which now only forwards to the common function
         for name, assigned in functions.items():
             with _function(walk, name, assigned):
                 _call(walk, common, joined)

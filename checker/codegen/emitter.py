@@ -68,10 +68,12 @@ class BaseEmitter(Binder[T]):
     # --- conditions ---------------------------------------------------------------------------------------------------
 
     def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
-        """Return a short-circuit AND or OR of several conditions. Each callback in `emitters` generates one condition.
+        r"""Return a short-circuit AND or OR of several conditions. Each callback in `emitters` generates one condition.
 
         A condition may need preparatory statements. These are nested in an `if`, so that they run only if the earlier
-        conditions have not decided the result.
+        conditions have not decided the result. For `a /\ b /\ c`, where b needs a loop:
+
+            q = false; if (a) { the loop of b; q = b && c; }
         """
         if not emitters:
             return self.TRUE if is_and else self.FALSE

@@ -34,6 +34,8 @@ def reenter(
     The function is written first, unless this is a recursive call from inside it. `parameters` are pairs of a type and
     a suggested name. `write` writes the body, given the names of the parameters.
     """
+    # Generated code depends on which variables are assigned, so each such set needs its own function. The key leaves
+    # out the values in locals, which are passed as arguments.
     assigned = sorted(walk.assigned.items())
     current = walk.emitter.current_state
     current = current if isinstance(current, Name) else tuple(sorted((current or {}).items()))
@@ -56,7 +58,7 @@ def _write_entry(walk: PathWriter, key: object, parameters: Sequence[tuple[str, 
     names = [emitter.name(hint, type_) for type_, hint in parameters]
     entry = Entry(walk.function_name("w"), names, assigned, emitter.name("k", walk.continuations_type()))
     outer, walk.entries = walk.entries, {**walk.entries, key: entry}
-    while True:
+    while True:  # until the body finds no new outcome; only the last version is kept
         before = len(entry.outcomes)
         with writer.capture() as statements, walk.path():
             emitter.next_state = dict(assigned)

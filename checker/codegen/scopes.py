@@ -36,6 +36,7 @@ def _collect_expression(expression: Expr, bound: set[Name], free: dict[Name, Non
 def _collect_statements(
     statements: Iterable[Statement], names: Iterable[Name], bound: set[Name], free: dict[Name, None]
 ) -> None:
+    """Add the free names of a block that binds `names` to `free`. `bound` is extended in place, and restored."""
     added = set(names) - bound
     bound |= added
     for statement in statements:

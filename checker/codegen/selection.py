@@ -41,8 +41,16 @@ def _bound(walk: PathWriter, place: ir.Node, names: Sequence[ir.Local], items: A
 
 
 def _walk_part(walk: PathWriter, then: Continuation, part: Part, context: Context, choices: Any, at: int) -> None:
+    r"""Write the code that descends from a part of Next to the selected action.
+
+    `choices` lists, for that action, the number of the disjunct at each `\/` and the value at each `\E` on the way.
+    `at` is the index of the next one to use.
+    """
     node, emitter = part.node, walk.emitter
-    match node if part.parts else None:
+    if not part.parts:  # this is an action
+        walk.walk(node, context, then)
+        return
+    match node:
         case ir.Junction():
 
             def arm(number: int) -> None:
@@ -64,6 +72,8 @@ def _walk_part(walk: PathWriter, then: Continuation, part: Part, context: Contex
 
 
 def _switch(walk: PathWriter, chosen: Any, count: int, arm: Callable[[int], None]) -> None:
+    """Write `count` branches, of which only the one whose number is `chosen` runs."""
+
     def guarded(number: int) -> None:
         with walk.when(walk.differ(chosen, walk.emitter.embed(number))):
             walk.abandon()

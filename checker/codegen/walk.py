@@ -570,6 +570,7 @@ class Walk(PathWriter):
         held = dict(self.assigned)
 
         def between() -> None:
+            """Walk B, with the values that A has assigned as the current state."""
             if self.is_step and not is_inner:
                 self.count_composed()
             within, self.suffix = self.suffix, suffix
@@ -582,6 +583,7 @@ class Walk(PathWriter):
             emitter.current_state, self.suffix = current, within
 
         def after() -> None:
+            """Write the rest of the action, which sees the original current state again."""
             middle, inner = emitter.current_state, writer.scopes
             emitter.current_state, writer.scopes, self.composing = current, [*scopes, {}], is_inner
             then.emit()

@@ -1,4 +1,10 @@
-"""Builds sets as bit sets, and computes union, intersection, difference, inclusion and cardinality on them."""
+r"""Builds sets as bit sets, and computes union, intersection, difference, inclusion and cardinality on them.
+
+An operand may have an element for which the layout has no bit. In `S \cup {e}` that is an encoding overflow, because
+the result needs the bit. In `S \cap {e}` and `S \ {e}` the element can be dropped, since it cannot be in S. But TLC
+would have compared it with the elements of S, and that may fail. So the code that drops an element receives S as the
+parameter `other`, and makes the same comparison.
+"""
 
 from __future__ import annotations
 
@@ -31,9 +37,7 @@ BIT_OPERATIONS = {UNION: "({} | {})", INTERSECTION: "({} & {})", DIFFERENCE: "({
 def as_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, other: Expr | None) -> Expr:
     """Emit a set as a bit set of the given layout.
 
-    The set may contain an element for which the layout has no bit. If `other` is None, the generated code reports such
-    an element as an encoding overflow. If `other` is given, the element is dropped. `other` must then be a bit set, and
-    the caller may use the result only to compare or intersect it with `other`.
+    An element without a bit is an encoding overflow if `other` is None, and is dropped otherwise.
     """
     value = known_value(emitter, node, context)
     if value is not None:
@@ -55,11 +59,7 @@ def new_bit_set(emitter: Emitter, element: Layout) -> Name:
 
 
 def _as_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, other: Expr | None) -> Expr:
-    """Emit the singleton set `{node}` as a bit set.
-
-    If the layout has no bit for the element, that is an encoding overflow when `other` is None. Otherwise the result is
-    empty, and may only be compared or intersected with the bit set `other`.
-    """
+    """Emit the singleton set `{node}` as a bit set. `other` is as for `as_bit_set`."""
     value, element = known_value(emitter, node, context), layout.element
     if value is not None:
         return bit_set_constant(element, element.bit_set([value]))
@@ -107,6 +107,7 @@ def set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context: C
         bit_set = as_bit_set(emitter, arg, layout, context, None if is_whole else other)
         return emitter.keep(Cpp(prim("({})", bit_set), layout)).expr
 
+    # Begin with an operand that is already a bit set or a constant, so that it can be the `other` of the second.
     if layout_of(emitter, left, context) is layout or known_value(emitter, left, context) is not None:
         first = operand(left, empty)
         second = operand(right, first)

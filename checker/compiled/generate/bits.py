@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import math
+
 from ...codegen.tree import Const, Expr, call, prim
 from ..optimise.layouts import WORD_BITS, BitSet, Layout
 
 
 def bit_set_words(element: Layout) -> int:
     """Return the number of words in a bit set over the values of `element`."""
-    return max(1, -(-element.count // WORD_BITS))
+    return max(1, math.ceil(element.count / WORD_BITS))
 
 
 def word_count(layout: Layout | None) -> int:
@@ -26,7 +28,7 @@ def bit_set_constant(element: Layout, bits: int) -> Expr:
     if words == 1:
         return call("u64", Const(bits, f"{bits:#x}"))
     ones = (1 << WORD_BITS) - 1
-    return call("bits", *(word_literal(bits >> WORD_BITS * word & ones) for word in range(words)))
+    return call("bits", *(word_literal((bits >> (WORD_BITS * word)) & ones) for word in range(words)))
 
 
 def word_literal(bits: int) -> Const:

@@ -62,6 +62,7 @@ class CppEmitter(Emitter):
                 return self.operand(found)
         with self.at(node, context):
             cpp = VALUES[type(node)](self, node, context)
+        # An effect must happen here, and once, however often the caller repeats the expression.
         return self.keep(cpp) if self.analysis.facts(node).impure else cpp
 
     def test(self, node: ir.Argument, context: Context) -> Expr:
@@ -79,6 +80,7 @@ class CppEmitter(Emitter):
         with self.at(node, context):
             return emit(self, node, context) if emit is not None else self.truth(self.value(node, context))
 
+    # The readers with `given` in their names raise the error for a variable that has no value yet.
     def variable(self, index: int, *, primed: bool) -> Cpp:
         layout, is_checked = self.layout(index, primed=primed), self.has_partial_states
         word, words = self.component(index, primed=primed), word_count(layout)

@@ -39,6 +39,7 @@ def loop_domain(
     key, wanted = (emitter.value(one, context).boxed for one in (prefilter.key, prefilter.wanted))
     coverage = emitter.unit.coverage
     point = None if coverage is None else coverage.conjunct(prefilter.conjunct, prefilter.action)
+    # The conjunct is not evaluated for a skipped element, so the filter sets its coverage counter for FALSE.
     on_skip = Const(None, "NO_HIT") if point is None else Const(2 * emitter.unit.place_of(point) + 1)
     emitter.writer.let(name)
     return Elements(method(name, "filter", whole.source, key, wanted, on_skip))
@@ -120,6 +121,7 @@ def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
         header, first = prim(rest.type + " {}({}); {};", rest, bit_set, method(rest, "next")), prim("{}.code", rest)
     else:
         rest = emitter.name("rest", "u64", is_mutable=True)
+        # `rest &= rest - 1` clears the lowest bit, and `ctzll` gives its position.
         header, first = prim("u64 {0} = {1}; {0} != 0; {0} &= {0} - 1", rest, bit_set), call("__builtin_ctzll", rest)
     with writer.loop(header, rest):
         yield decoded(element, writer.let(index, first), simple=True)

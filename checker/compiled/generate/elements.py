@@ -1,7 +1,13 @@
-"""Finds the index of a record or tuple in a fixed list of values (an enumeration), without building the value.
+r"""Finds the index of a record or tuple in a fixed list of values (an enumeration), without building the value.
 
-Each field that is not constant is mapped to a digit: its position among the values that this field can have. The digits
-form one mixed-radix number. A constant table maps that number to the index in the enumeration.
+Take `[type |-> "vote", from |-> n, term |-> t] \in msgs`, where `msgs` has one bit for each possible message. Building
+the record and searching for it would cost far more than testing its bit. The constant field leaves only the votes as
+candidates. If these have three senders and four terms, the generated code computes
+
+    index = table[4 * (position of n among the senders) + (position of t among the terms)]
+
+So each field that is not constant is one *digit* of a mixed-radix number, and a constant table maps that number to the
+index in the enumeration.
 """
 
 from __future__ import annotations
@@ -13,7 +19,7 @@ from ....model.semantics import ir
 from ....model.values.core import FALSE, TRUE, Bool, Value, domain_of
 from ...codegen.context import Context
 from ...codegen.tree import Expr, call, join, prim
-from ..optimise.expression_layouts import Constructor, constructor_of
+from ..optimise.expression_layouts import Constructor, constructor_of, field_of
 from ..optimise.layout_facts import NO_INDEX
 from ..optimise.layouts import Enumeration, Layout, is_untyped
 from .cpp import Cpp, layout_name
@@ -44,8 +50,9 @@ def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -
         if digit is None:
             return None
         digits.append(digit)
+    # `product` counts through the combinations in the order of their mixed-radix numbers.
     candidates = constructor.candidates.items()
-    indices = {tuple(value[value[0][key]] for key, _ in unknown): index for index, value in candidates}
+    indices = {tuple(field_of(value, key) for key, _ in unknown): index for index, value in candidates}
     table = emitter.unit.table("u8", [indices.get(fields, NO_INDEX) for fields in itertools.product(*choices)])
     return emitter.writer.let(emitter.name("e", "u64"), call("element_at", table, join(" + ", digits or [0]), size))
 
@@ -60,12 +67,14 @@ def _digit(
     is at least `size`, the length of the lookup table, so the record is not found.
     """
     weighted: dict[Value, int] = {value: position * weight for position, value in enumerate(choices)}
+    # Find `values`, a list of what the field may be, and `index`, the code for its position in that list.
     if isinstance(field.kind, Enumeration):
         values, index = field.kind.values, field.expr
     elif field.kind == "bool":
         values, index = (FALSE, TRUE), call("u64", field.expr)
     elif field.kind == "int" and (values := _integer_range(choices)).stop - values.start <= MAX_INTEGER_RANGE:
         index = call("place_or_last", field.expr, values.start, len(values))
+    # A boxed field may hold a value of any kind, which TLC might refuse to compare.
     elif not is_compared:
         layout = emitter.unit.layouts.of_values(choices)
         if layout is None:
@@ -73,11 +82,13 @@ def _digit(
         values, index = layout.values, call("code_or_last", layout_name(layout), field.boxed)
     else:
         return None
-    if is_compared and not _are_comparable([*values, *([0] if field.kind == "int" else []), *choices]):
+    any_integer = [0] if field.kind == "int" else []  # `values` may be an empty range
+    if is_compared and not _are_comparable([*values, *any_integer, *choices]):
         return None
     digits = [weighted.get(value, size) for value in values]
     if digits == [position * weight for position in range(len(digits))] and isinstance(field.kind, Enumeration):
-        return prim("{} * {}", index, weight) if weight > 1 else index
+        return prim("{} * {}", index, weight) if weight > 1 else index  # the table would only multiply
+    # `place_or_last` and `code_or_last` select the extra entry for a value that is not in `values`.
     return table_entry(emitter, "u16", [*digits, size], index)
 
 
@@ -118,6 +129,7 @@ def try_index_of(emitter: Emitter, node: ir.Argument, element: Layout, context: 
     constructor = constructor_of(emitter, node, element, context)
     if constructor is None:
         return None
+    # `index_of` may give up after it has written the code of some fields. Keep that code only if it succeeds.
     index, statements, scope = emitter.captured(lambda: index_of(emitter, constructor, is_compared=True))
     if index is not None:
         emitter.writer.scopes[-1].update(scope)

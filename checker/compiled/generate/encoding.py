@@ -1,6 +1,8 @@
-"""Emits an expression directly in the packed (bit-level) form of the variable or field that receives it.
+r"""Emits an expression directly in the packed (bit-level) form of the variable or field that receives it.
 
-Where possible, this avoids building the general boxed value first.
+`votes' = [n \in Nodes |-> FALSE]` could build a function on the heap and then pack it. Here the layout of the target is
+passed down into the expression instead, so that its parts are combined by shifts. For any other expression,
+`packed_value` computes the boxed value and packs that.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """Constant lookup tables for values that are stored as an index into a fixed list (an enumeration).
 
-A table can apply a function to such a value, convert it to another enumeration, or find its position among some keys.
+All values that such an operand can have are known during translation. So Python computes an operation for each of them,
+and the generated code only reads a table. If m is one of the possible messages, `m.term` becomes `T3[m]`. A table can
+also convert a value to another enumeration, or find its position among the keys of a function.
 """
 
 from __future__ import annotations
@@ -33,7 +35,8 @@ def _look_up(emitter: Emitter, entries: Sequence[Value | None], index: Expr, fal
     entry may also be None. If it is selected at run time, the generated code evaluates `fallback`, which normally
     raises TLC's error.
     """
-    kinds, missing = {type(entry) for entry in entries if entry is not None}, Const(NO_INDEX)
+    kinds = {type(entry) for entry in entries if entry is not None}
+    missing = Const(NO_INDEX)  # stands for None in the table
     is_partial = None in entries
     if kinds == {Bool}:
         kind = "bool"

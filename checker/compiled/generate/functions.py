@@ -21,7 +21,10 @@ from .sets import value_array
 
 @emits_value(ir.FunctionConstructor)
 def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Cpp:
-    sets = [bound.set for bound in node.bounds for _ in (bound.locals if not bound.is_tuple else (0,))]
+    """Emit `[x \\in S |-> e]` as a loop that fills the entries of a new function in the order of its keys."""
+    sets: list[ir.Expr] = []  # one for each argument: `x, y \in S` makes two, but `<<x, y>> \in S` only one
+    for bound in node.bounds:
+        sets += [bound.set] if bound.is_tuple else [bound.set for _ in bound.locals]
     if node.this is not None or any(emitter.may_be_infinite(item, context) for item in sets):
         return _lazy_function(emitter, node, sets, context)
     writer, domain = emitter.writer, _domain(emitter, sets, context)
@@ -33,6 +36,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
         writer.let(key, prim("{}.keys[{}]", builder, index))
         _bind_key(emitter, node, key, env)
         keys = _enumeration_of_keys(emitter, node, context)
+        # The loop counter is the key's packed value, with which the body can use tables and bit sets.
         if keys is not None:
             env[node.bounds[0].locals[0]] = atom(Cpp(call("u64", index), keys, True))
         value = value_of_round(emitter, node, node.body, context.with_env(env))
@@ -135,6 +139,7 @@ def _is_memoised(emitter: Emitter, node: ir.Tuple, context: Context) -> bool:
 
 @emits_value(ir.FunctionApplication)
 def function_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Cpp:
+    """Emit `f[x]`. Try the forms that need no boxed function first: one entry's body, a table, or a shift and mask."""
     if (entry := single_entry(emitter, node, context)) is not None:
         return entry
     known = known_value(emitter, node.function, context)

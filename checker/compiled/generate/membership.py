@@ -37,7 +37,10 @@ def superset(emitter: Emitter, node: ir.Expr, context: Context) -> Expr:
 
 
 def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, value: Value | None = None) -> Expr:
-    """Emit `item \\in node`. `value` is the value of the item, if it is known at translation time."""
+    r"""Emit `item \in node`. `value` is the value of the item, if it is known at translation time.
+
+    The forms are tried from the cheapest, a test of one bit, to the dearest, which builds the set and searches it.
+    """
     layout = layout_of(emitter, node, context)
     if isinstance(layout, BitSet):
         item = emitter.keep(item)
@@ -67,6 +70,8 @@ def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, va
 def _in_bit_set(emitter: Emitter, item: Cpp, value: Value | None, layout: BitSet, bit_set: Expr) -> Expr:
     element, own = layout.element, item.kind
     index = None if value is None else element.encode(value)
+    # Testing a bit cannot fail, so it is right only if TLC can compare the item with every element. The general
+    # `is_in_bit_set` raises TLC's error where it cannot.
     if layout.is_comparable:
         if index is not None:
             return has_bit(element, bit_set, index)
@@ -146,6 +151,7 @@ def _in_constant(item: Cpp, values: Value) -> Expr | None:
             sets = (values.range,) * len(layout.parts)
         case _:
             return None
+    # A record or function is in such a set if each of its fields is in the set for that field.
     tests = [test for at, one in enumerate(sets) if (test := _in_constant(field_at(item, at), one)) is not None]
     return prim("({})", join(" && ", tests or [TRUE])) if len(tests) == len(sets) else None
 
@@ -161,6 +167,7 @@ def _integer_in_constant(number: Expr, values: Value) -> Expr | None:
     low, high = min(numbers), max(numbers)
     if high - low >= WORD_BITS or max(-low, high) >= INTEGER_LIMIT:
         return None
+    # The set becomes one word, in which bit i stands for `low + i`.
     bits = word_literal(sum(1 << (value - low) for value in numbers))
     return call("has_bit", bits, prim("{} - {}", call("u64", number), call("u64", low)))
 
@@ -189,7 +196,7 @@ def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Contex
     if is_interval(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
         return call("member_of_interval", item.expr if item.kind == "int" else item.boxed, low, high)
-    if not isinstance(node, ir.Builtin) or node.operator.name != UNION:
+    if node.operator.name != UNION:
         return None
     left, right = node.args
     assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)

@@ -2,7 +2,15 @@
 
 The values of state variables are interned, so each is identified by a machine word. A result is therefore a function of
 a few words: the variables that it reads, its arguments, and the values of bound names. These words are the key of a
-memo table in the runtime.
+memo table in the runtime. `log' = Append(log, e)`, say, meets the same few logs in millions of states, and becomes
+
+    const V key[] = {s[2], e};
+    V value = memo_lookup(sites[7], key);
+    if (is_unset(value)) value = memo_store(sites[7], key, append(s[2], e));
+
+A *site* is the table of one such expression. A key that lacks an input would give wrong results, so whatever
+`KeyBuilder` cannot account for is not memoised. A useless table costs little: the runtime bypasses one that seldom
+hits.
 """
 
 from __future__ import annotations
@@ -36,6 +44,7 @@ COSTLY_NODES = (*LOOPS, ir.Except, ir.Record, ir.Tuple, ir.SetEnumeration)
 Arithmetic and comparisons are faster to recompute than to look up.
 """
 EXPONENTIAL = ("FunctionSet", "SUBSET")
+"""The operators whose results are exponentially larger than their operands."""
 INNER: Final = Evaluated(Cpp(UNSET))
 """The placeholder for a name that is bound inside the memoised expression. Such a name is not part of the memo key."""
 
@@ -104,7 +113,9 @@ def write_memoised(
     table is bypassed if an argument is a thunk that has not been evaluated yet. If the function reads no state, its
     results are interned, so that they can be part of the memo keys of other calls.
     """
-    reads_state, evaluation, writer = CURRENT_STATE in parameters, call(evaluated, *parameters), Writer()
+    reads_state = CURRENT_STATE in parameters
+    evaluation, writer = call(evaluated, *parameters), Writer()
+    # A parameter that is not a V is a thunk, whose `value` is unset until it has been evaluated.
     arguments = {one: one if one.type == "V" else prim("{}->value", one) for one in parameters if one != CURRENT_STATE}
     words = [*state_words, *arguments.values()]
     key, known, value = Name("key", "const V[]"), Name("known", "V"), Name("value", result)
@@ -376,6 +387,7 @@ def memoised_search(emitter: Emitter, node: ir.Choose | ir.SetFilter, context: C
     values: list[Callable[[], Cpp]] = []
     for name in sorted(facts.free, key=stable_key):
         binding = context.env.get(name)
+        # Computing the key evaluates the name early. That changes nothing only if the loop's set needs it anyway.
         is_needed = not emitter.unit.orders_operands and analysis.is_strict(node.bound.set, name)
         if isinstance(binding, Deferred) and is_needed:
             if emitter.is_unbuilt_function(binding.expr, binding.context):

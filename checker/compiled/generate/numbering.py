@@ -1,7 +1,12 @@
 """Numbers the names and table entries of generated code, so that an edit leaves the text of other functions as it was.
 
-A number is identified by its kind, a key, and how many numbers that key has had. The default key is the scope: the
-action or definition being translated. Keys decide only which numbers stay the same. No number is ever given twice.
+`toolchain/incremental.py` recompiles only the functions whose text has changed. With one running counter, a new
+conjunct in one action would renumber the variables of all later functions, and so change them all.
+
+Here a number is instead remembered under a description such as "the third name in the action Send": its kind, a key,
+and how many numbers that key has had. The default key is the *scope*, the action or definition being translated. The
+next translation of the model gives the same description the same number. A badly chosen key costs only compile time,
+because no translation gives a number twice.
 """
 
 from __future__ import annotations
@@ -19,23 +24,29 @@ FORMAT = b"1"
 
 
 class Numbering:
-    """Gives the numbers of earlier translations of the model `lineage`. New ones follow in the order of request."""
+    """Repeats the numbers of earlier translations, and gives new ones in the order of request.
+
+    `lineage` is a name that all versions of the model share. Without one, nothing is remembered.
+    """
 
     def __init__(self, lineage: str | None = None) -> None:
         self.lineage, self.scope = lineage, ""
         stored = lineage and caching.load(caching.entry_name("numbers", lineage), FORMAT)
         self._known = defaultdict[str, dict[tuple[str, int], int]](dict, marshal.loads(stored) if stored else {})
+        """For each kind, the number of each (key, count of requests) that this or an earlier translation has had."""
         self._requests = defaultdict[tuple[str, str], int](int)
+        """How often this translation has asked for each (kind, key)."""
         self.sizes = defaultdict[str, int](int)
         """For each kind, the size of a table that has room for the numbers given."""
 
     def new(self, kind: str, key: str | None = None) -> int:
         """Return a number of this kind that this translation has not used."""
-        key, known = self.scope if key is None else key, self._known[kind]
+        if key is None:
+            key = self.scope
+        known = self._known[kind]
         self._requests[kind, key] += 1
         number = known.setdefault((key, self._requests[kind, key]), len(known))
-        if number >= self.sizes[kind]:
-            self.sizes[kind] = number + 1
+        self.sizes[kind] = max(self.sizes[kind], number + 1)
         return number
 
     def enter(self, title: str) -> None:

@@ -126,6 +126,7 @@ def field_bits(part: Layout, function: Expr, shift: Expr) -> Expr:
 def packed_equality(emitter: Emitter, args: tuple[ir.Argument, ir.Argument], context: Context) -> Expr | None:
     """Return `a = b` as a comparison of packed values, or None if the operands have no common layout."""
     left, right = layouts = [layout_of(emitter, arg, context) for arg in args]
+    # Compare in the layout of one operand. If one has all values of the other, take that one.
     layout = right if left is None or (right is not None and is_covered(left, right)) else left
     if layout is None or not layout.is_comparable or isinstance(layout, (Booleans, Integers)):
         return None
@@ -137,9 +138,9 @@ def packed_equality(emitter: Emitter, args: tuple[ir.Argument, ir.Argument], con
     for arg, own, packed in zip(args, layouts, known, strict=True):
         if own is layout or packed is None:
             value = emitter.value(arg, context)
-            operands.append(
-                (None if value.kind is layout else converted(emitter, value, layout)) or encoded(layout, value)
-            )
+            # A conversion table maps a value that the layout lacks to NO_INDEX, which equals no packed value.
+            by_table = None if value.kind is layout else converted(emitter, value, layout)
+            operands.append(by_table or encoded(layout, value))
         else:
             operands.append(packed_constant(layout, packed))
     return prim("({} == {})", *operands)

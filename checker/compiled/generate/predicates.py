@@ -46,7 +46,7 @@ def state_parameters(*, is_action: bool) -> list[Name]:
 
 def emit_predicates(unit: UnitBase, name: Name, predicates: Sequence[NamedExpr], *, is_action: bool = False) -> None:
     """Write a function that returns the index of the first predicate that is FALSE and not skipped, or -1."""
-    tests: list[tuple[Expr, int]] = []
+    tests: list[tuple[Expr, int]] = []  # the test of each conjunct, with the index of its predicate
     seen: dict[ir.Expr, tuple[Expr, int]] = {}
     for index, predicate in enumerate(predicates):
         for part in conjuncts(unit.program, predicate.expr):
@@ -110,6 +110,7 @@ def _conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action: bool)
     unit.add_function(writer)
     if square is None and mapping is None and _is_cheap(function):
         return call(function.name, *states)
+    # Wrap the function in up to two caches: one keyed by the mapping's values, and around it one keyed by variables.
     name = function.name if mapping is None else emit_mapped_test(unit, mapping, function.name)
     if reads is None:
         test = call(name, *states)

@@ -51,6 +51,7 @@ def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping 
     if not functions or not has_complete_facts(unit, square) or not has_loop(program, square.action):
         return None
     mapping = _read_by(program, square, functions)
+    # The cache is useless unless some variable is read only through the mapping.
     hides_variables = mapping.variables < facts.reads
     size = len(mapping.functions) + len(unit.words(mapping.variables))
     return mapping if hides_variables and size <= MAX_MAPPED else None
@@ -68,6 +69,7 @@ def _state_functions(program: Program, subscript: ir.Expr) -> Iterator[ir.Expr]:
 
 
 def _read_by(program: Program, action: ir.Expr, functions: list[ir.Expr]) -> RefinementMapping:
+    """Return those of `functions` that an action uses, and the variables that it reads outside of them."""
     mapping = RefinementMapping([], set())
     known = set(map(id, functions))
     seen: set[int] = set()

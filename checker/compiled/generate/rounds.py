@@ -1,6 +1,8 @@
-"""Emits the body of a constant loop so that each round frees its memory.
+r"""Emits the body of a loop over constants so that each round (iteration) frees its memory.
 
-Memory is otherwise freed only between states, and that of a constant never.
+The runtime frees temporary values only between states, and never those of a constant. So a long loop such as
+`ASSUME \A f \in [1..9 -> 1..9] : P(f)` would keep all that its rounds allocate. Its body therefore becomes a C++
+lambda, which the runtime's `freeing_round` runs in an arena of its own.
 """
 
 from __future__ import annotations
@@ -20,7 +22,10 @@ KEPT_BYTES = 8 << 20
 
 
 def frees_rounds(emitter: Emitter, loop: ir.Expr, body: ir.Expr, context: Context) -> bool:
-    """Test whether a loop has a long body, and depends on no value that could point into the memory of a round."""
+    """Test whether freeing is worthwhile, because the body has a loop too, and safe.
+
+    It is safe if the loop uses only constants. Any other value may be lazy, and cache a result in the round's memory.
+    """
     facts = emitter.analysis.facts(loop)
     if facts.reads or facts.primed or facts.impure or not emitter.optimisations.freeing_rounds:
         return False

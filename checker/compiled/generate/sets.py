@@ -26,12 +26,15 @@ NOT_CHOSEN = prim("~{}", call("u64", 0))
 
 @emits_test(ir.Quantifier)
 def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
+    r"""Emit `\A` or `\E` as loops that stop at the first element that decides the result."""
     writer, body = emitter.writer, node.body
+    # An element for which `condition` is FALSE cannot change the result, so the loop may skip it.
     condition = _antecedent(body) if node.is_forall else body
     prefilter = None
     if condition is not None and len(node.bounds) == 1:
         prefilter = field_prefilter(emitter, node.bounds[0], condition, context, None)
     result = writer.let(emitter.name("q", "bool", is_mutable=True), TRUE if node.is_forall else FALSE)
+    # `break` leaves only the innermost loop. With several bound variables, each outer loop must test the result too.
     leave = When(prim("!{}", result) if node.is_forall else result, BREAK)
     with emitter.loops(node.bounds, context, [node.body], after=leave, prefilter=prefilter) as inner:
         if node.is_forall:

@@ -38,7 +38,10 @@ entries, with different values for its bound variables.
 
 
 class _Question(Struct):
-    """A subformula of a state or step predicate in a temporal property, with the values of its bound variables."""
+    """A subformula of a state or step predicate in a temporal property, with the values of its bound variables.
+
+    It is called a question because Python later asks the compiled search on which states or steps it holds.
+    """
 
     key: Key
     part: ir.Expr
@@ -51,7 +54,7 @@ def emit_questions(unit: UnitBase, atoms: Iterable[Atom]) -> dict[Key, int]:
 
     The tables are `state_tests` and `step_tests`. Return the index of each subformula in its table.
     """
-    tables: dict[bool, list[Name]] = {False: [], True: []}
+    tables: dict[bool, list[Name]] = {False: [], True: []}  # the key is `on_steps`
     numbers: dict[Key, int] = {}
     for on_steps, questions in _by_part(unit, atoms):
         with unit.attempt(NotEncodable):
@@ -74,7 +77,9 @@ def _by_part(unit: UnitBase, atoms: Iterable[Atom]) -> Iterator[tuple[bool, list
     for atom in atoms:
         for part, on_steps in _leaves(unit, atom):
             key = key_of(part, atom.values, on_steps=on_steps)
+            # The last item of a key has the values of the bound variables. A group is identified by only their names.
             group = found.setdefault((on_steps, *key[:-1], *atom.values), {})
+            # The members of a group have one formula, so only the first needs the test for callbacks.
             if key not in group and (group or not any(callback_uses(unit.program, [part]))):
                 group[key] = _Question(key, part, atom.values, f"atom{atom.number}")
     for (on_steps, *_), group in found.items():

@@ -66,10 +66,13 @@ def _update_boxed(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update],
     old = emitter.keep(function if function.type == "V" else Cpp(function.boxed)).expr
     key = emitter.keep(emitter.value(first.path[step], context)).boxed
     is_last = step + 1 == len(first.path)
+    # TLC evaluates the new value only if the key is in the domain. If that evaluation cannot fail, it may come first,
+    # and one call both tests the key and updates the function.
     is_safe = is_last and not isinstance(first.value, ir.VariableRef) and emitter.is_safe(first.value, context)
     if is_safe and function.kind != "seq":
         hit = emitter.unit.hit(None if coverage is None else coverage.missing(first))
         return emitter.keep(Cpp(call("updated", old, key, emitter.value(first.value, context).boxed, hit)))
+    # In general: `result = old; if (key in DOMAIN old) result = updated(old, key, new entry)`.
     result = writer.let(emitter.name("w", is_mutable=True), old)
     with writer.if_(call("is_sequence_updated" if function.kind == "seq" else "is_updated", old, key)):
         entry = emitter.keep(Cpp(call("apply", old, key), None, is_last))
@@ -77,7 +80,9 @@ def _update_boxed(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update],
         def emit() -> Expr:
             return _apply_updates(emitter, entry, updates, step + 1, context).boxed
 
-        memoised = None if is_last or step else memoised_entry(emitter, entry.expr, updates, step + 1, context, emit)
+        memoised = None
+        if step == 0 and not is_last:
+            memoised = memoised_entry(emitter, entry.expr, updates, step + 1, context, emit)
         writer.set(result, call("updated", old, key, memoised or emit()))
     if coverage is not None:
         with writer.else_():
@@ -107,6 +112,7 @@ def _update_packed(emitter: Emitter, function: Cpp, update: ir.Update, step: int
             new = packed_value(emitter, update.value, part, context.bind({update.at: atom(old)}))
         return call("with_field", function.expr, shift, field_mask(part), new)
 
+    # There are three cases: the key is a constant, it is certain to be in the domain, or it must be tested.
     if position is not None:
         return Cpp(with_field(layout.parts[position], Const(layout.shifts[position])), layout)
     key = emitter.keep(emitter.value(update.path[step], context))

@@ -1,1 +1,1 @@
-"""Analyses that select the optimisations of the compiled engine."""
+"""Analyses that select the optimisations of the compiled engine. docs/architecture.md says when each one is sound."""

@@ -65,7 +65,8 @@ def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout |
             return layout_of(emitter, node.expr, context.under_prime())
         case ir.LocalRef():
             binding = context.env.get(node.local)
-            return kind if isinstance(binding, Evaluated) and isinstance(kind := binding.value.kind, Layout) else None
+            kind = binding.value.kind if isinstance(binding, Evaluated) else None
+            return kind if isinstance(kind, Layout) else None
         case ir.FunctionApplication():
             return _layout_of_application(emitter, node, context)
         case ir.Except():
@@ -132,9 +133,10 @@ def layout_of_set_operation(emitter: Emitter, node: ir.Builtin, context: Context
         return _layout_of_constant_difference(emitter, node, context)
     if not known.is_comparable:
         return None
-    is_union, is_difference = node.operator.name == UNION, node.operator.name == DIFFERENCE
-    for arg, layout, is_left in zip(node.args, (left, right), (True, False), strict=True):
-        is_whole = is_union or (is_difference and is_left)
+    # An operand must fit the layout whole if all its elements can reach the result.
+    name = node.operator.name
+    must_be_whole = (name != INTERSECTION, name == UNION)
+    for arg, layout, is_whole in zip(node.args, (left, right), must_be_whole, strict=True):
         if layout is not known and not is_bit_set(emitter, arg, known, context, is_whole=is_whole):
             return None
     return known
@@ -233,7 +235,12 @@ class Constructor(Struct):
 
     def choices(self, key: Value) -> list[Value]:
         """Return the distinct values of the field `key` among the records or tuples in `candidates`."""
-        return list(dict.fromkeys(value[value[0][key]] for value in self.candidates.values()))
+        return list(dict.fromkeys(field_of(value, key) for value in self.candidates.values()))
+
+
+def field_of(record: Value, key: Value) -> Value:
+    """Return a field of a record or tuple. Its first item is its domain, which maps each key to a position."""
+    return record[record[0][key]]
 
 
 def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Constructor | None:

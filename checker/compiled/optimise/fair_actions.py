@@ -140,6 +140,7 @@ class FairActions:
             known[arguments] = known.get(arguments, NO_CONDITIONS) | {atom}
 
     def _split(self, action: ir.Expr, values: Values) -> _Disjunct:
+        """Return the tree of an action's disjuncts. `values` are those of its bound variables."""
         self._budget -= 1
         if self._budget < 0:
             return UNKNOWN
@@ -254,6 +255,7 @@ class _Witness(Struct):
 
 
 Chosen = Mapping[_Witness, Value]
+"""One value for each of some quantified variables."""
 
 
 class _Call(Struct):
@@ -333,6 +335,11 @@ class NextWalk(CppWalk):
         return self._witnesses.get(binding) if isinstance(binding, bindings.Evaluated) else None
 
     def _finish(self) -> None:
+        """Report a successor with the label that says for which fairness conditions its step counts.
+
+        That may depend on the values of bound variables: `Send(p)` counts for `WF(Send(1))` only if p = 1. The code
+        then looks the label up in a constant table, and replaces that of the successor.
+        """
         unit, used = self.emitter.unit, _witnesses_of(self._calls)
         witnesses = [witness for witness in used if self._matters(witness, used)]
         labels = self._labels(witnesses, {witness: witness.domain[0] for witness in used})

@@ -38,7 +38,7 @@ from ..notation import INTEGER_LIMIT, encode
 
 Description = list[Any]
 WORD_BITS = 60
-"""The number of bits that one word of a state can hold."""
+"""The number of bits that one word of a state can hold. It is less than 64, because each word also has a tag."""
 MAX_BIT_SET_WORDS = 4
 """The maximum size of a variable that is a bit set, in words. Every other packed value has one word."""
 MAX_BITS = MAX_BIT_SET_WORDS * WORD_BITS
@@ -398,6 +398,7 @@ class Layouts(Struct, frozen=False):
             element = self._of(t.element) if _width(t.element) <= MAX_BITS else None
         elif (values := universe(t.element, MAX_BITS)) and FALSE not in values and TRUE not in values:
             element = self._enumeration(values)
+        # A loop takes the bits from the lowest up, so they must stand for the elements in TLC's order.
         if element is None or (isinstance(element, Enumeration) and not _is_ordered(element.values)):
             return None
         return self._add(BitSet(len(self.all), element))

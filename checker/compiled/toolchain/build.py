@@ -350,6 +350,7 @@ def _runtime_in_background(compiler: Compiler) -> Iterator[Callable[[], list[Pat
 
 
 def _is_busy(folder: Path) -> bool:
+    """Test whether a cache folder has seen enough builds that precompiling the headers is likely to pay."""
     return len(list(islice(folder.glob(f"*{PROGRAM}"), BUILDS_BEFORE_HEADERS))) == BUILDS_BEFORE_HEADERS
 
 

@@ -32,6 +32,7 @@ class Linkage:
         self._uses = cache(lambda name: self.names & self.functions[name].identifiers)
 
     def reachable(self, names: Iterable[str]) -> list[str]:
+        """Return the given names, and those of all functions and tables that they use directly or indirectly."""
         found, new = set[str](), set(names)
         while new:
             found |= new
@@ -39,6 +40,7 @@ class Linkage:
         return sorted(found)
 
     def symbol(self, name: str) -> str:
+        """Return the linker's name for a function. It changes whenever anything that the function uses does."""
         if name not in self._symbols:
             reached = (self._table_digests.get(one) or self.functions[one].digest for one in self.reachable([name]))
             self._symbols[name] = f"{name}_{digest_of(*reached)}"
@@ -50,6 +52,7 @@ class Linkage:
 
     def source(self, used: Iterable[str], lines: Iterable[str]) -> str:
         """Return a translation unit of `lines`, which declares only the tables and functions `used`."""
+        # `asm("...")` gives a function its symbol, so that the text of its body and callers can stay as it is.
         declared = [
             self._translation.tables.get(name) or f'{self.functions[name].prototype} asm("_{self.symbol(name)}");'
             for name in sorted(used)
@@ -90,11 +93,12 @@ class IncrementalBuild:
         linkage, self._index = Linkage(translation), ObjectIndex(translation, folder, tools)
         self.files = self._index.read()
         compiled = {symbol for symbols in self.files.values() for symbol in symbols}
+        # The data at the end of the program is compiled for every version. It names the entry points, such as `next`.
         ending = [*(array.definition for array in translation.arrays), translation.tail]
         roots = linkage.names & identifiers_in("\n".join(ending))
-        needed = filter(None, map(linkage.functions.get, linkage.reachable(roots)))
+        needed = [linkage.functions[name] for name in linkage.reachable(roots) if name in linkage.functions]
         missing = [one for one in needed if linkage.symbol(one.name) not in compiled]
-        split = shares(missing, most_parts if translation.may_split else 1, 0) if missing else []
+        split = shares(missing, most_parts if translation.may_split else 1, head_start=0) if missing else []
         self._symbols = [[linkage.symbol(one.name) for one in share] for share in split]
         self.sources = [*map(linkage.source_of, split), linkage.source(roots, ending)]
 

@@ -43,7 +43,8 @@ class GlobalArray(Struct):
 
     @property
     def definition(self) -> str:
-        return f"{self.type} {self.name}[{self.size + 1}]{self.items and f' = {{{self.items}}}'};"
+        initialiser = f" = {{{self.items}}}" if self.items else ""
+        return f"{self.type} {self.name}[{self.size + 1}]{initialiser};"  # C++ has no empty arrays
 
 
 class Definition(Struct):
@@ -111,7 +112,9 @@ def shares(functions: Sequence[Definition], most: int, head_start: int) -> list[
     if count <= 1:
         return [list(functions)]
     found: list[list[Definition]] = [[] for _ in range(count)]
-    totals, costs = [head_start] + [0] * (count - 1), {one: one.cost() for one in functions}
+    totals = [head_start] + [0] * (count - 1)
+    costs = {one: one.cost() for one in functions}
+    # From the most costly down: first give each compiler one function, then always the compiler with the least work.
     for index, function in enumerate(sorted(functions, key=costs.__getitem__, reverse=True)):
         least = index if index < count else totals.index(min(totals))
         found[least].append(function)
