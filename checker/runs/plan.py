@@ -40,13 +40,16 @@ class HandedOver(BaseException):
 
 def resuming(plan: Plan, folder: Path) -> Plan:
     """Adopt the choices of the search that wrote a checkpoint. Raise InputError if that is unreadable."""
-    from .checkpoints.header import FILE, has_names, read_header
+    from .checkpoints.header import FILE, read_header
+    from .checkpoints.legacy import is_old
 
     header, plan = read_header(folder / FILE), replace(plan, resume=folder)
     if header.get("engine") != COMPILED:
         return plan
-    packs, creates_strings, is_old = bool(header.get("layouts")), bool(header.get("ordered")), not has_names(header)
-    return replace(plan, engine=COMPILED, packs=packs, creates_strings=creates_strings, is_old_checkpoint=is_old)
+    packs, creates_strings = bool(header.get("layouts")), bool(header.get("ordered"))
+    return replace(
+        plan, engine=COMPILED, packs=packs, creates_strings=creates_strings, is_old_checkpoint=is_old(header)
+    )
 
 
 def next_plan(plan: Plan, failure: BaseException) -> Plan | None:

@@ -32,19 +32,16 @@ from ...engine.interface import COMPILED, Checkpointing, Options
 from ...interpreted.open_model import OpenModel
 from .header import (
     FILE,
-    check_header,
     computed_strings,
-    has_names,
     is_in_same_order,
     line_of,
     make_header,
     name_at,
     needs_full_audit,
     not_written,
+    open_header,
     options_of,
-    read_header,
     renumbering,
-    warnings_about,
 )
 from .interpreted import literal_strings
 from .stored_layouts import adopt_layouts
@@ -75,12 +72,10 @@ def adopt_string_order(model: OpenModel, folder: Path) -> None:
     Do nothing if that would change the relative order of the specification's string literals. Call this before anything
     is evaluated. Raise InputError if the checkpoint is unreadable or belongs to another model.
     """
-    problem, header = model.problem, read_header(folder / FILE)
-    check_header(header, folder / FILE, COMPILED, problem, {}, b"")
+    problem = model.problem
+    header = open_header(folder / FILE, COMPILED, problem, {})
     stored = header["strings"]
-    # Checkpoint formats 2 and 3 do not record the order of the strings that were created at run time, so leave those
-    # strings out.
-    if not has_names(header):
+    if header["is_old"]:  # the order of the strings that were created at run time is unknown
         stored = stored[: len(stored) - len(computed_strings(stored, problem))]
     adopted = list(dict.fromkeys([*stored, *problem.strings]))
     if is_in_same_order(literal_strings(model.program), adopted, problem.strings):
@@ -112,8 +107,7 @@ class Checkpoints:
         """True if the resumed checkpoint has no usable coverage counts. The check then gives no vacuity warnings."""
         self._header: dict[str, Any] | None = None
         if checkpointing.resume is not None:
-            self._header = read_header(checkpointing.resume / FILE)
-            check_header(self._header, checkpointing.resume / FILE, COMPILED, problem, self.required, b"")
+            self._header = open_header(checkpointing.resume / FILE, COMPILED, problem, self.required)
 
     @property
     def allows_canonical_states(self) -> bool:
@@ -122,7 +116,7 @@ class Checkpoints:
 
     def adopt_layouts(self, layouts: Layouts) -> None:
         """Make `layouts` encode each variable in the same bits as the search that wrote the checkpoint did."""
-        if self._header is not None and has_names(self._header):
+        if self._header is not None and self._header["variables"] is not None:
             adopt_layouts(layouts, self.problem, self._header["variables"], self._header["strings"])
 
     def saving(self, unit: Interface, coverage: Coverage | None, *, packs: bool) -> CheckpointArguments:
@@ -131,10 +125,10 @@ class Checkpoints:
         checkpointing, resume, numbers = self.checkpointing, None, b""
         if self._header is not None and checkpointing.resume is not None:
             path = checkpointing.resume / FILE
-            if _byte_order(self._header) != sys.byteorder or self.records_graph > self._header["options"]["--dump"]:
+            if self._header["byte_order"] != sys.byteorder or self.records_graph > self._header["options"]["--dump"]:
                 raise Renumbered("the checkpoint has another byte order, or lacks the state graph")
             resume, numbers = path, self._renumbering(self._header, path, unit, labels, points)
-            self.warnings = warnings_about(self._header, path)
+            self.warnings = list(self._header["warnings"])
             if any(site.key in READING_OPERATORS for site in unit.sites):
                 self.warnings.append(UNRECORDED_FILES)
         header = make_header(
@@ -168,7 +162,7 @@ class Checkpoints:
         label_numbers = renumbering(header.get("labels", labels), labels)
         stored_points = header.get("points")
         if (
-            not has_names(header)
+            header["is_old"]
             and not unit.mode.allows(Feature.ANY_ORDER)
             and self.needs_hits
             and not self.problem.possible
@@ -182,7 +176,7 @@ class Checkpoints:
             label_numbers is None
             or (point_numbers is None and self.needs_hits)
             or not _has_same_strings(header, path, unit)
-            or needs_full_audit(header, self.problem, has_graph=header["options"]["--dump"])
+            or needs_full_audit(header, self.problem)
         )
         self.lacks_hits = point_numbers is None and not recomputes
         numbers = [*(label_numbers or range(len(labels))), *(point_numbers or range(len(points)))]
@@ -201,10 +195,6 @@ def _point_names(unit: Interface, coverage: Coverage | None) -> list[str]:
     return [names[index] for index in unit.points]
 
 
-def _byte_order(header: Mapping[str, Any]) -> str:
-    return header["byte_order"] if has_names(header) else header["translation"].partition("-")[0]
-
-
 def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Interface) -> bool:
     """Return whether the new C++ code is certain to number the TLA+ strings as the checkpoint does.
 
@@ -212,7 +202,7 @@ def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Interface) ->
     """
     stored = header["strings"]
     if _has_made_names(path):
-        return unit.names == stored and (has_names(header) or not unit.mode.allows(Feature.ANY_ORDER))
+        return unit.names == stored and (not header["is_old"] or not unit.mode.allows(Feature.ANY_ORDER))
     return unit.names[: len(stored)] == stored
 
 

@@ -5,9 +5,8 @@ of each source text, the options that affect the search, and a checksum. The che
 has no checksum of its own, the body.
 
 The body refers to actions, strings and the like by number. Format 4 lists their names in the header, so that a later
-version of Comitia can map the numbers to its own. Formats 2 and 3 are still read, but resuming them gives a warning:
-the versions that wrote them missed states or violations of some specifications. Format 5 is that of a search on disk
-(`external.py`).
+version of Comitia can map the numbers to its own. Format 5 is that of a search on disk (`external.py`). Formats 2 and 3
+are converted when they are opened (`legacy.py`).
 """
 
 from __future__ import annotations
@@ -27,10 +26,10 @@ from ....model.problem import Problem
 from ....model.source import Source, Span
 from ...engine.interface import Checkpointing, Options, damaged_checkpoint
 from .bundled import is_of_released_model
-from .inputs import check_inputs, input_fields, may_differ_from_translation, unrecorded_file_warnings
+from .inputs import check_inputs, input_fields, unrecorded_file_warnings
+from .legacy import converted, format_of
 
 FORMAT, VERSION = "comitia checkpoint", 4
-FIRST_WITH_NAMES = 4
 EXTERNAL_VERSION = 5
 OLDEST_VERSION = 2
 FILE = "search.checkpoint"
@@ -49,10 +48,13 @@ def make_header(engine: str, problem: Problem, options: Mapping[str, object], **
         "module": problem.module.name,
         "texts": _hashes(problem),
         "options": options,
-        "predicates": _predicate_names(problem),
-        **input_fields(problem),
+        **_model_fields(problem),
         **more,
     }
+
+
+def _model_fields(problem: Problem) -> dict[str, object]:
+    return {"predicates": _predicate_names(problem), **input_fields(problem)}
 
 
 def options_of(problem: Problem, options: Options) -> dict[str, object]:
@@ -91,7 +93,7 @@ def read_header(path: Path) -> dict[str, Any]:
         header = None
     if not isinstance(header, dict) or header.get("format") != FORMAT:
         raise InputError(f"{path} is not a checkpoint")
-    if not OLDEST_VERSION <= _format_of(header) <= EXTERNAL_VERSION:
+    if not OLDEST_VERSION <= format_of(header) <= EXTERNAL_VERSION:
         raise InputError(
             f"this version of comitia cannot read the checkpoint {path}",
             expected=f"format {OLDEST_VERSION} to {EXTERNAL_VERSION}",
@@ -127,21 +129,6 @@ def set_aside(checkpointing: Checkpointing, problem: Problem) -> list[str]:
 def watch_data_files(folder: Path, problem: Problem) -> Iterator[str]:
     """Read the checkpoint in `folder` now, and return the warnings to collect after the search that resumes it."""
     return unrecorded_file_warnings(read_header(folder / FILE), problem)
-
-
-def _format_of(header: Mapping[str, Any]) -> int:
-    """Return the format number of a header, or 0 if it has none."""
-    found = re.search(r"format (\d+)$", str(header.get("version")))
-    return int(found[1]) if found else 0
-
-
-def has_names(header: Mapping[str, Any]) -> bool:
-    """Return whether a checkpoint has format 4 or later.
-
-    The body of a checkpoint refers to actions, invariants, properties and coverage counters by number. From format 4
-    on, the header lists their names, and also says how each variable is encoded in bits.
-    """
-    return _format_of(header) >= FIRST_WITH_NAMES
 
 
 def name_at(span: Span | None, *words: str | None) -> str:
@@ -188,34 +175,9 @@ def is_in_same_order(names: Iterable[str], stored: Sequence[str], current: Seque
     return [name for name in stored if name in common] == [name for name in current if name in common]
 
 
-def needs_full_audit(header: Mapping[str, Any], problem: Problem, *, has_graph: bool) -> bool:
-    """Return whether all states of a checkpoint must be checked again before the search resumes.
-
-    That is needed if the saved search may have checked other predicates, or may have treated other states as equal.
-    Earlier versions did not record whether they checked a PlusCal algorithm or its translation.
-    From format 4 on, the header lists the predicates. The versions that wrote formats 2 and 3 differed in three ways:
-
-    - They checked some action properties as temporal ones. Such a checkpoint holds the state graph (`has_graph`).
-    - They chose other representative states under SYMMETRY with a VIEW.
-    - They did not count how often _POSSIBLE predicates were TRUE.
-    """
-    if "retranslated" not in header and may_differ_from_translation(problem):
-        return True
-    if has_names(header):
-        return header["predicates"] != _predicate_names(problem)
-    has_symmetric_view = problem.symmetry is not None and problem.view is not None
-    lacks_counts = bool(problem.possible) and problem.counts_possible
-    return has_symmetric_view or lacks_counts or (has_graph and bool(problem.action_properties))
-
-
-def warnings_about(header: Mapping[str, Any], path: Path) -> list[str]:
-    """Return the warnings for a user who resumes a checkpoint."""
-    if has_names(header):
-        return []
-    return [
-        f"{path} was written by an older version of comitia, which missed states or violations of some "
-        "specifications: before you rely on a result without errors, check again without --resume"
-    ]
+def needs_full_audit(header: Mapping[str, Any], problem: Problem) -> bool:
+    """Test whether the saved search may have checked other predicates, so that all its states must be checked again."""
+    return header["predicates"] != _predicate_names(problem)
 
 
 def restart_warning(path: Path) -> str:
@@ -223,13 +185,15 @@ def restart_warning(path: Path) -> str:
     return f"the search starts again: {path} was written by a version of comitia that checks this model differently"
 
 
-def check_header(
-    header: Mapping[str, Any], path: Path, engine: str, problem: Problem, options: Mapping[str, object], data: bytes
-) -> None:
-    """Raise InputError unless the checkpoint is intact, and is for this engine, these sources and these options.
+def open_header(
+    path: Path, engine: str, problem: Problem, options: Mapping[str, object], data: bytes = b""
+) -> dict[str, Any]:
+    """Return the header of a checkpoint to resume, in the current format.
 
-    `data` is the part of the body that the checksum covers.
+    Raise InputError unless the checkpoint is intact, and is for this engine, these sources and these options. `data` is
+    the part of the body that the checksum covers.
     """
+    header = read_header(path)
     if header.get("engine") != engine:
         raise InputError(
             f"the checkpoint in {path.parent} was written by the {header.get('engine')} engine",
@@ -239,6 +203,7 @@ def check_header(
     if header.get("hash") != header_hash(header, data):
         raise damaged_checkpoint(path)
     _check_texts(header["texts"], path, problem)
+    header = converted(header, _model_fields(problem), path, problem, data)
     check_inputs(header, path.parent, problem)
     for name, value in options.items():
         if header["options"].get(name) != value:
@@ -247,6 +212,7 @@ def check_header(
                 expected=f"{name} as it was: {_shown(header['options'].get(name))}",
                 got=_shown(value),
             )
+    return header
 
 
 def not_written(folder: Path, reason: str | None) -> InputError:

@@ -1,7 +1,7 @@
 """Records a search's inputs besides its modules and configuration, so that it never resumes with different ones.
 
 These are the expressions of `--invariant` and `--property`, `--retranslate`, the seed, the data files that the
-specification has read, and the environment variables that it can read. Formats 2 and 3 do not record them.
+specification has read, and the environment variables that it can read.
 """
 
 from __future__ import annotations
@@ -31,20 +31,13 @@ def input_fields(problem: Problem) -> dict[str, object]:
     }
 
 
-def may_differ_from_translation(problem: Problem) -> bool:
-    """Test whether `--retranslate` is given, or is advised because it would change the model."""
-    return problem.is_retranslated or any("`--retranslate`" in warning for warning in problem.warnings)
-
-
 def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> None:
     """Raise InputError if an input differs from the one in the header of the checkpoint in `folder`."""
-    current, files = _settings(problem), Files(root_folder(problem))
-    stored = header.get("settings", {name: value for name, value in current.items() if name != "--seed"})
-    if "environment" in header:
-        stored, current = stored | header["environment"], current | _environment(problem)
+    stored, current = header["settings"] | header["environment"], _settings(problem) | _environment(problem)
+    files = Files(root_folder(problem))
     changed = [name for name in sorted({*stored, *current}) if stored.get(name) != current.get(name)]
-    changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.input(name)) != digest]
-    if header.get("retranslated", problem.is_retranslated) != problem.is_retranslated:
+    changed += [name for name, digest in header["files"].items() if file_hash(files.input(name)) != digest]
+    if header["retranslated"] != problem.is_retranslated:
         changed.append("--retranslate")
     if changed:
         raise InputError(
@@ -52,7 +45,7 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
             got=f"a change in {', '.join(changed)}",
             hint="restore the input, or search again without --resume",
         )
-    problem.data_files.update(header.get("files", {}))
+    problem.data_files.update(header["files"])
 
 
 def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Iterator[str]:

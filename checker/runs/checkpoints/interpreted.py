@@ -9,8 +9,6 @@ predicates and generated code are not stored; they are rebuilt.
 
 from __future__ import annotations
 
-import io
-import pickle
 import time
 from array import array
 from collections.abc import Callable, Iterable, Sequence
@@ -35,19 +33,17 @@ from ...interpreted.search import Finding, Search, all_found
 from ...results.check_result import Verdict
 from .header import (
     FILE,
-    check_header,
     computed_strings,
-    has_names,
     is_in_same_order,
     line_of,
     make_header,
     needs_full_audit,
     not_written,
+    open_header,
     options_of,
     read_header,
     renumbering,
     restart_warning,
-    warnings_about,
 )
 
 SECONDS_PER_MINUTE = 60.0
@@ -130,11 +126,11 @@ class Checkpoints:
         if folder is None:
             return False
         path = folder / FILE
-        header = read_header(path)
+        read_header(path)  # reports a file that is missing, or is no checkpoint
         data = path.read_bytes().partition(b"\n")[2]
-        check_header(header, path, INTERPRETED, self.problem, options_of(self.problem, self.options), data)
+        header = open_header(path, INTERPRETED, self.problem, options_of(self.problem, self.options), data)
         is_restored = _restore_if_valid(search, header, data, self.new_identity)
-        self.warnings.extend(warnings_about(header, path) if is_restored else [restart_warning(path)])
+        self.warnings.extend(header["warnings"] if is_restored else [restart_warning(path)])
         self.lacks_hits = is_restored and header.get("lacks_hits", False)
         return is_restored
 
@@ -150,16 +146,6 @@ def literal_strings(program: Program) -> set[str]:
         elif isinstance(node, (ir.Record, ir.RecordSet)):
             names.update(name for name, _ in node.fields)
     return names
-
-
-class _Skimmer(pickle.Unpickler):
-    """An unpickler that reads a checkpoint's plain data and builds no TLA+ values.
-
-    Building them would register their strings, and so fix the order of those strings too early.
-    """
-
-    def find_class(self, module_name: str, global_name: str, /) -> Any:
-        return lambda *_: None
 
 
 # --- contents ---------------------------------------------------------------------------------------------------------
@@ -228,9 +214,9 @@ def _restore_if_valid(
     Return False if the checkpoint comes from another version of Comitia that checks this model differently.
     """
     problem, coverage, current = search.problem, search.program.coverage, string_order()
-    strings: list[str] = header["strings"] if has_names(header) else _Skimmer(io.BytesIO(data)).load()["strings"]
+    strings: list[str] = header["strings"]
     computed = computed_strings(strings, problem)
-    if has_names(header):
+    if not header["is_old"]:
         for name in computed:
             rank_of(name)
     elif not {*computed} <= {*current}:
@@ -249,7 +235,7 @@ def _restore_if_valid(
     components = [search.program.interned[value] for value in contents["components"]]
     states = _states(contents["states"], components, search.program.variable_count, len(contents["parents"]))
     values = {*literal_strings(search.program), *current[len(problem.strings) :]}
-    is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
+    is_suspect = needs_full_audit(header, problem)
     is_suspect = is_suspect or not is_in_same_order(values, strings, current)
     if is_suspect and coverage is not None and coverage.everything:
         # This checkpoint may come from a version that checked the model differently, so its `--coverage` counts may be
@@ -260,7 +246,7 @@ def _restore_if_valid(
             # The saved states need to be checked again, but that would repeat the model's side effects. So do not
             # resume the checkpoint.
             return False
-    elif is_suspect or not has_names(header):
+    elif is_suspect or header["is_old"]:
         expanded = contents["position"][0] if is_suspect else min(contents["position"][0], AUDITED_STATES)
         if not _passes_audit(search, contents, states, new_identity(), expanded):
             return False

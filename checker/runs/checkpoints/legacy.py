@@ -1,0 +1,89 @@
+"""Converts the header of a checkpoint from an earlier release, so that both engines read only the current form.
+
+Formats 2 and 3 refer to actions, predicates and coverage counters by number, without listing their names. They record
+neither the packed layouts, nor the order of the strings that were created at run time. The versions that wrote them
+also missed states or violations of some specifications.
+
+A converted header has `predicates: None` if the saved search may have checked something else than this one would. That
+equals no model's predicates, so all states are audited. Other fields that cannot be recovered are None too.
+"""
+
+from __future__ import annotations
+
+import io
+import pickle
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ....model.problem import Problem
+from ...engine.interface import COMPILED
+
+FIRST_WITH_NAMES = 4
+
+
+def format_of(header: Mapping[str, Any]) -> int:
+    """Return the format number of a header, or 0 if it has none."""
+    found = re.search(r"format (\d+)$", str(header.get("version")))
+    return int(found[1]) if found else 0
+
+
+def is_old(header: Mapping[str, Any]) -> bool:
+    """Test whether a checkpoint has format 2 or 3."""
+    return format_of(header) < FIRST_WITH_NAMES
+
+
+def converted(
+    header: Mapping[str, Any], current: Mapping[str, Any], path: Path, problem: Problem, data: bytes
+) -> dict[str, Any]:
+    """Return a header with the fields that its writer did not know.
+
+    `current` has the fields that describe today's model, and `data` is the body of an interpreted checkpoint. The
+    result also has the `warnings` for the user, and `is_old`, which asks for a spot check of the saved states.
+    """
+    # Inputs that were not recorded are assumed to be unchanged. A search without a record had no seed.
+    settings = {name: value for name, value in current["settings"].items() if name != "--seed"}
+    environment = {name: value for name, value in current["environment"].items() if name not in settings}
+    assumed = {**current, "settings": settings, "environment": environment, "files": {}}
+    result = {**assumed, **header, "warnings": [], "is_old": is_old(header)}
+    if is_old(header):
+        if header["engine"] == COMPILED:
+            result |= {"byte_order": header["translation"].partition("-")[0], "variables": None}
+            has_graph = header["options"]["--dump"]
+        else:
+            contents = _Skimmer(io.BytesIO(data)).load()
+            result["strings"], has_graph = contents["strings"], contents["graph"] is not None
+        if _was_checked_differently(problem, has_graph=has_graph):
+            result["predicates"] = None
+        result["warnings"] = [
+            f"{path} was written by an older version of comitia, which missed states or violations of some "
+            "specifications: before you rely on a result without errors, check again without --resume"
+        ]
+    if "retranslated" not in header and _may_differ_from_translation(problem):
+        result["predicates"] = None
+    return result
+
+
+def _was_checked_differently(problem: Problem, *, has_graph: bool) -> bool:
+    """Test whether the versions that wrote formats 2 and 3 are known to differ from this one on a model."""
+    has_other_representatives = problem.symmetry is not None and problem.view is not None
+    lacks_possible_counts = bool(problem.possible) and problem.counts_possible
+    # They checked some action properties as temporal ones, for which they kept the graph.
+    has_postponed_properties = has_graph and bool(problem.action_properties)
+    return has_other_representatives or lacks_possible_counts or has_postponed_properties
+
+
+def _may_differ_from_translation(problem: Problem) -> bool:
+    """Test whether `--retranslate` is given, or is advised because it would change the model."""
+    return problem.is_retranslated or any("`--retranslate`" in warning for warning in problem.warnings)
+
+
+class _Skimmer(pickle.Unpickler):
+    """An unpickler that reads a checkpoint's plain data and builds no TLA+ values.
+
+    Building them would register their strings, and so fix the order of those strings too early.
+    """
+
+    def find_class(self, module_name: str, global_name: str, /) -> Any:
+        return lambda *_: None
