@@ -1,8 +1,8 @@
 r"""Explains why a formula is TRUE or FALSE in a state or on a step.
 
-Connectives are replaced by the operands that decide them: a FALSE conjunction by its first FALSE conjunct, a FALSE
-implication by both of its sides, and so on. Calls and quantifiers stay, because they bind names. The result is a short
-tree whose leaves are relations with the values of their operands.
+Connectives are replaced by the operands that decide them: a FALSE conjunction by its first FALSE conjunct, and so on. A
+FALSE implication stays, with both of its sides below it. Calls and quantifiers stay, because they bind names. The
+result is a short tree whose leaves are relations with the values of their operands.
 """
 
 from __future__ import annotations
@@ -49,7 +49,10 @@ class _Tree:
         if parts and len(parts) <= MAX_SIBLINGS:
             # Explain the last part first. It is the conclusion, and must not be crowded out by its premises.
             found = [self.reasons(*part, depth) for part in reversed(parts)]
-            return [reason for reasons in reversed(found) for reason in reasons]
+            because = [reason for reasons in reversed(found) for reason in reasons]
+            if not holds and operands_of(expr, "=>"):  # on their own, the two sides would look like two conjuncts
+                return [Reason(expr.span, formula_text(expr), holds, because=tuple(because))]
+            return because
         self.room -= 1
         depth = min(depth, MAX_SUPPORT_DEPTH) if holds else depth
         expanded = self._expanded(expr, scope, holds, depth - 1) if depth > 0 and self.room > 0 else None

@@ -17,7 +17,7 @@ from ...model.structs import replace
 from ...model.values.text import brief
 from ..interpreted.program import State
 from ..results.explanation import FairnessNote, Reason
-from .actions import why_refused
+from .actions import false_guards, why_refused
 from .evaluator import Evaluator, Scope, attempt, operands_of
 from .operands import chosen
 from .predicates import explain
@@ -137,7 +137,7 @@ class Behaviour:
             return [replace(whole, note=f"its action is enabled in {where} of the loop, and never taken")]
         if operands := self._deciding(expr, scope, index, holds):
             because = [one for part, truth in operands for one in self.reasons(part, scope, index, truth)]
-            return [replace(whole, because=tuple(because))] if operands_of(expr, r"\lnot") else because
+            return [replace(whole, because=tuple(because))] if operands_of(expr, r"\lnot", "=>") else because
         # A false conjunction or a true disjunction needs only one witness.
         if _is_universal(expr) != holds and (parts := self._parts(expr, scope)):
             part, inner = next(one for one in parts if self.truth(*one, index) is holds)
@@ -213,14 +213,26 @@ class Behaviour:
                 elif taken is False and not condition.is_strong and self._is_interrupted(condition, scope, loop):
                     why = f"{text} does not force it, because it is not enabled all the time"
                     yield FairnessNote("weak", name, condition.span, f"{enabled}; {why}")
-        if len(loop) > 1:
-            return
-        # The behaviour stops in one state, so say why the fair actions are disabled there.
-        for condition, scope in conditions[:MAX_NOTES]:
-            if condition is not None and self._is_interrupted(condition, scope, loop):
-                reasons = why_refused(evaluator, condition.action, scope._replace(current=loop[0].current))
+        if len(loop) == 1:
+            yield from self._disabled_notes(conditions[:MAX_NOTES], loop[0])
+
+    def _disabled_notes(
+        self, conditions: Sequence[tuple[ir.Fairness | None, Scope]], last: Scope
+    ) -> list[FairnessNote]:
+        """Explain the conditions that are disabled in the state in which the behaviour stutters.
+
+        An action that passes more of its guards comes first: it is the likeliest to be blocked by mistake.
+        """
+        ranked: list[tuple[int, FairnessNote]] = []
+        for condition, scope in conditions:
+            if condition is not None and self._is_interrupted(condition, scope, [last]):
+                there = scope._replace(current=last.current)
+                guards = false_guards(self.evaluator, condition.action, there) or []
+                reasons = why_refused(self.evaluator, condition.action, there)
                 text = "does not apply: its action is disabled" + ("" if reasons else " or changes nothing")
-                yield FairnessNote("disabled", self._condition_text(condition, scope), condition.span, text, reasons)
+                note = FairnessNote("disabled", self._condition_text(condition, scope), condition.span, text, reasons)
+                ranked.append((max((guard.passed for guard in guards), default=0), note))
+        return [note for _, note in sorted(ranked, key=lambda one: -one[0])]
 
     def _why_unfair(
         self, conditions: Sequence[tuple[ir.Fairness | None, Scope]], steps: Sequence[tuple[int, State, State]]

@@ -187,8 +187,8 @@ class Explorer:
         everything = why_disabled(self._session.program, tuple(last), MAX_REFUSED_CHOICES) if last else ()
         found = [status for status in everything if status.name == action]
         text = plain_text(action_lines(found)) or f"No guard was found that disables {action}."
-        if any(status.is_enabled for status in found):
-            text = f"{action} is enabled, but its steps leave the constraints of the model."
+        if last and (excluded := self._session.excluded_actions(last).get(action)):
+            text = f"{excluded}."
         marks = [{"label": mark.label, "place": encoder.place(mark.span)} for mark in guard_marks(found)]
         return {"text": text, "marks": marks, **encoder.tables()}
 

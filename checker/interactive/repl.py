@@ -147,10 +147,11 @@ class Repl:
         found = why_disabled(
             session.program, tuple(state), MAX_CHOICES, selects=lambda one: name in (None, *one.name.split(", "))
         )
-        taken = {one.step.action for one in session.successors(state)}
-        cut = dict.fromkeys(one.name for one in found if one.is_enabled and one.name not in taken)
-        notes = [f"the steps of {one} leave the constraints of the model" for one in cut]
-        return "\n".join([plain_text(action_lines(found)) or "no guard was found", *notes])
+        excluded = session.excluded_actions(state)
+        notes = [text for action, text in excluded.items() if name in (None, action)]
+        # The guards that refuse other arguments of such an action are not the reason why it has no step.
+        lines = plain_text(action_lines(one for one in found if one.is_enabled or one.name not in excluded))
+        return "\n".join([*notes, lines or "no guard was found"])
 
     def _reload(self) -> str:
         session, path = self._open_model(), None

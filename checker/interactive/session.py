@@ -196,10 +196,28 @@ class Session(OpenModel):
 
     def is_inside(self, state: Prefix) -> bool:
         """Test whether a state satisfies the constraints, and the step to it the action constraints."""
-        problem, before = self.problem, state.before
-        return all(self.holds(one.expr, state) for one in problem.constraints) and (
-            before is None or all(self.holds(one.expr, before, state) for one in problem.action_constraints)
-        )
+        return self._broken_constraint(state) is None
+
+    def _broken_constraint(self, state: Prefix) -> NamedExpr | None:
+        for constraint in self.problem.constraints:
+            if not self.holds(constraint.expr, state):
+                return constraint
+        for constraint in self.problem.action_constraints:
+            if state.before is not None and not self.holds(constraint.expr, state.before, state):
+                return constraint
+        return None
+
+    def excluded_actions(self, state: Prefix) -> dict[str, str]:
+        """Find the actions that are enabled, but have no step within the constraints. Say so for each, by its name."""
+        broken: dict[str, list[NamedExpr | None]] = {}
+        for successor in self.successors(state, constrained=False):
+            broken.setdefault(successor.step.action or UNNAMED_ACTION, []).append(self._broken_constraint(successor))
+        sentences: dict[str, str] = {}
+        for action, constraints in broken.items():
+            if all(constraints):
+                names = " or ".join(dict.fromkeys(one.name for one in constraints if one))
+                sentences[action] = f"{action} is enabled, but each of its steps violates the constraint {names}"
+        return sentences
 
     def _formula(self, formula: ir.Expr | None) -> ir.Expr:
         if formula is None:

@@ -70,11 +70,10 @@ def reproduced(
     except SpecError as error:
         return _with_location(error, checked)
     except RecursionError as error:
-        return EvaluationError(
-            "the evaluation recurses too deeply",
-            checked.locate_recursion(error.__traceback__),
-            hint="a recursive definition may have no base case",
-        )
+        from .mistakes import recursion_hint
+
+        span = checked.locate_recursion(error.__traceback__)
+        return EvaluationError("the evaluation recurses too deeply", span, hint=recursion_hint(checked, span))
     if isinstance(failure, EvaluationError):
         # With nondeterministic operators (RandomElement, TLCGet), the second evaluation may succeed.
         return _with_location(failure, program)

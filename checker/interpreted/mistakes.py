@@ -30,6 +30,34 @@ def add_advice(error: SpecError, program: Program) -> None:
         _union_with_element(error, program)
 
 
+def recursion_hint(program: Program, span: Span | None) -> str:
+    r"""Return the hint for a recursion that does not end, at `span`.
+
+    `d[i \in S] == [j \in T |-> d[i][j - 1]]` has a base case, but each entry of d[i] asks for all of d[i] again.
+    """
+    for node in _nodes(program):
+        match node:
+            case ir.FunctionConstructor(this=ir.Local() as this, body=ir.FunctionConstructor() as inner) if (
+                span is not None and _contains(node.span, span) and _applies_to_own_argument(program, node, this)
+            ):
+                bounds = ", ".join(bound.span.brief() for bound in (*node.bounds, *inner.bounds))
+                return f"a function in the value of {this.name} cannot refer to itself; define `{this.name}[{bounds}]`"
+            case _:
+                pass
+    return "a recursive definition may have no base case"
+
+
+def _applies_to_own_argument(program: Program, function: ir.FunctionConstructor, this: ir.Local) -> bool:
+    for node in nodes_of(program, function.body):
+        match node:
+            case ir.FunctionApplication(function=ir.LocalRef(local=name), arg=ir.LocalRef(local=argument)):
+                if name is this and argument in function.bounds[0].locals:
+                    return True
+            case _:
+                pass
+    return False
+
+
 def _contains(outer: Span, inner: Span) -> bool:
     return (
         outer.source is inner.source

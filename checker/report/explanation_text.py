@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
-from ..results.explanation import ActionStatus, Binding, Explanation, Reason
+from ..results.explanation import ActionStatus, Binding, Explanation, FairnessNote, Reason
 from .layout import short_place
 from .styled import PLAIN, Style, Text
 
@@ -12,6 +12,8 @@ HEADING: Style = {"bold": True}
 DIM: Style = {"dim": True}
 TRUTHS: dict[bool, Style] = {True: {"fg": "green"}, False: {"fg": "red", "bold": True}}
 STEP = "  "
+MAX_DISABLED = 3
+"""The most disabled fairness conditions whose guards are shown. The JSON report has those of all."""
 
 
 def explanation_lines(explanation: Explanation) -> Iterator[Text]:
@@ -27,9 +29,7 @@ def explanation_lines(explanation: Explanation) -> Iterator[Text]:
     if explanation.actions:
         yield Text(f"{STEP}no action {'allows the next step' if explanation.reasons else 'is enabled'}:")
     yield from action_lines(explanation.actions)
-    for note in explanation.fairness:
-        yield Text(f"{STEP}{note.name} {note.text}")
-        yield from reason_lines(note.reasons, 2)
+    yield from _fairness_lines(explanation.fairness)
     for departure in explanation.departures:
         title = f"with no guard dropped, step {departure.state + 1} ({departure.action}) is impossible:"
         yield Text(title, HEADING)
@@ -41,6 +41,16 @@ def explanation_lines(explanation: Explanation) -> Iterator[Text]:
         yield Text(f"{STEP}the explanation is incomplete: it reached a limit, or a formula has side effects", DIM)
     for hint in explanation.hints:
         yield Text(f"hint: {hint}")
+
+
+def _fairness_lines(notes: Sequence[FairnessNote]) -> Iterator[Text]:
+    omitted = [note for note in notes if note.kind == "disabled"][MAX_DISABLED:]
+    for note in notes:
+        if note not in omitted:
+            yield Text(f"{STEP}{note.name} {note.text}")
+            yield from reason_lines(note.reasons, 2)
+    if omitted:
+        yield Text(f"{STEP}also disabled: {'; '.join(note.name for note in omitted)}")
 
 
 def reason_lines(reasons: Iterable[Reason], depth: int = 1) -> Iterator[Text]:

@@ -240,3 +240,21 @@ Small == x < 2"""
     output, report = run(tmp_path, body, 'INIT Init NEXT Next INVARIANT Small CONSTANT DroppedGuards = {"Limit"}')
     assert "with no guard dropped, step 3 (Next) is impossible" in output
     assert len(report["explanation"]["departures"]) == 1
+
+
+def test_a_false_implication_is_shown_above_its_sides(tmp_path):
+    body = "VARIABLE x\nInit == x = 1\nNext == x' = x\nInv == x > 0 => x > 5"
+    text, _ = run(tmp_path, body, "INIT Init NEXT Next INVARIANT Inv")
+    lines = [line.rpartition("  ")[0] for line in text.splitlines() if "TRUE " in line or "FALSE " in line]
+    assert lines[-3:] == ["  FALSE x > 0 => x > 5", "    TRUE  x > 0", "    FALSE x > 5"]
+
+
+def test_only_the_closest_disabled_fair_actions_show_their_guards(tmp_path):
+    body = r"""VARIABLE x
+Go(p) == p = 6 /\ x = 1 /\ x' = p
+Spec == x = 0 /\ [][\E p \in 1..6 : Go(p)]_x /\ \A p \in 1..6 : WF_x(Go(p))
+Moves == <>(x > 0)"""
+    text, report = run(tmp_path, body, "SPECIFICATION Spec PROPERTY Moves CHECK_DEADLOCK FALSE")
+    shown = [line for line in text.splitlines() if "does not apply" in line]
+    assert len(shown) == 3 and "p = 6" in shown[0] and "also disabled: WF_x(Go(p)) for p = 3;" in text
+    assert len(report["explanation"]["fairness"]) == 6

@@ -16,6 +16,7 @@ from ....model.diagnostics import InputError, InternalError, MemoryExhausted, Pa
 from ....model.files import is_file, is_folder, read_source
 from ....model.problem import Problem
 from ....model.structs import replace
+from ....model.values.sets import SET_LIMIT
 from ....model.writing import protect
 from ...api import Request, run_check, seeded_simulation
 from ...engine.interface import (
@@ -206,6 +207,8 @@ class Check:
                 path.parent.mkdir(parents=True, exist_ok=True)
             if path not in earlier:
                 require_output(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
+        if flags.max_set_size > SET_LIMIT:
+            self.output.warning(f"-maxSetSize cannot raise the limit: a set of over {SET_LIMIT:,} elements is an error")
         if flags.exploration_folder is not None:
             require_output_folder(flags.exploration_folder)
         simulation = self._simulation()

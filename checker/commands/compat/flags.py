@@ -36,6 +36,7 @@ PATHS = {
 NUMBERS = {
     "-checkpoint": ("checkpoint_minutes", 0, 1 << 31),
     "-coverage": ("coverage_minutes", 0, 1 << 31),
+    "-maxSetSize": ("max_set_size", 0, MAX_NUMBER),
     "-seed": ("seed", -MAX_NUMBER - 1, MAX_NUMBER),
 }
 """For each flag that takes an integer: its field, and its least and greatest value."""
@@ -46,7 +47,6 @@ VALUES_WITHOUT_EFFECT = {
     "-fpbits": r"\d+",
     "-fpmem": r"\d*\.?\d+",
     "-lncheck": r"(?i)default|final|seq|seqfinal",
-    "-maxSetSize": r"\d+",
 }
 """The flags that tune TLC's own data structures, each with a pattern for its value."""
 REFUSED = {
@@ -83,6 +83,7 @@ class Flags(Struct, frozen=False):
     """The start of the names of the files to which `-simulate file=` writes the behaviours."""
     depth: int = DEFAULT_DEPTH
     seed: int | None = None
+    max_set_size: int = 0
     coverage_minutes: int | None = None
     checkpoint_minutes: int | None = None
     metadir: Path | None = None

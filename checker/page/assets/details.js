@@ -70,7 +70,9 @@ function finding(text, style = "") {
     element.style.paddingLeft = `${line.length - line.trimStart().length + 4}ch`;
     return element;
   });
-  return html("div", { class: `finding ${style}`, tabindex: 0 }, lines);
+  const box = html("div", { class: `finding ${style}`, tabindex: 0 }, lines);
+  box.style.setProperty("--lines", lines.length);
+  return box;
 }
 
 const findings = (run) => [
