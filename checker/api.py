@@ -105,7 +105,6 @@ class Request(Struct, eq=True):
     limits: Limits = Limits()
     options: Options = Options()
     simulation: Simulation | None = None
-    no_deadlock: bool = False
     watches: tuple[str, ...] = ()
     seed: int | None = None
 
@@ -140,13 +139,15 @@ def check(
             _require_integer(name, limit)
     if seed is not None:
         _require_integer("seed", seed, least=0)
-    request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth), seed=seed)
+    request = replace(_request(engine, workers, watch), limits=Limits(max_states, max_depth), seed=seed)
     if search not in SEARCHES:
         raise ValueError(f"search must be one of {', '.join(SEARCHES)}, not {search!r}")
     chosen = {"search": search != BREADTH_FIRST and search, "workers": workers not in (1, AUTO)}
     _require_compatible(engine=engine, max_states=max_states, max_depth=max_depth, cinit=cinit, **chosen)
     request = replace(request, options=Options(search=search, is_assisted=True))
-    return _run_plain(_target(target, config, constants, invariants, properties, library, cinit), request)
+    return _run_plain(
+        _target(target, config, constants, invariants, properties, library, cinit, deadlock=deadlock), request
+    )
 
 
 def simulate(
@@ -176,8 +177,8 @@ def simulate(
     if seed is not None:
         _require_integer("seed", seed, least=0)
     simulation = replace(seeded_simulation(behaviours, depth, seed), shows_behaviour=show)
-    request = replace(_request(engine, workers, deadlock, watch), simulation=simulation)
-    return _run_plain(_target(target, config, constants, invariants, properties, library), request)
+    request = replace(_request(engine, workers, watch), simulation=simulation)
+    return _run_plain(_target(target, config, constants, invariants, properties, library, deadlock=deadlock), request)
 
 
 def prove_inductive(
@@ -344,6 +345,7 @@ def mutate(
     library: Iterable[AnyPath] = (),
     engine: str = "auto",
     workers: int | str = AUTO,
+    deadlock: bool = True,
 ) -> MutationResult:
     """Check mutants of a module against models, as `comitia mutate` does. docs/mutation.md has examples.
 
@@ -361,9 +363,11 @@ def mutate(
     _require_list("only", only)
     selection = Selection(module, _require_integer("sample", sample), _require_integer("seed", seed, 0), tuple(only))
     states = None if budget is None else _require_integer("budget", budget)
-    resources = Resources(engine, _request(engine, workers, True, ()).workers, states)
+    resources = Resources(engine, _request(engine, workers, ()).workers, states)
     with isolated(), keeping_interrupts():
-        return run_campaign([os.fspath(one) for one in targets], _folders(library), selection, resources)
+        return run_campaign(
+            [os.fspath(one) for one in targets], _folders(library), selection, resources, deadlock=deadlock
+        )
 
 
 def validate(
@@ -532,8 +536,6 @@ def _load(target: Target, request: Request) -> Problem:
     problem = load_problem(target)
     if request.simulation is None:
         problem.seed = request.seed
-    if request.no_deadlock:
-        problem.check_deadlock = False
     if request.watches:
         from .targets.settings import add_watches
 
@@ -559,12 +561,12 @@ def _run_plain(target: Target, request: Request) -> Result:
 # --- arguments from Python --------------------------------------------------------------------------------------------
 
 
-def _request(engine: str, workers: int | str, deadlock: bool, watch: Iterable[str]) -> Request:
+def _request(engine: str, workers: int | str, watch: Iterable[str]) -> Request:
     _require_list("watch", watch)
     if engine not in (engines := (*ENGINES, SYMBOLIC)):
         raise ValueError(f"engine must be one of {', '.join(map(repr, engines))}, not {engine!r}")
     count = processors() if workers == AUTO else _require_integer("workers", workers)
-    return Request(engine, count, no_deadlock=not deadlock, watches=tuple(watch))
+    return Request(engine, count, watches=tuple(watch))
 
 
 def _require_compatible(**options: object) -> None:
@@ -602,6 +604,8 @@ def _target(
     properties: Iterable[str],
     library: Iterable[AnyPath],
     cinit: str | None = None,
+    *,
+    deadlock: bool = True,
 ) -> Target:
     _require_list("invariants", invariants)
     _require_list("properties", properties)
@@ -610,7 +614,7 @@ def _target(
     folders = _folders(library)
     find = partial(find_target, os.fspath(target), None if config is None else Path(config), folders)
     assignments = tuple(_assignment(name, value, find) for name, value in (constants or {}).items())
-    return find(Settings(assignments, tuple(invariants), tuple(properties), cinit=cinit))
+    return find(Settings(assignments, tuple(invariants), tuple(properties), cinit=cinit), deadlock=deadlock)
 
 
 def _assignment(name: str, value: object, find: Callable[[], Target]) -> str:

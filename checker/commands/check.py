@@ -73,7 +73,8 @@ def check(
         raise click.UsageError("--config cannot be used with a Toolbox model")
 
     def find() -> Target:
-        return find_target(target, config, library, settings, simulates=parsed.request.simulation is not None)
+        simulates = parsed.request.simulation is not None
+        return find_target(target, config, library, settings, simulates=simulates, deadlock=not given["no_deadlock"])
 
     diagram = parse_diagram_options(html_file, processes, messages)
     outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph, parsed.junit)

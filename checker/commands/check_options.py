@@ -26,6 +26,7 @@ from ..engine.interface import (
 )
 from .ci_options import ci_options
 from .expectation import expect_option
+from .target_options import deadlock_option
 from .workers_option import workers_option
 
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")
@@ -150,7 +151,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         metavar="SECONDS",
         help="Stop after this time and report the counts so far.",
     ),
-    click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks."),
+    deadlock_option,
     click.option(
         "--continue", "keep_going", is_flag=True, help="Continue after a violation. Report each violated property once."
     ),
@@ -264,9 +265,7 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     limits = Limits(given["max_states"], given["max_depth"])
     engine = "compiled" if given["distributed"] else given["engine"]
     return CheckOptions(
-        request=Request(
-            engine, given["workers"], limits, options, simulation, given["no_deadlock"], given["watch"], given["seed"]
-        ),
+        request=Request(engine, given["workers"], limits, options, simulation, given["watch"], given["seed"]),
         emit_cpp=given["emit_cpp"],
         json=given["json"],
         itf=given["itf"],

@@ -13,7 +13,7 @@ from ..engine.interface import Options
 from ..results.check_result import CheckResult
 from ..targets.catalog import Settings, find_target
 from .export import files_for_tlc
-from .target_options import constant_option, target_options
+from .target_options import constant_option, deadlock_option, target_options
 from .tlc_runner import TlcResult, run_tlc
 from .workers_option import workers_option_with
 
@@ -25,7 +25,7 @@ NOT_REPORTED = "?"
 @target_options
 @constant_option
 @workers_option_with("Number of threads.")
-@click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks.")
+@deadlock_option
 @click.pass_context
 def tlc(
     ctx: click.Context,
@@ -40,15 +40,15 @@ def tlc(
 
     With several workers, TLC's depth varies from run to run. So do its counts if something is violated.
     """
-    found = find_target(target, config, library, Settings(constants))
+    found = find_target(target, config, library, Settings(constants), deadlock=not no_deadlock)
     with tempfile.TemporaryDirectory(prefix="comitia-tlc-") as folder:
         theirs = run_tlc(
             *files_for_tlc(found, Path(folder)),
-            check_deadlock=found.check_deadlock and not no_deadlock,
+            check_deadlock=found.check_deadlock,
             workers=workers,
             library=found.library,
         )
-    ours = run_check(found, Request(workers=workers, options=Options(vacuity=False), no_deadlock=no_deadlock))
+    ours = run_check(found, Request(workers=workers, options=Options(vacuity=False)))
     is_equal = _print_comparison(ours, theirs)
     counts = ("generated", "distinct", "depth", "seconds")
     ctx.meta["report"] = {

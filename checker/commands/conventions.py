@@ -2,6 +2,9 @@
 
 Commands are declared as plain click commands, and `cli.py` passes each through `uniform`. A command that declares no
 `--json` gets one, which writes its exit code and the dictionary that it leaves in `ctx.meta["report"]`.
+
+If a command fails or is interrupted, its JSON and JUnit reports are written here. They include what it has left in
+`ctx.meta["report"]` and `ctx.meta["outcomes"]` so far.
 """
 
 from __future__ import annotations
@@ -10,7 +13,7 @@ import io
 import os
 import sys
 from collections.abc import Iterator
-from contextlib import redirect_stdout
+from contextlib import redirect_stdout, suppress
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +21,9 @@ import click
 
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, did_you_mean
 from ..engine.interrupts import exit_code_of, keeping_interrupts
-from .output import HAS_PRINTED, STANDARD_OUTPUT, require_distinct, require_report, write_json
+from ..results.outcome import Outcome
+from .ci_options import write_ci_reports
+from .output import OWED, STANDARD_OUTPUT, require_distinct, require_report, write_json
 
 WITHOUT_REPORT = ("repl", "explore", "cluster", "node", "lock", "merge", "scenarios", "watch")
 """The commands without `--json`. They are interactive, keep running, or write lines of JSON."""
@@ -125,27 +130,50 @@ class Command(click.Command):
                     formatter.write_dl(records)
 
     def invoke(self, ctx: click.Context) -> None:
-        destination = ctx.params.pop("json_file") if self._adds_json else None
-        if destination is not None:
-            self._require_free(ctx, destination)
-        elif STANDARD_OUTPUT not in (ctx.params.get("json_file"), ctx.params.get("json")):
-            super().invoke(ctx)
-            return
-        HAS_PRINTED.set(False)
-        stream = io.TextIOWrapper(io.BytesIO(), "utf-8", "replace") if destination == STANDARD_OUTPUT else sys.stdout
-        ending: dict[str, object] | None = None
+        OWED.set(frozenset({STANDARD_OUTPUT}))
+        added = ctx.params.pop("json_file") if self._adds_json else None
+        if added is not None:
+            self._require_free(ctx, added)
+        stream = io.TextIOWrapper(io.BytesIO(), "utf-8", "replace") if added == STANDARD_OUTPUT else sys.stdout
+        code = 0
         try:
             with redirect_stdout(stream), keeping_interrupts():
                 super().invoke(ctx)
-            ending = {"exit_code": 0}
-        except (Exception, KeyboardInterrupt) as error:
-            ending = _ending(error)
+        except click.exceptions.Exit as end:
+            code = end.exit_code
+        except click.UsageError:  # wrong use of the command line gives no report
             raise
-        finally:
-            # A command with its own `--json -` may fail before it has printed its report.
-            if ending is not None and (destination is not None or ("error" in ending and not HAS_PRINTED.get())):
-                report = {"exit_code": ending["exit_code"], **ctx.meta.get("report", {}), **ending}
-                write_json(destination or STANDARD_OUTPUT, report)
+        except (Exception, KeyboardInterrupt) as failure:
+            if added is not None:
+                OWED.set(OWED.get() | {added})
+            self._report_failure(ctx, failure, added or ctx.params.get("json_file") or ctx.params.get("json"))
+            raise
+        if added is not None:
+            write_json(added, {"exit_code": code, **ctx.meta.get("report", {})})
+        if code:
+            ctx.exit(code)
+
+    def _report_failure(
+        self, ctx: click.Context, failure: Exception | KeyboardInterrupt, json_file: str | None
+    ) -> None:
+        """Write the reports that a failed or interrupted command still owes.
+
+        A CI server would otherwise find no report, or that of an earlier run, which may have passed.
+        """
+        from ..report.json_report import error_object
+
+        if isinstance(failure, KeyboardInterrupt):
+            text, ending = "interrupted", {"exit_code": exit_code_of(failure)}
+        else:
+            error = as_spec_error(failure)
+            text, ending = str(error), {"exit_code": error.exit_code, "verdict": "error", "error": error_object(error)}
+        with suppress(InputError):  # the user must see the first failure
+            if json_file is not None and json_file in OWED.get():
+                write_json(json_file, {"exit_code": ending["exit_code"], **ctx.meta.get("report", {}), **ending})
+            if (junit_file := ctx.params.get("junit_file")) in OWED.get():
+                name = str(ctx.params.get("target") or self.name)
+                outcomes = [*ctx.meta.get("outcomes", ()), Outcome(name, "error", "error", text, (name, 1))]
+                write_ci_reports(str(self.name), outcomes, junit_file, github=False)
 
     def _require_free(self, ctx: click.Context, destination: str) -> None:
         """Check that the report would replace neither a file of the user nor another output of the command."""
@@ -153,17 +181,3 @@ class Command(click.Command):
         for name, value in ctx.params.items():
             if isinstance(value, Path) or name in ("out", "html_file"):
                 require_distinct([destination, value])
-
-
-def _ending(error: Exception | KeyboardInterrupt) -> dict[str, object] | None:
-    """Describe how a command ended. Return None for wrong use of the command line, which gives no report."""
-    from ..report.json_report import error_object
-
-    if isinstance(error, click.UsageError):
-        return None
-    if isinstance(error, KeyboardInterrupt):
-        return {"exit_code": exit_code_of(error)}
-    if isinstance(error, click.exceptions.Exit):
-        return {"exit_code": error.exit_code}
-    failure = as_spec_error(error)
-    return {"exit_code": failure.exit_code, "verdict": "error", "error": error_object(failure)}

@@ -22,24 +22,23 @@ from ...model.build import build_problem, lacks_default_value
 from ...model.config import Assignment, Expression, ModelConfig, Replacement, read_config
 from ...model.diagnostics import InputError, UnsupportedError
 from ...model.modules.library import SUFFIX
-from ...model.modules.loader import load_module
 from ...model.pluscal.algorithm import DEFAULT_VALUE
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.operators import FALLBACK
-from ...model.source import Span
+from ...model.source import Source, Span
 from ...model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
 from ...model.syntax.words import KEYWORDS
 from ...model.values import cardinality, is_set, model_value, show
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
 from ..targets.catalog import Settings, Target, find_target
-from ..targets.loading import configuration, is_plain
+from ..targets.loading import configuration, is_plain, load_root_module
 from ..targets.settings import expressions
 from .module_copies import module_copies
 from .output import write_files
 from .proof_libraries import PROOF_LIBRARIES, stand_in
-from .target_options import constant_option, target_options
+from .target_options import constant_option, deadlock_option, target_options
 
 BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")
 IDENTIFIER = re.compile(IDENTIFIER_PATTERN)
@@ -58,8 +57,11 @@ class Export:
 
 def exported(target: Target) -> Export:
     """Return the files that `comitia export` writes for a target. Raise SpecError if the model cannot be loaded."""
-    module = load_module(target.module, target.library)
+    module = load_root_module(target)
     config = read_config(configuration(target, module))
+    if not target.check_deadlock and config.check_deadlock_span is not None:
+        text = config.source.edited([(config.check_deadlock_span, "FALSE")])
+        config = read_config(Source(config.source.name, text, config.source.path))
     problem = build_problem(module, config)
     writer = _Writer(problem, config)
     text = writer.configuration()
@@ -379,6 +381,7 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
 @click.command(name="export", short_help="Write a model in the form that TLC reads.")
 @target_options
 @constant_option
+@deadlock_option
 @click.option(
     "--out",
     "--output",
@@ -389,14 +392,19 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
     help="The folder to write to. It is created if it does not exist.",
 )
 def export(
-    target: str, config: Path | None, library: tuple[Path, ...], constants: tuple[str, ...], output: Path
+    target: str,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    no_deadlock: bool,
+    output: Path,
 ) -> None:
     """Write TARGET, a .tla file or a name from `comitia list`, as a configuration and an MC module for TLC.
 
     Constants that a configuration of TLC cannot hold (negative numbers, tuples, ranges, expressions) become
     definitions of the MC module. CHECK_DEADLOCK, ALIAS and POSTCONDITION need a TLC of 2021 or later.
     """
-    found = find_target(target, config, library, Settings(constants))
+    found = find_target(target, config, library, Settings(constants), deadlock=not no_deadlock)
     result = exported(found)
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)

@@ -23,7 +23,7 @@ import click
 from ...model.diagnostics import InputError, did_you_mean
 from ..engine.notices import warn
 from ..report.summary import NOTHING_VIOLATED, Summary
-from ..targets.catalog import CatalogModel, Suite, bundled_protocols, find_suite, find_target
+from ..targets.catalog import CatalogModel, Suite, Target, bundled_protocols, find_suite, find_target
 from ..targets.seeded_bugs import dropped_guards, seeded_bugs, twin
 from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_output, require_report, write_json, write_output
@@ -177,7 +177,10 @@ def kills(
     leads to a violation. Otherwise it is 1.
     """
 
-    def lead(checks: Checks) -> int:
+    def lead(run: Checks) -> int:
+        def checks(targets: Iterable[Target]) -> Iterator[Summary]:
+            return run(map(Target.without_deadlock, targets) if given["no_deadlock"] else targets)
+
         if not constants:
             if not any(model.bug or SEEDED.search(model.name) for model in _suite(target).models):
                 raise InputError(f"{target} has no seeded bug", hint="such a model has the field `bug`")

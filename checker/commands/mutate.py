@@ -16,7 +16,7 @@ from ..mutation.trial import GROWTH, LEAST_STATES, Resources
 from ..report.progress import ProgressBar
 from .conventions import json_option
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
-from .target_options import library_option
+from .target_options import deadlock_option, library_option
 from .workers_option import workers_option_with
 
 POSITIVE = click.IntRange(min=1)
@@ -47,6 +47,7 @@ POSITIVE = click.IntRange(min=1)
     f"[default: {GROWTH} times the model's own, at least {LEAST_STATES}]",
 )
 @library_option
+@deadlock_option
 @click.option("--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine to use.")
 @workers_option_with("Number of mutants to check at a time.", AUTO)
 @json_option
@@ -60,6 +61,7 @@ def mutate(
     only: tuple[str, ...],
     budget: int | None,
     library: tuple[Path, ...],
+    no_deadlock: bool,
     engine: str,
     workers: int,
     json_file: str | None,
@@ -87,6 +89,7 @@ def mutate(
             Selection(module, sample, seed, only),
             Resources(engine, workers, budget),
             lambda share, model, killed: bar.show(share, f"{killed} killed, checking {model}"),
+            deadlock=not no_deadlock,
         )
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)

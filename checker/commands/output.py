@@ -22,8 +22,8 @@ RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", "
 """The suffixes of traces, histories, logs and mappings."""
 REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
 """Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
-HAS_PRINTED = ContextVar("has_printed", default=False)
-"""True once `write_output` has written to standard output."""
+OWED = ContextVar("owed", default=frozenset[str]())
+"""The outputs of the running command that may be written, and have not been. `-` stands for standard output."""
 
 
 def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = (), *, is_edit: bool = False) -> None:
@@ -38,6 +38,7 @@ def require_output(destination: str | Path | None, inputs: Iterable[str | Path] 
             require_writable(path)
             if (is_source(path) and not is_edit) or is_protected(path) or any(_is_same(path, one) for one in inputs):
                 raise InputError(f"will not overwrite {destination}, which is an input file")
+        OWED.set(OWED.get() | {str(destination)})
 
 
 def require_report(
@@ -58,6 +59,7 @@ def require_report(
     if has_any_name or destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
         with naming_errors(destination), open(destination, "rb") as file:
             if not re.match(REPORT_START, file.read(1024)):
+                OWED.set(OWED.get() - {destination})
                 raise InputError(
                     f"will not overwrite {destination}, which looks like an input file",
                     hint="the option takes the name of the report; put one after it, or delete this file",
@@ -101,8 +103,8 @@ def write_output(destination: str | Path, texts: Iterable[str], *, is_edit: bool
 
     With `is_edit`, the file is the user's own: it is neither copied nor marked as an output.
     """
+    OWED.set(OWED.get() - {str(destination)})
     if destination == STANDARD_OUTPUT:
-        HAS_PRINTED.set(True)
         sys.stdout.writelines(text.encode(errors="backslashreplace").decode() for text in texts)
         sys.stdout.flush()
         return

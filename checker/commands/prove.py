@@ -10,12 +10,10 @@ from typing import Any
 
 import click
 
-from ...model.diagnostics import SpecError
 from ..engine.interface import Interruption
 from ..engine.interrupts import STOP_REQUESTS
 from ..engine.notices import warn
 from ..engine.workers import AUTO
-from ..report.json_report import error_object
 from ..report.progress import ProgressBar
 from ..report.proof import print_proof, proof_object
 from ..targets.catalog import Settings, find_target
@@ -60,17 +58,12 @@ json_option = single_option(
 
 @contextmanager
 def _proving(target: str, config: Path | None, json_file: str | None) -> Iterator[None]:
-    """Check the JSON file, make the block interruptible, and write an error of the model to that file."""
+    """Check the JSON file, and make the block interruptible."""
     if json_file is not None:
         protect_named_files(target)
         require_output(json_file, [config] if config else [])
-    try:
-        with STOP_REQUESTS.stopping(Interruption()):
-            yield
-    except SpecError as error:
-        if json_file is not None:
-            write_json(json_file, {"verdict": "error", "error": error_object(error)})
-        raise
+    with STOP_REQUESTS.stopping(Interruption()):
+        yield
 
 
 @prove.command(short_help="Prove that an invariant is inductive.")

@@ -65,15 +65,15 @@ def sweep(
 
     def lead(checks: Checks) -> int:
         protect_named_files(target)
+        require_distinct([json_file, junit_file])
         require_output(json_file)
         require_output(junit_file)
-        require_distinct([json_file, junit_file])
         settings = (settings_of(values, given) for values in variants)
-        results = checks(find_target(target, config, library, one) for one in settings)
-        code, done = _report(target, variants, results, until, expect, json_file)
-        wanted = expect or NO_VIOLATION
-        outcomes = (_outcome(target, values, one, wanted) for values, one in zip(variants, done, strict=False))
-        write_ci_reports("sweep", outcomes, junit_file, github if code else bool(github))
+        results = checks(
+            find_target(target, config, library, one, deadlock=not given["no_deadlock"]) for one in settings
+        )
+        code = _report(target, variants, results, until, expect, json_file)
+        write_ci_reports("sweep", ctx.meta["outcomes"], junit_file, github if code else bool(github))
         return code
 
     ctx.exit(run_checks(lead, request, given["stop_after"], is_distributed=given["distributed"]))
@@ -86,11 +86,14 @@ def _report(
     until: str | None,
     expect: str | None,
     json_file: str | None,
-) -> tuple[int, list[Summary]]:
-    """Print each result as it arrives, and return the exit code with the results."""
+) -> int:
+    """Print each result as it arrives, and return the exit code."""
     names = list(variants[0])
     widths = [max(len(name), *(len(one[name]) for one in variants)) for name in names] + [10, 24, 12, 6, 8]
     rows: list[dict[str, Any]] = []
+    outcomes: list[Outcome] = []
+    report: dict[str, object] = {"target": target, "results": rows}
+    click.get_current_context().meta.update(report=report, outcomes=outcomes)  # for the reports after an interrupt
     if json_file != STANDARD_OUTPUT:
         click.echo(table_line([*names, *HEADINGS], widths))
     is_found, code, done = False, 0, list[Summary]()
@@ -101,6 +104,7 @@ def _report(
                 warn(warning)
         done.append(result)
         rows.append({"constants": values, **result.data})
+        outcomes.append(_outcome(target, values, result, expect or NO_VIOLATION))
         if json_file != STANDARD_OUTPUT:
             cells = [
                 f"{cell:,}" if isinstance(cell, int) else "" if cell is None else str(cell) for cell in columns.values()
@@ -117,10 +121,10 @@ def _report(
         fixed = {name: text for name, text in checked.constants.items() if name not in names}
         click.echo("\n".join(checked_lines(replace(checked, constants=fixed))), err=True)
     if json_file is not None:
-        write_json(json_file, {"target": target, "results": rows})
+        write_json(json_file, report)
     if until is not None:
         code = 0 if is_found else code or exit_codes.REFUTED
-    return code, done
+    return code
 
 
 def _outcome(target: str, values: dict[str, str], result: Summary, expect: str) -> Outcome:

@@ -90,6 +90,7 @@ def cinit_option(command: click.decorators.FC) -> click.decorators.FC:
 invariant_option = click.option(
     "--invariant", "invariants", multiple=True, metavar="EXPR", help="Check this invariant too. May be repeated."
 )
+deadlock_option = click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks.")
 retranslate_option = click.option(
     "--retranslate", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file."
 )

@@ -30,8 +30,15 @@ Checks = Callable[[Iterable[Target]], Iterator[Summary]]
 
 def run_checks(lead: Callable[[Checks], int], request: Request, seconds: float | None, *, is_distributed: bool) -> int:
     """Call `lead` with a function that checks models, and return its exit code. Of several ranks, only rank 0 does."""
-    if not is_distributed:
+    try:
+        if is_distributed:
+            return _run_on_ranks(lead, request)
         return lead(lambda targets: (_reported(_check_within(target, request, seconds)) for target in targets))
+    except Interrupted:  # this holds a search's partial result, and not the signal that stopped it
+        raise Stopped(STOP_REQUESTS.exit_code) if STOP_REQUESTS.exit_code else KeyboardInterrupt() from None
+
+
+def _run_on_ranks(lead: Callable[[Checks], int], request: Request) -> int:
     from ..compiled.external.farm import Farm
     from ..compiled.external.mpi import World
 

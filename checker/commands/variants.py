@@ -13,7 +13,7 @@ from ..api import ENGINES, Request
 from ..engine.interface import Limits, Options
 from ..targets.catalog import CONSTANT, Settings, assignment
 from .check_options import SCALING, Amount, parse_simulation, parse_spill, require_compatible, simulation_options
-from .target_options import retranslate_option
+from .target_options import deadlock_option, retranslate_option
 from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
@@ -89,7 +89,7 @@ def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
                 help="Stop each check after this time.",
             ),
             retranslate_option,
-            click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks."),
+            deadlock_option,
             simulation_options,
         )
     ):
@@ -105,12 +105,4 @@ def parse_request(given: dict[str, Any], *, vacuity: bool = False) -> Request:
     simulation = parse_simulation(given)
     limits = Limits(given["max_states"])
     options = Options(vacuity=vacuity, all_warnings=True, memory_bytes=given["memory"], spill=parse_spill(given))
-    return Request(
-        given["engine"],
-        given["workers"],
-        limits,
-        options,
-        simulation,
-        given["no_deadlock"],
-        seed=given["seed"],
-    )
+    return Request(given["engine"], given["workers"], limits, options, simulation, seed=given["seed"])

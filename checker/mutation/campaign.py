@@ -39,9 +39,13 @@ def run_campaign(
     selection: Selection,
     resources: Resources,
     progress: Progress = lambda *_: None,
+    *,
+    deadlock: bool = True,
 ) -> MutationResult:
     """Check mutants. Raise SpecError if the input is invalid, or if no model can be used."""
     models = find_models(targets, library)
+    if not deadlock:
+        models = [one._replace(target=one.target.without_deadlock()) for one in models]
     names = action_modules(models[0].target) if selection.module is None else [selection.module]
     module = find_module([one.target for one in models], names[0])
     path = module.sources[0].path

@@ -251,6 +251,11 @@ class Target(Struct, eq=True):
     proof: CatalogProof | None = None
     data_folder: Path | None = None
     """The folder of the data files, if `module` was generated somewhere else."""
+    jars: tuple[Path, ...] = ()
+    """The entries of Java's class path that are no folders, apart from those in `$CLASSPATH`."""
+
+    def without_deadlock(self) -> Target:
+        return replace(self, check_deadlock=False)
 
     @property
     def expected_warnings(self) -> Counter[Topic]:
@@ -421,13 +426,21 @@ def find_target(
     settings: Settings = NO_SETTINGS,
     *,
     simulates: bool = False,
+    deadlock: bool = True,
 ) -> Target:
     """Find the model that a user names: a suite, one of its models or proofs, a .tla file, or a Toolbox model.
 
     Without `config`, a file's configuration is the .cfg file of the same name, or else the one embedded in the file.
     Raise InputError if the model or `config` does not exist, or if a Toolbox model asks for a simulation and
-    `simulates` is false.
+    `simulates` is false. If `deadlock` is false, deadlocks are not reported, whatever the model says.
     """
+    target = _named_target(text, config, library, settings, simulates)
+    return target if deadlock else target.without_deadlock()
+
+
+def _named_target(
+    text: str, config: Path | None, library: tuple[Path, ...], settings: Settings, simulates: bool
+) -> Target:
     path = Path(text)
     if path.suffix == TOOLBOX_SUFFIX:
         if config is not None:

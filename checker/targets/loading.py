@@ -23,7 +23,6 @@ def load_problem(target: Target) -> Problem:
     """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
     with gc_paused():
         module = load_root_module(target)
-        refuse_java_classes(module, target.library)
         try:
             text = configuration(target, module)
             problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
@@ -37,8 +36,9 @@ def load_problem(target: Target) -> Problem:
     problem.entry = None if target.model is None else target.model.name
     if "Termination" in module.definitions and problem.next is not None:
         problem.warnings += _termination_warnings(problem, text)
-    if target.model is not None and target.model.root == specs_folder() and target == target.model.target():
-        problem.bundled = (target.model.name, target.model.generated)
+    model = target.model
+    if model and model.root == specs_folder() and target.without_deadlock() == model.target().without_deadlock():
+        problem.bundled = (model.name, model.generated)
     if not target.check_deadlock:
         problem.check_deadlock = False
     return problem
@@ -88,7 +88,7 @@ def load_root_module(target: Target) -> ResolvedModule:
     """Load the module of a target. If it uses a model value of the configuration as a name, say so in the error."""
     extends = [text.partition("!")[0] for text in target.settings.postconditions]
     try:
-        return load_module(
+        module = load_module(
             target.module, target.library, prefers_algorithm=target.settings.retranslates, extends=extends
         )
     except SemanticError as error:
@@ -101,6 +101,8 @@ def load_root_module(target: Target) -> ResolvedModule:
                     f"and add `{one.name} = {one.name}` there"
                 )
         raise
+    refuse_java_classes(module, (*target.library, *target.jars))
+    return module
 
 
 def model_values_of(target: Target) -> list[str]:

@@ -189,3 +189,13 @@ def test_pytest_shows_the_report_of_a_failed_assertion():
     Path("test_gate.py").write_text(f"import comitia\n{tests}")
     done = subprocess.run([sys.executable, "-m", "pytest"], capture_output=True, text=True, check=False)
     assert done.stdout.count("\n  2  Enter(a)") == 2
+
+
+def test_the_repl_names_the_constraint_that_excludes_an_action():
+    Path("Cut.tla").write_text(
+        "---- MODULE Cut ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nUp(n) == n = 2 /\\ x' = n\n"
+        "Next == \\E n \\in 1..2 : Up(n)\nLow == x < 2\n====\n"
+    )
+    Path("Cut.cfg").write_text("INIT Init NEXT Next CONSTRAINT Low")
+    text = run("repl Cut.tla", ":why Up\nquit").stdout
+    assert "Up is enabled, but each of its steps violates the constraint Low" in text and "FALSE" not in text

@@ -94,3 +94,31 @@ def test_a_java_class_in_a_jar_is_refused(classes, is_refused, capfd, monkeypatc
 def test_a_definition_below_the_end_of_the_module_is_pointed_out():
     write("Books.cfg", "INIT Init NEXT Next INVARIANT Small")
     assert "Books.tla:9 defines it below the line `====`" in " ".join(run("check Books.tla").output.split())
+
+
+@pytest.mark.parametrize("class_path", ["classes", "lib/*"])
+@pytest.mark.parametrize(("module", "is_refused"), [("Ledger", True), ("Ledgers", False)])
+def test_an_annotated_java_class_is_refused(class_path, module, is_refused):
+    annotated = f"\x01\x00\x20Ltlc2/overrides/TLAPlusOperator;\x01\x00{chr(len(module))}{module}"
+    Path("lib").mkdir()
+    with zipfile.ZipFile("lib/my.jar", "w") as jar:
+        for name, text in (("TLCOverrides", ""), ("Fast", annotated)):
+            jar.writestr(f"tlc2/overrides/{name}.class", text)
+            write(f"classes/tlc2/overrides/{name}.class", text)
+    assert ("Fast.class" in run("check Books.tla", CLASSPATH=class_path).output) == is_refused
+
+
+def test_an_export_does_not_silently_lose_a_java_class():
+    write("Ledger.class")
+    assert "cannot run Java" in run("export Books.tla --out out").output
+
+
+@pytest.mark.parametrize("line", ["check", "sweep", "mutate --workers 1 --count 1"])
+def test_the_deadlock_option_overrides_the_configuration(line):
+    write("Books.tla", FILES["Books.tla"].replace("x' = (x + 1) % 4", r"x < 2 /\ x' = x + 1"))
+    write("Books.cfg", FILES["Books.cfg"] + " CHECK_DEADLOCK TRUE")
+    assert "deadlock" in run(f"{line} Books.tla").output.lower()
+    result = run(f"{line} Books.tla --no-deadlock --json -")
+    assert "error" not in result.stderr and '"verdict": "deadlock"' not in result.stdout and result.exit_code in (0, 1)
+    run("export Books.tla --no-deadlock --out out")
+    assert "CHECK_DEADLOCK FALSE" in next(Path("out").glob("*.cfg")).read_text()

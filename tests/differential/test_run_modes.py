@@ -61,7 +61,7 @@ def tlc_output(folder: Path, module: Path, *options: str) -> str:
 
 
 def ours(module: Path, options: Options) -> CheckResult:
-    return run_check(find_target(str(module)), Request("interpreted", options=options, no_deadlock=True))
+    return run_check(find_target(str(module), deadlock=False), Request("interpreted", options=options))
 
 
 def models() -> list[Path]:

@@ -33,7 +33,6 @@ from ...engine.interrupts import STOP_REQUESTS
 from ...engine.notices import listening
 from ...results.check_result import CheckResult, Counterexample, StateGraph, Stats, Verdict
 from ...targets.catalog import Settings, Target, find_target
-from ...targets.java_classes import refuse_java_classes
 from ..output import (
     naming_errors,
     protect_named_files,
@@ -179,6 +178,10 @@ class Check:
     # --- before the search --------------------------------------------------------------------------------------------
 
     def _target(self) -> Target:
+        target = replace(self._named_target(), jars=self._jvm.jars)
+        return target.without_deadlock() if self._flags.ignores_deadlock else target
+
+    def _named_target(self) -> Target:
         flags, spec = self._flags, self._spec
         settings = Settings(invariants=tuple(flags.invariants), postconditions=tuple(flags.postconditions))
         if spec.suffix == ".launch":
@@ -238,7 +241,6 @@ class Check:
             flags.workers,
             options=options,
             simulation=simulation,
-            no_deadlock=flags.ignores_deadlock,
             seed=flags.seed and flags.seed & SEED_BITS,
         )
 
@@ -296,7 +298,6 @@ class Check:
             self._warn(warning)
         for path in filter(None, (source.path for source in problem.module.sources)):
             protect(path)  # it may be the file of an earlier `-dumpTrace`
-        refuse_java_classes(problem.module, self._jvm.jars)
         if self._trace is not None:
             self._trace.bind(problem)
         self.output.message(Code.COMPUTING_INITIAL, "Computing initial states...")

@@ -108,7 +108,7 @@ def split_jvm_options(arguments: Sequence[str]) -> tuple[Jvm, list[str]]:
             name, _, properties[name] = option[2:].partition("=")
     properties |= _environment_properties("_JAVA_OPTIONS")
     entries = [*properties.get("TLA-Library", "").split(os.pathsep), *class_path.split(os.pathsep)]
-    jars = tuple(Path(entry) for entry in entries if entry.endswith(".jar"))
+    jars = tuple(Path(entry) for entry in entries if entry.endswith((".jar", "*")))
     return Jvm(properties, tuple(Path(entry) for entry in entries if os.path.isdir(entry)), jars), rest
 
 
