@@ -246,7 +246,7 @@ def test_a_false_implication_is_shown_above_its_sides(tmp_path):
     body = "VARIABLE x\nInit == x = 1\nNext == x' = x\nInv == x > 0 => x > 5"
     text, _ = run(tmp_path, body, "INIT Init NEXT Next INVARIANT Inv")
     lines = [line.rpartition("  ")[0] for line in text.splitlines() if "TRUE " in line or "FALSE " in line]
-    assert lines[-3:] == ["  FALSE x > 0 => x > 5", "    TRUE  x > 0", "    FALSE x > 5"]
+    assert lines[-3:] == ["    FALSE x > 0 => x > 5", "      TRUE  x > 0", "      FALSE x > 5"]
 
 
 def test_only_the_closest_disabled_fair_actions_show_their_guards(tmp_path):
