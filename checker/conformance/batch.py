@@ -238,7 +238,7 @@ class Judge:
             )
         self._searched = result, searches[-1]
         judgement = self._judgement(path, result)
-        if self.continues and result.rule is not None:
+        if self.continues and result.waivable is not None:
             judgement = self._continued(judgement, validator, run, result)
         if self.mutations and result.verdict is Verdict.CONFORMS:
             judgement.data["mutations"] = mutation_score(validator, joined(iter(run)), self.mutations)
@@ -247,15 +247,15 @@ class Judge:
     def _continued(self, judgement: Judgement, validator: Validator, run: Run, result: Result) -> Judgement:
         """Waive each broken rule in turn and replay the run again, until it ends or fails for another reason."""
         texts, broken = [judgement.text], judgement.data["broken"]
-        while result.verdict is Verdict.DOES_NOT_CONFORM and result.rule is not None:
-            if result.rule in (*validator.mapping.waivers, *validator.mapping.unwaivable):
-                texts.append(f"  {result.rule} cannot be waived, so the rest of the run is not checked.")
+        while result.verdict is Verdict.DOES_NOT_CONFORM and (name := result.waivable) is not None:
+            if name in (*validator.mapping.waivers, *validator.mapping.unwaivable):
+                texts.append(f"  {name} cannot be waived, so the rest of the run is not checked.")
                 break
-            key = (validator, result.rule or "")
-            validator = self._lenient.get(key) or self._lenient.setdefault(key, validator.waiving({key[1]: ""}))
+            key = (validator, name)
+            validator = self._lenient.get(key) or self._lenient.setdefault(key, validator.waiving({name: ""}))
             result = validator.validate(run)
             broken += broken_objects(result)
-            texts.append(continued_report(result, key[1]))
+            texts.append(continued_report(result, name))
         return replace(judgement, text="\n\n".join(texts))
 
     def _followed(self, path: Path) -> Judgement:

@@ -147,6 +147,12 @@ class Result:
         return self.refusals[0].rule if self.refusals else None
 
     @property
+    def waivable(self) -> str | None:
+        """Return the name of the rule or invariant that the run breaks, if there is one."""
+        violation = self.violation
+        return violation.invariant if violation is not None and violation.kind == "invariant" else self.rule
+
+    @property
     def refused(self) -> Event | None:
         """Return the event that no behaviour matches, or None if all events match."""
         if self.violation is not None:

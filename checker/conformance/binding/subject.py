@@ -191,7 +191,7 @@ class Subject(OpenModel):
         self._occurrences: dict[tuple[ir.Definition | None, Given, Rules], list[Occurrence]] = {}
         self.labels = read_labels(module)
         self.waived = frozenset(mapping.waivers)
-        self._check_waivers()
+        self.waived_invariants = self._waived_invariants()
         self._stricter: dict[tuple[ir.Definition | None, Given, Rules], Successors] = {}
         self._met: dict[tuple[ir.Definition | None, Given], Rules] = {}
         self._at_end = {name: self._predicate(name, trace) for name in mapping.at_end}
@@ -285,21 +285,23 @@ class Subject(OpenModel):
             raise MappingError(message, self.mapping.place(name), expected="a definition without parameters or primes")
         return definition
 
-    def _check_waivers(self) -> None:
+    def _waived_invariants(self) -> Rules:
+        """Return the waived names that are invariants, and no rules. Raises MappingError if one is neither."""
         mapping = self.mapping
         rules = self._guards(None, ()) if self.waived or mapping.unwaivable else ()
         for name in sorted(self.waived.intersection(mapping.unwaivable)):
             reason = "without it, the specification's state would differ from the system's"
             raise MappingError(f"`{name}` cannot be waived: {reason}", mapping.place(name))
-        for name in sorted(self.waived.intersection((*mapping.invariants, *mapping.properties)).difference(rules)):
-            raise MappingError(f"`{name}` cannot be waived: invariants and properties are always checked")
-        for name in sorted(self.waived.union(mapping.unwaivable).difference(rules)):
+        for name in sorted(self.waived.intersection(mapping.properties).difference(rules)):
+            raise MappingError(f"`{name}` cannot be waived: properties are always checked")
+        for name in sorted(self.waived.union(mapping.unwaivable).difference(rules, mapping.invariants)):
             raise MappingError(
                 f"`{name}` cannot be waived: it is no rule of {self.module.name}",
                 self.mapping.place(name),
                 expected="a definition without primes that an action uses as a guard, as a report names it",
-                hint=did_you_mean(name, rules),
+                hint=did_you_mean(name, (*rules, *mapping.invariants)),
             )
+        return self.waived.difference(rules)
 
     def _check_fixed(self, name: str, value: Value, place: Span) -> None:
         """Raise TraceError if the trace and the mapping give different values to the constant `name`."""

@@ -304,6 +304,8 @@ class Invariants:
         self.all = [
             Invariant(item.name, item.expr, list(self._parts(item.expr, (), [()]))) for item in problem.invariants
         ]
+        self._binding = [one for one in self.all if one.name not in subject.waived_invariants]
+        self._waived = [one for one in self.all if one.name in subject.waived_invariants]
         initial = [] if subject.mapping.begins_anywhere else problem.initial_properties
         self._initial = [(item, program.compile_test(item.expr)) for item in initial]
         self._steps = [(item, program.compile_test(item.expr, action=True)) for item in problem.action_properties]
@@ -316,7 +318,7 @@ class Invariants:
 
         `before` is None for an initial state. Raises SpecError if evaluation fails.
         """
-        for invariant in self.all:
+        for invariant in self.all if before is None else self._binding:
             if not self.holds(invariant, state):
                 return "invariant", invariant.name
         states = (state,) if before is None else (before, state)
@@ -330,6 +332,10 @@ class Invariants:
         if self.subject.monitor is not None and (name := self.subject.monitor.false_in(state)):
             return "property", name
         return None
+
+    def waivers_needed(self, before: State, state: State) -> list[str]:
+        """Return the waived invariants that become false in a step. They must still hold in an initial state."""
+        return [one.name for one in self._waived if not self.holds(one, state) and self.holds(one, before)]
 
     def holds(self, invariant: Invariant, state: State) -> bool:
         try:

@@ -422,10 +422,11 @@ class Search:
         yield from later
 
     def waivers_needed(self, before: State, steps: list[Taken]) -> list[str]:
-        """Return the waived rules that the steps of one event break."""
+        """Return the waived rules and invariants that the steps of one event break."""
         found: list[str] = []
         for taken in steps if self.subject.waived else ():
             found += self.subject.waivers_needed(taken.step, before, taken.state)
+            found += self.invariants.waivers_needed(before, taken.state) if self.invariants else ()
             before = taken.state
         return list(dict.fromkeys(found))
 

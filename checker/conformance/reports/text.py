@@ -62,7 +62,7 @@ def continued_report(result: Result, rule: str) -> str:
     lines = list(_lines(replace(result, waivers={})))
     if result.rule is not None and result.verdict is Verdict.DOES_NOT_CONFORM:
         lines = lines[: lines.index("")]
-    else:
+    elif result.waivable is None:
         lines += ["", f"{INDENT}No waiver leads past this, so the rest of the run is not checked."]
     return "\n".join(map(printable, (f"{INDENT}Without {rule}, the run goes on until:", *lines)))
 

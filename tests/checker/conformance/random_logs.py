@@ -90,10 +90,15 @@ class Setup:
 
     # --- the reference ------------------------------------------------------------------------------------------------
 
-    def is_valid(self, state: State) -> bool:
+    @property
+    def waived_invariants(self) -> list[int]:
+        return self.invariants[: len(self.waived) // 2]
+
+    def is_valid(self, state: State, *, is_initial: bool = False) -> bool:
         if state.was_two and state.x == 0:
             return False
-        return all(INVARIANTS[number][1](state) for number in self.invariants)
+        binding = (number for number in self.invariants if is_initial or number not in self.waived_invariants)
+        return all(INVARIANTS[number][1](state) for number in binding)
 
     def steps(self, action: str, state: State, nodes: tuple[int, ...], values: list[int], checked: bool) -> set[State]:
         successors = partial(self.spec.successors, action, state, is_waived=action in self.waived)
@@ -137,7 +142,8 @@ class Setup:
         indices = range(len(lines))
         needs = [{one for one in indices if self.precedes(lines, one, other)} for other in indices]
         gaps, totals = (tuple(budget[kind] for budget in self.silent.values()) for kind in (0, 1))
-        layer = {(frozenset[int](), state, gaps, totals) for state in self.spec.initial if self.is_valid(state)}
+        initial = (state for state in self.spec.initial if self.is_valid(state, is_initial=True))
+        layer = {(frozenset[int](), state, gaps, totals) for state in initial}
         visited, has_match = 0, False
         while layer:
             visited += len(layer)
@@ -175,6 +181,7 @@ class Setup:
             "defaults = { val = 0, now = 0 }" if self.omits_zeros else "",
             "[waivers]",
             *(f'May{name} = "known"' for name in self.waived),
+            *(f'Inv{number} = "known"' for number in self.waived_invariants),
             "[silent]",
             *(f"{name} = {{ gap = {gap}, total = {total} }}" for name, (gap, total) in self.silent.items()),
         ]

@@ -114,12 +114,13 @@ def test_a_hint_must_repair_the_run_for_a_good_distance():
 
 @pytest.mark.parametrize("mode", ["whole", "segments", "follow"])
 def test_each_use_of_a_waiver_is_counted(mode, monkeypatch):
-    path = written(f"{OVERDRAWN}; bob pay 1; bob take 1; ann take 1; ann pay 9", WAIVER)
+    debts = "ann take 30; bob pay 1; ann pay 30; ann take 30"
+    path = written(f"{OVERDRAWN}; bob pay 1; bob take 1; ann take 1; ann pay 9; {debts}", WAIVER + 'SmallDebts = "x"')
     with short_segments(1 if mode == "segments" else 1000), path.open() as file:
         monkeypatch.setattr("sys.stdin", file)
         result = Judge("Bank.tla").follow(Path("-")) if mode == "follow" else Judge("Bank.tla")(path)
-    (use,) = result.data["waived"]
-    assert (result.exit_code, use["uses"], use["first"]["line"]) == (0, 2, 4), result.text
+    uses = [(use["uses"], use["first"]["line"]) for use in result.data["waived"]]
+    assert (result.exit_code, uses) == (0, [(4, 4), (2, 9)]), result.text
     assert "conforms with waivers" in result.title and "do not cover" in result.text
 
 
@@ -142,8 +143,8 @@ def test_an_order_without_a_waiver_is_preferred():
     assert (result.exit_code, result.data["waived"][0]["uses"]) == (0, 0), result.text
 
 
-@pytest.mark.parametrize("name", ["NoOverdraf", "Take", "SmallDebts"])
-def test_only_a_guard_can_be_waived(name):
+@pytest.mark.parametrize("name", ["NoOverdraf", "Take", "InBusiness"])
+def test_only_a_guard_or_an_invariant_can_be_waived(name):
     result = comitia.validate(written(OVERDRAWN), "Bank.tla", waivers={name: "x"})
     assert result.exit_code == 2 and "cannot be waived" in result.report
 
