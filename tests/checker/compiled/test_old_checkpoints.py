@@ -81,10 +81,16 @@ def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
-    ("model", "text"),
-    [("paxos", "22,844 states generated, 2,544 distinct"), ("paxos --constant DroppedGuards={}", "another spec")],
+    ("file", "model", "text"),
+    [
+        ("3-bundled-paxos", "paxos", "22,844 states generated, 2,544 distinct"),
+        ("3-bundled-paxos", "paxos --constant DroppedGuards={}", "another spec"),
+        ("4-bundled-raft", "raft/calm", "2,094 states generated, 306 distinct"),
+    ],
 )
-def test_a_bundled_model_resumes_although_its_text_has_changed(model: str, text: str, tmp_path: Path) -> None:
-    (tmp_path / FILE).write_bytes((FILES / "format-3-bundled-paxos.checkpoint").read_bytes())
+def test_a_bundled_model_resumes_although_its_text_has_changed(
+    file: str, model: str, text: str, tmp_path: Path
+) -> None:
+    (tmp_path / FILE).write_bytes((FILES / f"format-{file}.checkpoint").read_bytes())
     output = CliRunner().invoke(main, ["check", *model.split(), "--engine=interpreted", f"--resume={tmp_path}"]).output
     assert text in output and "starts again" not in output, output

@@ -39,7 +39,14 @@ def reference(setup, lines):
 def test_the_cache_reaches_the_states_of_the_reference(seed, tmp_path, monkeypatch):
     random = Random(seed)
     spec = random_spec(random)
-    plain = {"silent": {}, "invariants": [], "properties": [], "stays": False, "is_folder": False, "has_subfolders": False}
+    plain = {
+        "silent": {},
+        "invariants": [],
+        "properties": [],
+        "stays": False,
+        "is_folder": False,
+        "has_subfolders": False,
+    }
     observed = {event: random.choice(OBSERVED) for event in EVENTS}
     setup = replace(random_setup(random, spec), **plain, observed=observed, format="json", order="nodes")
     lines = [line | {"ts": 0, "vc": (0, 0)} for line in islice(_walk(random, setup), 10)]
