@@ -154,6 +154,11 @@ class TraceError(SpecError):
     exit_code = exit_codes.UNUSABLE
 
 
+def quantity(count: int, noun: str) -> str:
+    """Return "1 run" or "3 runs", for a noun whose plural ends in s."""
+    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
+
+
 def did_you_mean(name: str, known: Iterable[str]) -> str | None:
     """Return a hint with the known name that is most similar to `name`, or None if none is similar."""
     import difflib  # slow to import

@@ -49,8 +49,11 @@ def events_of(problem: Problem, whole: Collection[str]) -> list[Branch]:
     splitter = _Splitter(problem, for_events=True, whole=whole)
     first = branches = splitter.split(root)
     # A model with a single action would have a single event. Look for several actions behind the guards of that one.
-    while len(names := {branch.names[:1] for branch in branches}) == 1 and not splitter.opened >= set(*names):
-        splitter.opened.update(*names)
+    while len(names := {branch.names[:1] for branch in branches}) == 1:
+        (only,) = names
+        if splitter.opened.issuperset(only):
+            break
+        splitter.opened.update(only)
         branches = splitter.split(root)
     return branches if len({branch.names for branch in branches}) > 1 else first
 
@@ -81,6 +84,12 @@ def _unnamed(problem: Problem, relation: ir.Expr) -> ir.Call:
 
 
 class _Splitter:
+    r"""Splits a formula from the inside out.
+
+    The branches of a subformula are each wrapped in a copy of the formula around it. So `\E n \in N : A(n) \/ B(n)`
+    gives `\E n \in N : A(n)` and `\E n \in N : B(n)`, and every branch can be evaluated on its own.
+    """
+
     def __init__(self, problem: Problem, *, for_events: bool = False, whole: Collection[str] = ()) -> None:
         self.problem, self.for_events, self.whole = problem, for_events, whole
         self.opened: set[str] = set()
@@ -99,7 +108,9 @@ class _Splitter:
             groups.setdefault(one.names[:1], []).append(one)
 
         def joined(*parts: ir.Expr) -> ir.Expr:
-            return expr if len(groups) == 1 else parts[0] if len(parts) == 1 else ir.Junction(expr.span, False, parts)
+            if len(groups) == 1:
+                return expr
+            return parts[0] if len(parts) == 1 else ir.Junction(expr.span, False, parts)
 
         return [Branch(joined(*(one.expr for one in group)), group[0].action) for group in groups.values()]
 
@@ -129,6 +140,8 @@ class _Splitter:
             yield one._replace(expr=replace(expr, action=one.expr) if expr.is_angle else one.expr)
 
     def _behind_guards(self, expr: ir.Expr) -> Iterator[Branch]:
+        """Split a conjunction, IF or CASE. Each branch keeps the conditions, and has FALSE in the other arms."""
+
         def parts(part: ir.Expr) -> list[Branch]:
             return self.split(part, is_guarded=True)
 
@@ -162,7 +175,8 @@ class _Splitter:
         if definition is None:
             yield Branch(call)
             return
-        is_open, is_local = self.for_events and definition.name not in self.whole, definition in self.let_bound
+        is_open = self.for_events and definition.name not in self.whole  # its guards may be passed
+        is_local = definition in self.let_bound
         # A call is inlined if it passes an action, and if a copy of its LET definition would lose the names in scope.
         passes_action = any(not isinstance(arg, ir.Expr) or self._is_action(arg) for arg in call.args)
         if (passes_action or is_local) and self.for_events:
@@ -179,6 +193,7 @@ class _Splitter:
         if not _actions(found):
             yield Branch(call, definition)
             return
+        # The body calls other actions. Give each branch its own copy of the definition, with only that part as body.
         for one in found:
             narrowed = replace(definition, body=one.expr)
             aliases = (*one.aliases, definition.name) if len(found) == 1 else one.aliases

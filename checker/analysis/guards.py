@@ -1,4 +1,8 @@
-"""Finds the constant expressions that a check may never need, because each of their uses lies behind a guard."""
+r"""Finds the constant expressions that a check may never need, because each of their uses lies behind a guard.
+
+In `IF N > 9 THEN Approximate ELSE CHOOSE f \in [1..N -> 1..N] : P(f)`, evaluating the CHOOSE in advance could take for
+ever, although no search would reach it.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +48,7 @@ def unguarded(program: AnalysedProblem) -> dict[object, bool]:
         if isinstance(node, ir.Definition):
             pending.append((node.body, guard))
             continue
-        pending += [(child, own if own > guard else guard) for child, own in _children(program, node)]
+        pending += [(child, max(own, guard)) for child, own in _children(program, node)]
         if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
             target = program.resolve(node.target)
             if isinstance(target, ir.Definition):

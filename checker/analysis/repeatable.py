@@ -48,7 +48,7 @@ def deciding_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterato
     or only guards output. Nor does a file or a setting that the search cannot change.
     """
     seen: set[tuple[int, bool]] = set()
-    stack = [(expr, False) for expr in exprs]
+    stack = [(expr, False) for expr in exprs]  # each node, and whether its value can affect nothing but output
     while stack:
         node, is_output = stack.pop()
         if (id(node), is_output) in seen or not program.analysis.facts(node).impure:
@@ -58,7 +58,7 @@ def deciding_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterato
         outputs: list[ir.Node] = []
         if use := _use(program, node):
             if Trait.OUTPUT in use.row.traits:
-                outputs = ir.children(node)[:-1]
+                outputs = ir.children(node)[:-1]  # `Print(out, v)` has the value of its last operand
             elif not (is_output and Trait.QUERY in use.row.traits) and not _reads_input(program, node, use.row):
                 yield use
         elif isinstance(target := _target(program, node), ir.Definition):

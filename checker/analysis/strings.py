@@ -54,8 +54,7 @@ class StringAnalysis:
     def traits(self, node: ir.Node, *, in_constants: bool = False) -> Traits:
         """Return the flags that say whether an expression, or a definition that it uses, may create a string.
 
-        Constant definitions are ignored unless `in_constants` is set, because they are evaluated only once, at start-up
-        (module `startup`).
+        Constant definitions are ignored unless `in_constants` is set, because they are evaluated at start-up.
         """
         found, definitions = self._summary(node)
         for definition in definitions:
@@ -86,6 +85,7 @@ class StringAnalysis:
             node = pending.pop()
             children = ir.children(node)
             if isinstance(node, ir.FunctionApplication | ir.Update):
+                # The string in `r.a` or `!.a = e` is only the name of a field.
                 value = node.function if isinstance(node, ir.FunctionApplication) else node.value
                 children = [child for child in children if child is value or not _is_string(child)]
             elif _is_string(node):

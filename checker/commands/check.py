@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import InternalError, SpecError
+from ...model.diagnostics import InternalError, SpecError, quantity
 from ...model.problem import Problem
 from ...model.structs import replace
 from ..api import Request, generate_cpp, run_check
@@ -181,7 +181,7 @@ def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
         if not is_delivered(warning):
             click.echo(f"warning: {warning}", err=True)
     if count := len(result.expected_warnings):
-        click.echo(f"{count} expected warning{'s' * (count > 1)} not shown; `--json -` lists all", err=True)
+        click.echo(f"{quantity(count, 'expected warning')} not shown; `--json -` lists all", err=True)
     if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated or result.counterexample):
         from ..report.terminal import print_result
 

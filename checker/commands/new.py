@@ -47,5 +47,7 @@ def new(ctx: click.Context, folder: Path, protocol: str | None) -> None:
         raise InputError(message, hint="name another folder, or delete these files; nothing was written")
     write_files(folder, texts, is_edit=True)
     ctx.meta["report"] = {"files": [str(folder / name) for name in texts]}
-    command = f"comitia test {shlex.quote(str(folder))}{' --quick' * (protocol is not None)}"
+    command = f"comitia test {shlex.quote(str(folder))}"
+    if protocol is not None:
+        command += " --quick"
     click.echo(f"Wrote {len(texts)} files to {folder}. Next: {command}")

@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from ...model import exit_codes
+from ...model.diagnostics import quantity
 from ...model.structs import replace
 from ..engine.notices import warn
 from ..report.checked import checked_lines
@@ -141,6 +142,4 @@ def _warn_of_vacuity(results: Sequence[Summary]) -> None:
     for warning in shared:
         warn(warning if len(passed) == len(results) else f"in each row that passes: {warning}")
     if count := len(found) - len(shared):
-        click.echo(
-            f"{count} vacuity warning{'s' * (count > 1)} of only some rows not shown; `--json -` lists all", err=True
-        )
+        click.echo(f"{quantity(count, 'vacuity warning')} of only some rows not shown; `--json -` lists all", err=True)

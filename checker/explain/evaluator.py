@@ -148,6 +148,7 @@ class Evaluator:
         return self._analysis.facts(self._close(expr, scope))
 
     def _close(self, expr: ir.Expr, scope: Scope) -> ir.Expr:
+        """Wrap an expression in the LETs around it, so that it can be compiled on its own."""
         key = (expr, scope.lets)
         if key not in self._closed:
             for let in reversed(scope.lets):
@@ -214,15 +215,13 @@ class Evaluator:
         # An operator that is passed or written in the body may prime any parameter to which it is applied.
         operators = [self._analysis.facts(arg) for arg in call.args if isinstance(arg, ir.Lambda | ir.OperatorRef)]
         may_prime_any = any(one.under_prime - one.free for one in (facts, *operators))
-        values = [
-            None
-            if isinstance(arg, ir.Lambda | ir.OperatorRef)
-            or may_prime_any
-            or facts.primes(param)
-            or param in facts.enabled
-            else self.value(arg, scope)
-            for param, arg in passed
-        ]
+
+        def is_passed_by_value(param: ir.Local, arg: ir.Argument) -> bool:
+            is_operator = isinstance(arg, ir.Lambda | ir.OperatorRef)
+            return not (is_operator or may_prime_any or facts.primes(param) or param in facts.enabled)
+
+        values = [self.value(expression(arg), scope) if is_passed_by_value(par, arg) else None for par, arg in passed]
+        # Each copy of the body must be compiled, so keep one for each choice of the parameters that have values.
         key = (call, tuple(value is not None for value in values))
         if key not in self._bodies:
             fresh = {param: replace(param) for (param, _), is_bound in zip(passed, key[1], strict=True) if is_bound}
@@ -256,6 +255,7 @@ def elements_of(value: Value | None) -> Sequence[Value] | None:
 
 
 def _choices(bound: ir.Bound, elements: Sequence[Value]) -> list[list[tuple[tuple[ir.Local, Value], ...]]]:
+    r"""Return the factors that `x, y \in S` or `<<x, y>> \in S` adds to a product: lists of (name, value) bindings."""
     if bound.is_tuple:
         rows = (components(element, len(bound.locals))[1:] for element in elements)
         return [[tuple(zip(bound.locals, row, strict=True)) for row in rows]]

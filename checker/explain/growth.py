@@ -83,6 +83,7 @@ class _Walks:
             suspects = [index for index in self._variables if _keeps_growing(states, index)]
             if not suspects:
                 continue
+            # Walk on from a state in which the suspects are huge. If a guard bounds them, they now stop growing.
             columns = zip(states[0], states[len(states) // 2], states[-1], strict=True)
             values = (_leap(*column) if index in suspects else column[-1] for index, column in enumerate(columns))
             later = self._walk(tuple(self._interned[value] for value in values))
@@ -146,7 +147,9 @@ def _leap(first: Value, middle: Value, last: Value) -> Value:
     """Extrapolate the integers that moved steadily in three values of a variable, also inside functions."""
     if type(first) is type(middle) is type(last) is int:
         is_steady = (middle - first) * (last - middle) > 0 and abs(last - first) >= LEAST_GAIN
-        return last + (LEAP if last > first else -LEAP) if is_steady else last
+        if not is_steady:
+            return last
+        return last + LEAP if last > first else last - LEAP
     if all(type(one) is tuple and is_function(one) and one[0] is last[0] for one in (last, middle, first)):
         return (last[0], *map(_leap, first[1:], middle[1:], last[1:]))
     return last

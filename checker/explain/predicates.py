@@ -67,7 +67,7 @@ class _Tree:
         """Return the operands that decide a connective, or None if `expr` is none or they are unknown."""
         truth = self.evaluator.truth
         match expr:
-            case ir.Junction() if expr.is_and == holds:
+            case ir.Junction() if expr.is_and == holds:  # a TRUE conjunction or FALSE disjunction needs all its items
                 return [(item, scope, holds) for item in expr.items]
             case ir.Junction():
                 return next(([(item, scope, holds)] for item in expr.items if truth(item, scope) is holds), None)
@@ -75,7 +75,7 @@ class _Tree:
                 return self._arm([(expr.condition, expr.then)], expr.otherwise, scope, holds)
             case ir.Case():
                 return self._arm(expr.arms, expr.other, scope, holds)
-            case ir.ActionSubscript() if expr.is_angle == holds:
+            case ir.ActionSubscript() if expr.is_angle == holds:  # v changes in a TRUE <<A>>_v and in a FALSE [A]_v
                 same = self.evaluator.build(ir.Unchanged, expr.subscript.span, expr.subscript)
                 return [(same, scope, False), (expr.action, scope, holds)]
             case _:
@@ -141,7 +141,7 @@ class _Tree:
         if instances is None:
             return None
         note, values = None, ()
-        if expr.is_forall != holds:
+        if expr.is_forall != holds:  # one instance decides a FALSE \A or a TRUE \E
             found = next((one for one in instances if evaluator.truth(expr.body, one) is holds), None)
         else:
             candidates = list(islice(instances, MAX_CANDIDATES))

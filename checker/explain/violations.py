@@ -118,6 +118,7 @@ def explain_violation(program: Program, violation: Violation) -> Explanation:
     found, progress = Explanation(len(states) - 1), _Progress()
     with _limited(progress):
         evaluator = Evaluator(program)
+        # Each stage replaces the one before, so `found` is the fullest explanation when a limit ends this block.
         for found in _stages(evaluator, violation, states):  # noqa: B007
             pass
         for departure in departures(evaluator, violation.counterexample.steps, states):
@@ -197,7 +198,9 @@ def _with_actions(evaluator: Evaluator, found: Explanation, expr: ir.Expr, scope
         actions = waiting(evaluator, actions)
     kinds = len({(action.name, action.span) for action in actions})
     is_few = min(len(actions), kinds * MAX_CHOICES) <= FEW_ACTIONS
-    most = None if any(action.waits for action in actions) else MAX_CHOICES if is_few else 1
+    most = MAX_CHOICES if is_few else 1
+    if any(action.waits for action in actions):
+        most = None  # in a deadlock of processes, show where each one waits
     for status in statuses(evaluator, actions, most):
         if len(found.actions) == MAX_ACTIONS:
             raise BudgetExhausted

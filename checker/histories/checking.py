@@ -113,7 +113,13 @@ class HistoryChecker:
             )
         counts = {outcome: outcomes[outcome] for outcome in ("ok", "fail", "info")}
         result = HistoryResult(
-            history.source.name, LINEARIZABLE, counts, dict(history.ignored), tuple(history.warnings), 0, 0.0
+            history=history.source.name,
+            verdict=LINEARIZABLE,
+            operations=counts,
+            ignored=dict(history.ignored),
+            warnings=tuple(history.warnings),
+            steps=0,
+            seconds=0.0,
         )
         with prepared_interpreter():
             result = self._searched(history, result)
@@ -126,6 +132,7 @@ class HistoryChecker:
         result = replace(result, warnings=(*result.warnings, *effects.warnings))
         if self._rules.is_independent:
             _require_keys(history)
+        # A history is linearizable if that of each object is (Herlihy and Wing), so each key gets its own search.
         objects: dict[str, list[tuple[Operation, Call]]] = {}
         for operation, effect in zip(history.operations, effects.of, strict=True):
             if effect is not None:
@@ -137,7 +144,7 @@ class HistoryChecker:
         total = 0
         while turns:
             key, search = turns.popleft()
-            if key not in objects:
+            if key not in objects:  # the other search of this key has found a linearization
                 continue
             if total >= self._max_steps:
                 return replace(result, verdict=INCONCLUSIVE, steps=total)
@@ -157,6 +164,7 @@ class HistoryChecker:
 
 def _require_keys(history: History) -> None:
     """Raise TraceError if only some operations have a key, because the others would form an object of their own."""
+    # The first line without a key is `first[True]`, and the first with one `first[False]`.
     first = {operation.key is None: operation.line for operation in reversed(history.operations)}
     if len(first) > 1:
         message = f"this operation has no key, but the one in line {first[False]} has"

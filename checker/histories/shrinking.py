@@ -64,6 +64,7 @@ def minimal_part(
 
 def _shrunk(kept: list[int], given: list[int], trial: Callable[[set[int]], Outcome], budget: int) -> Part:
     """Relax as many of the calls `kept` as possible: first all but the last few, then ever smaller chunks."""
+    # The cause is usually near the end, so first try to keep only the last 1, 4, 16, ... calls.
     size = 1
     while size < len(kept) and budget > 0:
         outcome = trial({*given, *kept[-size:]})
@@ -71,6 +72,8 @@ def _shrunk(kept: list[int], given: list[int], trial: Callable[[set[int]], Outco
         if outcome.is_linearizable is False:
             kept = kept[-size:]
         size *= 4
+    # Then try to relax each half, each quarter and so on, as in delta debugging. The part is minimal if the last pass,
+    # over single calls, has an answer for each of them.
     size = len(kept)
     while True:
         size = (size + 1) // 2

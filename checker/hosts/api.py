@@ -17,7 +17,7 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from ...model.diagnostics import ConfigError, InputError
+from ...model.diagnostics import ConfigError, InputError, quantity
 from ..conformance.batch import Judge
 from .plan import CRASH, KINDS, Command, Fault, Plan, draw_faults
 from .runs import UNSIMULATED, Finding, Run, Runner, States
@@ -170,8 +170,9 @@ class Hosts:
         struck = Counter(one.kind for run in runs for one in run.plan.faults if one.number in run.record.faults)
         faults = ", ".join(f"{kind} {struck[kind]:,}" for kind in KINDS if kind in self.faults) or "none"
         checks = [os.fspath(self.spec)] if self.spec else []
-        checks += [f"{len(self.invariants)} invariant" + "s" * (len(self.invariants) > 1)] * bool(self.invariants)
-        title = f"no error found in {len(runs)} run{'s' * (len(runs) > 1)} of {self.seconds:g} s"
+        if self.invariants:
+            checks.append(quantity(len(self.invariants), "invariant"))
+        title = f"no error found in {quantity(len(runs), 'run')} of {self.seconds:g} s"
         notes = [
             *_exceptions(runs),
             *(f"warning: {text}" for text in dict.fromkeys(t for run in runs for t in run.warnings)),
@@ -250,7 +251,8 @@ def _exceptions(runs: Iterable[Run]) -> Iterator[str]:
     if counts:
         yield "The programs have swallowed these exceptions:"
         yield from (f"  {count:,} × {text}" for text, count in counts.most_common(MAX_EXCEPTIONS))
-        yield from [f"  and {len(counts) - MAX_EXCEPTIONS} others"] * (len(counts) > MAX_EXCEPTIONS)
+        if len(counts) > MAX_EXCEPTIONS:
+            yield f"  and {len(counts) - MAX_EXCEPTIONS} others"
 
 
 def _command(line: str) -> Command:

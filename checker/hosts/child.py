@@ -142,7 +142,7 @@ class Play:
             loop.crash(process)
             self._observer.crashed(process.host)
             loop.call_later(fault.seconds, loop.start, process.host)
-            moment += " with work pending in an executor" * bool(process.jobs)
+            moment += " with work pending in an executor" if process.jobs else ""
             text = f"{process.host} crashes{moment}, and restarts after {length}"
         elif not (process.is_dead or process.is_paused):
             process.is_paused = True

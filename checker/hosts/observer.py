@@ -269,7 +269,7 @@ class Observer:
         node = self._nodes.get(process)
         if self._plan.node is not None and node is None:
             hint = "\nhint: if that class is in an installed package, name the package in `own`"
-            return f"it has no object of the class {self._plan.node}" + hint * (host not in self._seen)
+            return f"it has no object of the class {self._plan.node}" + ("" if host in self._seen else hint)
         if node is not None and node.state is not None and not node.is_observed:
             why = "`state` has returned only None" if process.has_network else "it has not used the network"
             return node.failure or why
@@ -281,7 +281,7 @@ class Observer:
             if self._plan.events is not None and host not in self._writers:
                 return f"{host} was never observed: it has written nothing to {self._plan.events}"
             if why := self._why_unobserved(host):
-                return f"{host} was never observed{' after its restart' * (host in self._seen)}: {why}"
+                return f"{host} was never observed{' after its restart' if host in self._seen else ''}: {why}"
         if self._plan.is_raft and self._committed_at is None:
             hint = "check `propose`, and that `state` shows the commands; with slow timeouts, raise `seconds`"
             return f"no proposed command was committed in {self._plan.seconds:g} s\nhint: {hint}"

@@ -148,7 +148,7 @@ class HostLoop(VirtualLoop):
         except BaseException as error:
             traceback.print_exc()
             hint = "\nhint: each host starts in an empty folder, so name other files by absolute paths"
-            self.exited(self.describe(error) + hint * isinstance(error, FileNotFoundError))
+            self.exited(self.describe(error) + (hint if isinstance(error, FileNotFoundError) else ""))
         self.exited("its main function has returned")
 
     def crash(self, process: Program) -> None:

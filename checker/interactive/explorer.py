@@ -41,6 +41,9 @@ class StepText(NamedTuple):
     arguments: tuple[str, ...]
     state: frozenset[tuple[str, str]]
 
+    def has_call_of(self, other: StepText) -> bool:
+        return (self.action, self.arguments) == (other.action, other.arguments)
+
 
 def _as_text(step: Step) -> StepText:
     state = frozenset((name, show(value)) for name, value in step.state.items())
@@ -104,18 +107,15 @@ class Explorer:
                 except SpecError as error:
                     note = f"Step {number} fails: {error}"
                     break
-                ranked = [
-                    (new[:2] == old[:2], len(new.state & old.state), -index)
-                    for index, new in enumerate(_as_text(one.step) for one in options)
-                    if new[:2] == old[:2] or new.state == old.state
-                ]
-                if not ranked:
+                texts = [_as_text(one.step) for one in options]
+                similar = [i for i, new in enumerate(texts) if new.has_call_of(old) or new.state == old.state]
+                if not similar:
                     note = f"Step {number}, {old.action or 'the initial state'}, is no longer possible."
                     break
-                _, equal, index = max(ranked)
-                path.append(-index)
-                last = options[-index]
-                if equal < len(old.state) and not note:
+                index = max(similar, key=lambda i: (texts[i].has_call_of(old), len(texts[i].state & old.state)))
+                path.append(index)
+                last = options[index]
+                if not old.state <= texts[index].state and not note:
                     note = f"The path has other values from state {number} on."
             return self._show(path, f"The model was reloaded. {note}".strip())
 
@@ -171,7 +171,8 @@ class Explorer:
         steps, options = tuple(last or ()), [one.step for one in self._after(last)]
         enabled = {step.action for step in options}
         before = steps[-1].state if steps else None
-        graph, states = self.__dict__.get("_graph"), [tuple(step.state.values()) for step in steps]
+        graph = self.__dict__.get("_graph")  # None until the user has asked for the graph; reading it would build it
+        states = [tuple(step.state.values()) for step in steps]
         return {
             "path": path,
             "steps": [encoder.step(before, frame) for frame in step_frames(options[:MAX_CHOICES], None)],
@@ -196,7 +197,7 @@ class Explorer:
         """Evaluate an expression in the last state. One with primes is evaluated on the last step."""
         session, encoder = self._session, Encoder()
         last = self._follow(path)
-        states = [one for one in (last and last.before, last) if one]
+        states = [one for one in (last and last.before, last) if one]  # the last two, as far as they exist
         expr = session.expression(text)
         has_primes = session.program.analysis.facts(expr).primed
         value = encoder.values.index(session.value(expr, *states[-2 if has_primes else -1 :]))

@@ -314,7 +314,7 @@ def _meaning(problem: Problem, invariant: NamedExpr) -> ir.Expr:
 
 
 def _quoted(coverage: Coverage, points: Iterable[Point]) -> str:
-    return ", ".join(_text(point.node, "UNCHANGED " * (id(point.node) in coverage.unchanged)) for point in points)
+    return ", ".join(_text(one.node, "UNCHANGED " if id(one.node) in coverage.unchanged else "") for one in points)
 
 
 def _text(node: ir.Node, before: str = "") -> str:

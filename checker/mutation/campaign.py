@@ -152,6 +152,7 @@ class _Campaign:
         self.warnings += schema.problem.warnings
         if not schema.used:
             return
+        # A schema numbers its mutants from 1, because 0 is the intact specification.
         for name in (alive[number - 1].id for number in schema.used):
             if self.results[name].detail == UNUSED:  # any outcome of the trial replaces this
                 self.results[name] = replace(self.results[name], detail=SKIPPED)

@@ -30,7 +30,8 @@ def find_models(texts: Sequence[str], library: tuple[Path, ...]) -> list[Named]:
     """Resolve names, patterns and files. A .cfg file configures the module before it, or else that of its own name."""
     found: list[Named] = []
     module: str | None = None
-    for text, following in zip(texts, [*texts[1:], ""], strict=True):
+    # A .tla file is a model only if no .cfg file follows it. Otherwise each of those is one.
+    for text, next_text in zip(texts, [*texts[1:], ""], strict=True):
         if text.endswith(".cfg"):
             target = find_target(module or text.removesuffix(".cfg") + SUFFIX, Path(text), library)
             found.append(Named(replace(target, name=text)))
@@ -38,7 +39,7 @@ def find_models(texts: Sequence[str], library: tuple[Path, ...]) -> list[Named]:
         module = text if text.endswith(SUFFIX) else None
         if module is None and any(sign in text for sign in "*?["):
             found += _matches(text, library)
-        elif module is None or not following.endswith(".cfg"):
+        elif module is None or not next_text.endswith(".cfg"):
             found.append(Named(find_target(text, None, library)))
     return [one for index, one in enumerate(found) if all(one.target != other.target for other in found[:index])]
 

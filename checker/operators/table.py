@@ -264,7 +264,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "Reduce": Row("numbers.reduced", cpp="reduced_fraction", arity=1),
     },
     "Statistics": {
-        "ChiSquare": Row("numbers.chi_square", "bool", traits=Trait.NO_BODY, arity=3, fast_path="chi_square"),
+        "ChiSquare": Row("numbers.chi_square", "bool", traits=Trait.NO_BODY, arity=3),
     },
     "SVG": {
         "SVGElemToString": Row(
@@ -274,8 +274,8 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
             arity=1,
             fast_path="svg_element_text",
         ),
-        "NodeOfRingNetwork": Row("pictures.node_of_ring", traits=Trait.NO_BODY, arity=5, fast_path="node_of_ring"),
-        "PointOnLine": Row("pictures.point_on_line", traits=Trait.NO_BODY, arity=3, fast_path="point_on_line"),
+        "NodeOfRingNetwork": Row("pictures.node_of_ring", traits=Trait.NO_BODY, arity=5),
+        "PointOnLine": Row("pictures.point_on_line", traits=Trait.NO_BODY, arity=3),
         "NodesOfDirectedMultiGraph": Row("pictures.nodes_of_graph", traits=Trait.NO_BODY, arity=3),
     },
     "SequencesExt": {

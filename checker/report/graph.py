@@ -81,7 +81,8 @@ FORMATS = {".dot": dot, ".graphml": graphml, ".ndjson": ndjson}
 def _calls(graph: StateGraph, origin: int, target: int, action: str) -> str:
     """Format the action of a step with each choice of arguments that gives it, as in `Ask(c1), Ask(c2)`."""
     choices = graph.arguments.get((origin, target, action), [{}])
-    return ", ".join([called(action, one) for one in choices[:MAX_CALLS]] + ["…"] * (len(choices) > MAX_CALLS))
+    calls = ", ".join(called(action, one) for one in choices[:MAX_CALLS])
+    return f"{calls}, …" if len(choices) > MAX_CALLS else calls
 
 
 def _label(graph: StateGraph, number: int) -> str:

@@ -214,7 +214,7 @@ class _Proof:
         """List what restricts the states of the proof, and then what restricts its initial states and steps."""
         return (
             *(
-                one + "; Init and every step keep to this" * (one in self._preserved)
+                f"{one}; Init and every step keep to this" if one in self._preserved else one
                 for one in self.encoder.bounds_used
             ),
             *(f"the first state of each step satisfies {one.name}" for one in assume),

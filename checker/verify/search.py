@@ -197,7 +197,7 @@ class Search:
             if not group:
                 continue
             # Properties run in Python. States that differ only in parts that a property does not read share one call.
-            keys = hosts * ("nodes" in reads or "disks" in reads)
+            keys = hosts.copy() if "nodes" in reads or "disks" in reads else np.zeros_like(hosts)
             if "history" in reads:
                 keys ^= self._world_codes.of(histories)
             if "messages" in reads:

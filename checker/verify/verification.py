@@ -170,10 +170,9 @@ class Verification:
 
     def _conclude_hunt(self, hunt: Hunt) -> None:
         self._headline = "the hunt has found nothing, which does not show that there is nothing"
-        notes = [f"Levels were cut to {hunt.widest:,} states."] * bool(hunt.widest)
-        notes += [f"After each of {hunt.suffixes:,} walks, the system made progress without faults."] * bool(
-            hunt.suffixes
-        )
+        notes = [f"Levels were cut to {hunt.widest:,} states."] if hunt.widest else []
+        if hunt.suffixes:
+            notes.append(f"After each of {hunt.suffixes:,} walks, the system made progress without faults.")
         self._explanation = " ".join(notes)
         if self.system.progress is not None and hunt.stats().behaviours and not hunt.suffixes:
             self._warn("`progress` already held at the end of each walk, so no suffix was run and no probe was made")

@@ -297,7 +297,8 @@ async def _introduce(processes: Processes) -> None:
         leader = None
     click.echo(f"{found.cluster}: {len(found.nodes)} members, data and logs in {processes.folder}")
     for name, address in found.nodes.items():
-        click.echo(f"  {name}  {address}  process {processes.running[name].pid}{'  leads' * (name == leader)}")
+        role = "  leads" if name == leader else ""
+        click.echo(f"  {name}  {address}  process {processes.running[name].pid}{role}")
     where = processes.folder / CLUSTER_FILE
     option = "" if processes.folder == DEFAULT_FOLDER else f" --cluster {where}"
     click.echo("\nTalk to it from another terminal:")

@@ -31,7 +31,6 @@ class Site(Struct):
 
     start: int
     end: int
-    has_markers: bool
 
     def lines(self, source: Source) -> range:
         return range(source.place(self.start).line, source.place(self.end).line)
@@ -40,13 +39,13 @@ class Site(Struct):
 def site_of(source: Source, header: re.Match[str]) -> Site:
     """Find the place of the translation: between its markers, or else after the comment that holds the algorithm."""
     if markers := find_markers(source):
-        return Site(markers[0].end(), markers[1].start(), True)
+        return Site(markers[0].end(), markers[1].start())
     depth = 1
     for edge in EDGE_OR_LINE_END.finditer(source.text, header.end()):
         depth += (edge[0] == "(*") - (edge[0] == "*)")
         if depth == 0 and edge[0] == "\n":
-            return Site(edge.end(), edge.end(), False)
-    return Site(len(source.text), len(source.text), False)
+            return Site(edge.end(), edge.end())
+    return Site(len(source.text), len(source.text))
 
 
 def lone_marker_error(source: Source) -> ParseError | None:

@@ -1,4 +1,7 @@
-"""Parses an algorithm with the grammar `pluscal.lark`."""
+"""Parses an algorithm with the grammar `pluscal.lark`.
+
+PlusCal has two syntaxes: the P-syntax with `begin` and `end`, and the C-syntax with braces. Both give the same `tree`.
+"""
 
 from __future__ import annotations
 
@@ -79,6 +82,7 @@ def _explained(read: list[Token], accepts: frozenset[str]) -> ParseError:
     elif "SEMICOLON" in accepts and token.type in STARTS_STATEMENT | {"BECOMES"}:
         hint = "a `;` is missing before this statement"
     elif isinstance(previous, ExpressionToken) and "BECOMES" in accepts:
+        # In `x = 1;`, the parser took `= 1` for the part between a variable and its `:=`.
         is_equation = any(word.text == "=" for word in words_of(previous.expression))
         hint = "an assignment is written with `:=`" if is_equation else None
         notes.append(("the statement begins here", read[-3].span))
@@ -115,7 +119,7 @@ def _required(body: tree.Body, owner: Token) -> tree.Body:
 
 
 class _Builder:
-    """Builds the tree. Each method is named after a rule, and takes the values of its right side.
+    """Builds the tree. Each method is named after a rule of the grammar, and takes the values of its right side.
 
     The rules for statements return a tuple of statements, because a block in braces has several.
     """
@@ -144,6 +148,7 @@ class _Builder:
 
     def extend(self, values: list[Any]) -> tree.Body:
         body, more = values
+        # Only a single statement can be the `return` or `goto` that belongs to a call before it.
         if len(more) == 1:
             return (*body[:-1], *_merge_calls((*body[-1:], *more)))
         return (*body, *more)
@@ -153,7 +158,7 @@ class _Builder:
 
     def labelled(self, values: list[Any]) -> tree.Body:
         token, (first, *others) = values
-        text = token.value.rstrip("+-")
+        text = token.value.rstrip("+-")  # `L:+` and `L:-` change the fairness of a step
         if text in RESERVED_LABELS:
             raise ParseError(f"`{text}` is reserved, and cannot be a label", token.span)
         if first.label is not None:
@@ -163,7 +168,8 @@ class _Builder:
     # --- the algorithm and its parts ----------------------------------------------------------------------------------
 
     def p_algorithm(self, values: list[Any]) -> list[Any]:
-        return [*values[:5], values[-1]]
+        *parts, _end, last = values
+        return [*parts, last]
 
     def c_algorithm(self, values: list[Any]) -> list[Any]:
         return values[1:]
@@ -194,7 +200,7 @@ class _Builder:
         return (*procedures, _routine(keyword, name, variables, body, last.span, parameters=parameters))
 
     def fairness(self, values: list[Any]) -> str:
-        return ("", "wf", "sf")[len(values)]
+        return ("", "wf", "sf")[len(values)]  # nothing, `fair`, or `fair +`
 
     def p_process(self, values: list[Any]) -> tree.Routine:
         fairness, keyword, name, relation, identity, variables, _, body, *_, last, _ = values
@@ -202,7 +208,8 @@ class _Builder:
         return _routine(keyword, name, variables, body, last.span, **more)
 
     def c_process(self, values: list[Any]) -> tree.Routine:
-        return self.p_process([*values[:2], *values[3:6], *values[7:]])
+        fairness, keyword, _, name, relation, identity, _, *rest = values  # without the parentheses
+        return self.p_process([fairness, keyword, name, relation, identity, *rest])
 
     def main(self, values: list[Any]) -> tuple[tree.Routine]:
         fairness, keyword, body = values[:3]
@@ -213,7 +220,7 @@ class _Builder:
 
     def assignment(self, values: list[Any]) -> tuple[tree.Assignment, Span]:
         name, value = values[0], values[-1]
-        path = values[1].expression if len(values) > 3 else ()
+        path = values[1].expression if len(values) > 3 else ()  # the `[i].a` of `x[i].a := e`
         if path and path[0][0].text not in ("[", "."):
             hint = "only `[…]` and `.field` may follow the variable; is a `;` missing?"
             raise ParseError("this is not a valid left side of an assignment", name.span.to(values[1].span), hint=hint)
@@ -253,10 +260,12 @@ class _Builder:
         return tree.MacroCall(name.span.to(end), None, _name(name), arguments)
 
     def p_if(self, values: list[Any]) -> tree.Body:
-        return self._if(values[0], values[1], values[3], values[4])
+        keyword, test, _, then, otherwise, *_ = values
+        return self._if(keyword, test, then, otherwise)
 
     def c_if(self, values: list[Any]) -> tree.Body:
-        return self._if(values[0], values[2], values[4], values[6] if len(values) > 5 else ())
+        keyword, _, test, _, then, *else_part = values
+        return self._if(keyword, test, then, else_part[-1] if else_part else ())
 
     def _if(self, keyword: Token, test: ExpressionToken, then: tree.Body, otherwise: tree.Body) -> tree.Body:
         last = (*_required(then, keyword), *otherwise)[-1]
@@ -278,12 +287,15 @@ class _Builder:
         return self.p_while([values[0], *values[2:]])
 
     def p_with(self, values: list[Any]) -> tree.Body:
-        return self._with(values[0], values[1], values[4])
+        keyword, bindings, _, _, body, *_ = values
+        return self._with(keyword, bindings, body)
 
     def c_with(self, values: list[Any]) -> tree.Body:
-        return self._with(values[0], values[2], values[-1])
+        keyword, _, bindings, *_, body = values
+        return self._with(keyword, bindings, body)
 
     def _with(self, keyword: Token, bindings: tuple[tree.Declaration, ...], body: tree.Body) -> tree.Body:
+        """Turn `with a, b` into one `with` inside another."""
         end = _required(body, keyword)[-1].span
         for binding in reversed(bindings):
             start = keyword.span if binding is bindings[0] else binding.span

@@ -1,7 +1,9 @@
 """Hints for common syntax mistakes.
 
 `HINTS` lists functions from the most specific mistake to the least. Each returns a hint or None, and the first hint is
-shown.
+shown. A function looks at the `Place` where parsing failed: `place.token` is the unexpected token, `place.near(-1)` the
+one before it, and `place.accepts` has the types of token that the parser could have taken. These show where the parser
+is. If it accepts "NUMBER", for example, an expression must begin here.
 """
 
 from __future__ import annotations

@@ -152,6 +152,7 @@ def _join_functions(parts: list[FunctionType]) -> list[Type]:
     sequence = _joined_sequence([part.element for part in parts if type(part) is SeqType])
     maps = [part for part in parts if type(part) is MapType]
     tuples = {part.domain for part in structs if part.domain.is_sequence}
+    # Tuples are taken for a sequence if they meet one, if they have many lengths, or if `<<>>` is among them.
     if sequence is not None or len(tuples) > TUPLE_LENGTHS or (len(tuples) > 1 and sequence_domain(0) in tuples):
         elements = [result for part in structs if part.domain.is_sequence for result in part.results]
         structs = [part for part in structs if not part.domain.is_sequence]
@@ -228,7 +229,7 @@ def _as_maps(maps: list[MapType], structs: list[StructType], sequence: Type | No
         keys.append(POSITIVE)
         results.append(sequence.element)
     left = structs
-    while left:
+    while left:  # merging may widen the key type, which may then cover further domains
         key = join_all(keys)
         taken = left if _are_too_many(left) else [part for part in left if all(belongs(k, key) for k in part.domain)]
         if not taken:

@@ -113,7 +113,7 @@ class Range(NamedTuple):
 
 
 class Elements(NamedTuple):
-    """A loop domain that the runtime's iterator `Each` traverses: a set, a cached list or a generator of subsets."""
+    """A loop domain that the runtime's iterator `Each` traverses: a set, a cached list or a generator."""
 
     source: Expr
 

@@ -13,7 +13,7 @@ from ....model.semantics import ir
 from ....model.source import formula_at
 from ....model.values import core
 from ....model.values.core import Value
-from ....model.values.order import string_order
+from ....model.values.order import rank_of, string_order
 from ...analysis.conjuncts import variables_of
 from ...analysis.reachable import nodes_of
 from ...codegen.bindings import INLINE_SIZE
@@ -41,7 +41,6 @@ from .encoding import packed_value
 from .memo import is_memoisable, write_memoised
 from .numbering import Numbering
 from .predicates import emit_predicates
-from .symmetry import symmetry_tables
 from .temporal import emit_questions
 from .unit_base import KEY_CHARACTERS, Function, UnitBase
 
@@ -420,3 +419,38 @@ _ESCAPES = {byte: f"\\{byte:03o}" for byte in (*range(32), *b'"\\?', *range(127,
 def _escaped(text: str) -> str:
     """Escape a string for use inside a C++ string literal."""
     return text.encode().decode("latin-1").translate(_ESCAPES)
+
+
+# --- symmetry ---------------------------------------------------------------------------------------------------------
+
+
+def symmetry_tables(group: Group, *, is_canonical: bool, has_view: bool) -> tuple[list[str], str]:
+    """Return the definitions of the tables, and the fields of `Specification` that refer to them.
+
+    `is_canonical` means that the search computes a canonical permutation of each state, instead of trying them all.
+    """
+    sets = group.sets if is_canonical else []
+    if is_canonical and not has_view:
+        # The group may be too large to list. Swapping each set's first member with each other one generates it.
+        permutations = [{first: other, other: first} for first, *others in sets for other in others]
+    else:
+        permutations = group.permutations
+
+    # The runtime knows a model value by its rank. One row for each permutation maps each rank to that of its image.
+    moved = [{rank_of(a.name): rank_of(b.name) for a, b in mapping.items()} for mapping in permutations]
+    width = max((rank + 1 for row in moved for rank in row), default=0)
+    identity: dict[int, int] = {}
+    images = [row.get(rank, rank) for row in (identity, *moved) for rank in range(width)]
+
+    # Each `SymmetricPoint` has a rank, and a mask of the entries of this table that are in the same set.
+    points: list[str] = []
+    for members in sets:
+        mask = ((1 << len(members)) - 1) << len(points)
+        points += [f"{{{rank_of(member.name)}, {mask}u}}" for member in members]
+
+    # C++ has no empty arrays, so each table ends with an unused entry.
+    tables = [
+        f"static const u32 group[] = {{{', '.join(map(str, [*images, 0]))}}};",
+        f"static const SymmetricPoint symmetric[] = {{{', '.join([*points, '{0, 0}'])}}};",
+    ]
+    return tables, f"group, {len(permutations) + 1}, {width}, symmetric, {len(points)}"

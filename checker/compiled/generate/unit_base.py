@@ -33,10 +33,9 @@ from ..optimise.folding import Folding
 from ..optimise.layouts import Layout, Layouts
 from ..toolchain.translation import Definition
 from .bits import word_count
-from .compile_cost import compile_cost
 from .cpp import CURRENT_STATE, FALSE, TRUE, Cpp, Integer, Kind, atom, global_name
 from .numbering import Numbering
-from .printer import prototype_of, source_of
+from .printer import compile_cost, prototype_of, source_of
 from .writer import Writer
 
 KEY_CHARACTERS = 80

@@ -4,4 +4,3 @@
 #include "search/registers.cpp"
 #include "search/random.cpp"
 #include "search/formats.cpp"
-#include "search/floating_point.cpp"

@@ -51,13 +51,6 @@ def find_or_make(key: str, suffix: str, make: Make) -> Path:
     raise OSError(NO_FOLDER)
 
 
-def program_folder() -> Path:
-    """Return the folder in which `find_or_make` would build. Raise OSError if there is none."""
-    for folder in filter(_holds_programs, cache_folders()):
-        return folder
-    raise OSError(NO_FOLDER)
-
-
 def find_in(folder: Path, key: str, suffix: str) -> Path | None:
     """Return the file for `key` in one folder if it is intact. Delete it if it is damaged."""
     try:

@@ -30,7 +30,7 @@ def filled(template: str, value_of: Callable[[str], Any]) -> str:
         value = value_of(NODE if is_node else match[1])
         if not _is_operand(template, match.start()):
             return _as_text(value, is_node=is_node)
-        return f"$({'@' * is_node}{json.dumps(value, ensure_ascii=False)})"
+        return f"$({'@' if is_node else ''}{json.dumps(value, ensure_ascii=False)})"
 
     return PLACEHOLDER.sub(replacement, template) if "$" in template else template
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import PurePath
 from typing import Any
 
-from ....model.diagnostics import SpecError
+from ....model.diagnostics import SpecError, quantity
 from ....model.source import Span
 from ....model.values import Value, brief, show, to_itf
 from ...explain.quoting import comment_above, truncated
@@ -150,7 +150,7 @@ def waiver_line(entries: Sequence[dict[str, Any]]) -> str:
         return f"{title}: not used in any trace that conforms"
     uses, first = sum(one["uses"] for one in used), used[0]["first"]
     runs = f" in {len(used)} of {len(entries)} traces" if len(entries) > 1 else ""
-    return f"{title}: {uses:,} use{'s' * (uses > 1)}{runs}, first at {first['file']}:{first['line']}, {first['title']}"
+    return f"{title}: {quantity(uses, 'use')}{runs}, first at {first['file']}:{first['line']}, {first['title']}"
 
 
 def _statistics(result: Result) -> str:
@@ -193,14 +193,14 @@ def _lead_lines(result: Result) -> Iterator[str]:
     breach = result.refusals[0].breach if result.refusals else None
     if breach is None or not (breach.is_rule or breach.comment):
         return
-    yield from _breach_lines(breach, " is not possible. The specification says of it" * breach.is_action)
+    yield from _breach_lines(breach, " is not possible. The specification says of it" if breach.is_action else "")
     if not breach.comment and (comment := _comment_of(result.refusals[0].step)):
         yield f"{INDENT}{breach.callers[0]}, which needs it: {comment}"
     writes = _Origins(result, result.refusals[0]).last_writes
     lines: dict[str, list[str]] = {}
     for one in breach.values:
         if (event := writes[one.name].event if one.name in writes else None) is not None:
-            silent = "a silent step before " * writes[one.name].is_silent
+            silent = "a silent step before " if writes[one.name].is_silent else ""
             lines.setdefault(f"{silent}{_line(result, event)}, {event.title}", []).append(one.name)
     for line, names in lines.items():
         yield f"{INDENT * 2}{', '.join(names)}: last changed by {line}"
@@ -215,7 +215,7 @@ def _recent_lines(result: Result) -> Iterator[str]:
         return
     own = [one for one in result.trace.events if one.node == refused.node and one.seq <= refused.seq]
     is_derived = DERIVED in refused.fields
-    yield f"{INDENT}The last events of {refused.node}{', as derived from its states' * is_derived}:"
+    yield f"{INDENT}The last events of {refused.node}{', as derived from its states' if is_derived else ''}:"
     for event in own[-MAX_RECENT:]:
         fields = "".join(f" {name}={json.dumps(value, ensure_ascii=False)}" for name, value in event.args.items())
         name = event.title.removesuffix(f" by {event.node}")

@@ -36,7 +36,7 @@ def _function(value: Value) -> str:
         omitted = len(value) - 1 - len(items)
         return f"[{f'… {omitted} more, ' if omitted else ''}{', '.join(items)}]"
     pairs = list(zip(value[0].keys_in_order, value[1:], strict=True))
-    more = ", …" * (len(pairs) > MAX_ITEMS)
+    more = ", …" if len(pairs) > MAX_ITEMS else ""
     return f"({', '.join(f'{plain(key)}: {plain(item)}' for key, item in pairs[:MAX_ITEMS])}{more})"
 
 

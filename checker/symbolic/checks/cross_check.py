@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from ....model.diagnostics import EvaluationError, InfiniteSetError, SpecError, UnsupportedError
+from ....model.diagnostics import EvaluationError, InfiniteSetError, SpecError, UnsupportedError, quantity
 from ....model.problem import Problem
 from ....model.values.sets import TooManyElements
 from ....model.values.steps import DeadlineExceeded, deadline
@@ -58,9 +58,12 @@ def cross_checked(
         examiner.examine_others(variations(problem, [claim.invariant, *claim.implied], proof.generality.generalised))
     except _Refuted as refuted:
         found = refuted.result
-        is_contradicted = examiner.is_proved and found.answer is Answer.REFUTED
-        return replace(found, queries=examiner.queries, warnings=(*found.warnings, *[CONTRADICTED] * is_contradicted))
-    premises = [*proof.generality.premises, *[f"every operand is of the right kind ({kinds})"] * examiner.is_proved]
+        if examiner.is_proved and found.answer is Answer.REFUTED:
+            found = replace(found, warnings=(*found.warnings, CONTRADICTED))
+        return replace(found, queries=examiner.queries)
+    premises = list(proof.generality.premises)
+    if examiner.is_proved:
+        premises.append(f"every operand is of the right kind ({kinds})")
     return replace(
         proof,
         generality=replace(proof.generality, premises=premises),
@@ -167,9 +170,9 @@ class _Examiner:
             found = replace(self._proof, obligations=(failure,), generality=None, assumptions=assumptions)
             raise _Refuted(_found_with(explained(problem, claim, found), changes))
         if count := len(walker.tested):
-            text = (
-                f"{count} reachable state{'s' * (count > 1)} in the interpreter{f', then: {obstacle}' * bool(obstacle)}"
-            )
+            text = f"{quantity(count, 'reachable state')} in the interpreter"
+            if obstacle:
+                text += f", then: {obstacle}"
         else:
             text = f"impossible: {obstacle or 'no small initial state was found'}"
         self.reports.append(f"{_label(changes)}: {text}")

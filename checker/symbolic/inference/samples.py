@@ -107,7 +107,8 @@ class Sampler:
         self.states[state] = None
         if state not in self._successors:
             steps, failure = enumerated(lambda found: self._next(state, found))
-            self.failed += [state] * (failure is not None)
+            if failure is not None:
+                self.failed.append(state)
             groups = self._successors[state] = {}
             for successor, action in steps:
                 if successor != state:

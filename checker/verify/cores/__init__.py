@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 from operator import methodcaller
 from typing import Any
@@ -43,10 +44,13 @@ def system_of(model: CodeModel) -> System:
     notes = [f"timers run at {', '.join(model.timers)}"] if model.timers else []
     notes += [f"{name} = {value}" for name, value in model.settings.items()]
     notes += [f"`{text}` at {' or '.join(names)}" for text, names in model.requests.items() if names]
+    sometimes: list[Callable[..., bool]] = [entries_are_applied] if model.applied else []
+    if "read" in model.requests:
+        sometimes.append(read_is_answered)
     system = System(
         nodes={name: kind for name in model.nodes if name not in model.faulty},
         invariants=[agreement, reads_are_current, *kind.INVARIANTS],
-        sometimes=[entries_are_applied] * bool(model.applied) + [read_is_answered] * ("read" in model.requests),
+        sometimes=sometimes,
         history=Ledger,
         requests=[(text, list(names)) for text, names in model.requests.items() if names],
         timeouts={**dict.fromkeys(kind.TIMERS, 0), **model.timeouts},

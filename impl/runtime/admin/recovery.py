@@ -37,7 +37,9 @@ class Survivor:
         if self.position is None:
             return f"{self.name} in {self.folder}: unusable ({self.problem})"
         term, last = self.position
-        found = f"{self.name} in {self.folder}: its log ends at position {last}{f' of term {term}' * bool(term)}"
+        found = f"{self.name} in {self.folder}: its log ends at position {last}"
+        if term:
+            found += f" of term {term}"
         if self.failures:
             found += f"; {self.failures} of its commands raised (if they did not before, this is the wrong class)"
         return f"{found}; it had stopped itself ({self.problem})" if self.problem else found
@@ -128,7 +130,9 @@ def _no_survivor(file: Path, cluster: Cluster, unusable: Sequence[Survivor], has
         return f"the state machine has failed ({reasons}); the data is intact, so correct the class and try again"
     if unusable:
         return f"no folder has survived ({reasons}); name one, or restore a backup"
-    advice = f"; if it has never run, just start its members, which begin with {cluster.backup}" * bool(cluster.backup)
+    advice = ""
+    if cluster.backup:
+        advice = f"; if it has never run, just start its members, which begin with {cluster.backup}"
     return f"no folder of the cluster {cluster.cluster} is beside {file}; name one, or restore a backup{advice}"
 
 

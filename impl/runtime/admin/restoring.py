@@ -85,7 +85,7 @@ def _restore_elsewhere(saved: Backup, file: Path, nodes: Mapping[str, str] | Non
         cluster = after_loss(renamed(parse_cluster(saved.cluster)))
         cluster = replace(cluster, nodes=dict(cluster.nodes if nodes is None else nodes))
         check_nodes(cluster.nodes)
-        for name in (*cluster.nodes, *[KEYS_FOLDER] * bool(cluster.public_keys)):
+        for name in (*cluster.nodes, KEYS_FOLDER) if cluster.public_keys else cluster.nodes:
             place = file.parent / name
             if place.is_dir() and any(place.iterdir()):
                 raise ServiceError(f"{place}: the new cluster needs this folder; put its file somewhere else")

@@ -27,16 +27,11 @@ EXAMPLES = {
 }
 ELEMENT = '[name |-> "a_b", attrs |-> {}, children |-> {}, innerText |-> "<<<1>> < é>"]'
 LEAF = ELEMENT.format("<<>>", "<<>>")
-TEXTS_AND_REALS = [
+TEXTS = [
     "TLCFP([j \\in 1..i |-> 1])",
     'TLCFP(<<{i, -1}, [a |-> "é"], SUBSET (1..2)>>)',
     "TLCFP(zeroPadN(1, 120 + i))",
     "atoi(zeroPadN(i, i % 5)) + atoi(ToString(-i))",
-    "NodeOfRingNetwork(10, -3, 100, i, 12)",
-    "PointOnLine([x |-> i, y |-> -7], [x |-> -40, y |-> i], 2 * i - 9)",
-    'ChiSquare(<<1, 2>>, <<i, 30>>, "0.05")',
-    'ChiSquare(<<1, 2, 1>>, <<i, 30, 15>>, "0.2")',
-    'ChiSquare([j \\in 1..400 |-> 1], [j \\in 1..400 |-> 100 + i * (j % 2)], "0.01")',
     f"SVGElemToString({ELEMENT.format('[z |-> ToString(i), a_b |-> ToString(1)]', f'<<{LEAF}, <<{LEAF}>>>>')})",
     "DotDiGraph([node |-> {i, 2}, edge |-> {<<i, 2, {i}>>, <<2, i, {}>>}], ToString, LAMBDA e : e[3])",
 ]
@@ -91,8 +86,8 @@ def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is
 
 
 @pytest.mark.slow
-def test_texts_and_reals_are_computed_without_the_interpreter(tmp_path, monkeypatch):
-    calls = [f"[i \\in step..50 |-> {call}]" for call in TEXTS_AND_REALS]
+def test_texts_are_computed_without_the_interpreter(tmp_path, monkeypatch):
+    calls = [f"[i \\in step..50 |-> {call}]" for call in TEXTS]
     expected = behaviour(check(posed(tmp_path, TEXT_MODULES, calls)))
     monkeypatch.setattr(HostCallbacks, "_validity", lambda _, site, given, **__: pytest.fail(f"{site.key} of {given}"))
     result = CompiledEngine().check(posed(tmp_path, TEXT_MODULES, calls))

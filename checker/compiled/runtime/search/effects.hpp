@@ -40,9 +40,6 @@ V csv_write_record(const HostCall& call);
 V parse_integer(const HostCall& call);
 V zero_pad(const HostCall& call);
 V svg_element_text(const HostCall& call);
-V node_of_ring(const HostCall& call);
-V point_on_line(const HostCall& call);
-V chi_square(const HostCall& call);
 
 // --- simulations with effects ----------------------------------------------------------------------------------------
 
