@@ -34,12 +34,17 @@ Labels = dict[Span, Label]
 
 
 def read_labels(module: ResolvedModule) -> Labels:
-    """Return the labels of a module and of those that it extends. Raises InputError or MappingError."""
-    paths = dict.fromkeys(one.path.with_suffix(SUFFIX) for one in module.sources if one.path is not None)
-    return {span: label for path in filter(is_file, paths) for span, label in _labels(read_source(path), module)}
+    """Return the labels of a module, and of those that it extends or instantiates. Raises InputError, MappingError."""
+    labels: Labels = {}
+    for path in dict.fromkeys(one.path for one in module.sources if one.path is not None):
+        if is_file(path.with_suffix(SUFFIX)):
+            own = (one for one in module.definitions.values() if one.span and one.span.source.path == path)
+            if bodies := {one.name.rpartition("!")[2]: one.body for one in own}:  # A LOCAL INSTANCE has none.
+                labels.update(_labels(read_source(path.with_suffix(SUFFIX)), bodies, module))
+    return labels
 
 
-def _labels(source: Source, module: ResolvedModule) -> Iterator[tuple[Span, Label]]:
+def _labels(source: Source, bodies: dict[str, ir.Expr], module: ResolvedModule) -> Iterator[tuple[Span, Label]]:
     for name, table in parse_toml(source, MappingError).items():
         is_table = isinstance(table, dict) and all(isinstance(text, str) and text.strip() for text in table.values())
         if not is_table or SENTENCE not in table or len(table) < 2:
@@ -47,10 +52,10 @@ def _labels(source: Source, module: ResolvedModule) -> Iterator[tuple[Span, Labe
             raise MappingError(f"the rule `{name}` is malformed", _place(source, name), expected=expected)
         sentence = table.pop(SENTENCE)
         for within, text in table.items():
-            if within not in module.definitions:
-                message, hint = f"`{within}` is not defined", did_you_mean(within, module.definitions)
+            if within not in bodies:
+                message, hint = f"`{within}` is not defined in this module", did_you_mean(within, bodies)
                 raise MappingError(message, _place(source, name), hint=hint)
-            guards = _starting_with(module.definitions[within].body, " ".join(text.split()))
+            guards = _starting_with(bodies[within], " ".join(text.split()))
             if not guards:
                 raise MappingError(f"no guard in `{within}` starts with this text", _place(source, name), got=text)
             for guard in (part for one in guards for part in _with_conjuncts(one)):

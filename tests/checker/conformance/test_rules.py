@@ -247,3 +247,15 @@ def test_a_name_that_fits_no_guard_is_an_error(table, message):
     Path("Bank.rules.toml").write_text(f"[R]\n{table}\n")
     result = judged("ann open")
     assert result.exit_code == 2 and message in result.text and "Bank.rules.toml:1:2" in result.text, result.text
+
+
+@pytest.mark.parametrize(("local", "rule"), [("", "BeCustomer"), ("LOCAL", "HasAccount")])
+def test_the_names_of_an_instantiated_module_do_not_concern_namesakes(local, rule):
+    Path("Bank.rules.toml").write_text("[BeCustomer]\nsays = 'S.'\nPay = 'HasAccount('\n")
+    inner = f"CONSTANT Client\nVARIABLES balance, open\n{local} B == INSTANCE Bank\nInit == B!Init"
+    Path("Inner.tla").write_text(f"---- MODULE Inner ----\n{inner}\nPay(c, amount) == B!Pay(c, amount)\n====\n")
+    Path("Shop.tla").write_text("---- MODULE Shop ----\nEXTENDS Inner\nNext == \\E c \\in Client : Pay(c, 1)\n====\n")
+    mapping = 'node_is = "c"\nconstants.Client."#set" = ["ann"]\nevents.pay = "Pay"\nlog.node = "node"'
+    Path("Shop.trace.toml").write_text(mapping)
+    result = Judge("Shop.tla")(written("ann pay 1"))
+    assert result.exit_code == 1 and result.rules[0].endswith(rule), result.text
