@@ -7,7 +7,6 @@ then made huge, and the variable must go on growing from there. This is a heuris
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import pairwise
@@ -20,7 +19,7 @@ from ...model.values.steps import DeadlineExceeded, deadline
 from ..analysis.reachable import nodes_of
 from ..interpreted.program import Program, State
 from ..interpreted.simulation import SplitMix
-from .evaluator import FAILURES, BudgetExhausted
+from .evaluator import FAILURES
 
 MAX_SECONDS = 0.5
 """The processor time after which the probe gives up."""
@@ -51,7 +50,7 @@ def growth_warning(program: Program) -> str | None:
     if sum(1 for _ in nodes_of(program, problem.next)) > MAX_NODES:
         return None
     # The search may still be running, and a new string would change the order in which its strings compare.
-    with suppress(NewString, DeadlineExceeded, BudgetExhausted, *FAILURES), frozen_strings(), deadline(MAX_SECONDS):
+    with suppress(NewString, DeadlineExceeded, *FAILURES), frozen_strings(), deadline(MAX_SECONDS):
         growing = _Walks(program, problem.init, problem.next).growing()
         if growing:
             names = ", ".join(f"`{problem.module.variables[index].name}`" for index in growing)
@@ -68,7 +67,6 @@ class _Walks:
         program = Program(problem, checked=True)  # shares no counter with the search
         program.adopt_constants(searched)
         self._interned, self._random = program.interned, SplitMix(0, 0)
-        self._ends = time.thread_time() + MAX_SECONDS
         self._initial, self._successors = program.compile_init(init), program.compile_next(relation)
         self._constraints = [program.compile_test(one.expr) for one in problem.constraints]
         self._step_constraints = [program.compile_test(one.expr, action=True) for one in problem.action_constraints]
@@ -97,8 +95,6 @@ class _Walks:
         """Return a behaviour without stuttering steps. It is shorter than the limit if it reaches a dead end."""
         states = [start]
         while len(states) < PARTS * PART_STEPS:
-            if time.thread_time() > self._ends:
-                raise BudgetExhausted
             state, choices = states[-1], _some(self._successors, states[-1])
             while choices and state is states[-1]:
                 one = choices.pop(self._random.below(len(choices)))

@@ -1,0 +1,13 @@
+"""The interpreter: translates a model to Python functions, and searches its states with them.
+
+It is the reference for the meaning of a model. It evaluates in TLC's order, and it confirms the counterexamples of the
+other engines.
+
+`program.py` translates expressions on demand, with the help of `generate/`. The generated code calls `runtime.py` for
+the operators of the language, and `library/` for those of the standard modules. `search.py` and `simulation.py` explore
+states with that code.
+
+Two ideas make it fast enough. The values in states are interned (`interning.py`), so that states and cached results are
+compared by `id`. And the code omits all checks of types and domains. If it raises a Python exception, `failures.py`
+repeats the evaluation in code that has those checks, which finds the place and the cause of the error.
+"""

@@ -139,28 +139,28 @@ class Behaviours:
     # --- the evaluator of checker.liveness ----------------------------------------------------------------------------
 
     def on_states(self, atom: Atom) -> BoolArray:
-        return self._truths(atom.expr, atom.values, np.arange(self.graph.size), on_steps=False)
+        return self._holds(atom.expr, atom.values, np.arange(self.graph.size), on_steps=False)
 
     def on_edges(self, atom: Atom, edges: Numbers) -> BoolArray:
         if is_next(self.program, atom.expr):
             real = self.labels[edges] != UNLABELLED
-            real[~real] = self._truths(atom.expr, atom.values, edges[~real], on_steps=True)
+            real[~real] = self._holds(atom.expr, atom.values, edges[~real], on_steps=True)
             return real
-        return self._truths(atom.expr, atom.values, edges, on_steps=True)
+        return self._holds(atom.expr, atom.values, edges, on_steps=True)
 
     def changes(self, atom: Atom) -> BoolArray:
         unchanged = ir.Unchanged(atom.expr.span, atom.expr)
-        return ~self._truths(unchanged, atom.values, np.arange(len(self.labels)), on_steps=True)
+        return ~self._holds(unchanged, atom.values, np.arange(len(self.labels)), on_steps=True)
 
     # --- predicates ---------------------------------------------------------------------------------------------------
 
-    def _truths(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
+    def _holds(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
         """Evaluate a predicate on each state whose number is in `items`. With `on_steps`, `items` are edge numbers."""
         if isinstance(expr, ir.Junction) and not self.program.analysis.facts(expr).impure:
             return self._junction(expr, values, items, on_steps)
         body = entered(self.program, expr)
         if body is not expr:
-            return self._truths(body, values, items, on_steps=on_steps)
+            return self._holds(body, values, items, on_steps=on_steps)
         if on_steps and isinstance(expr, ir.Unchanged):
             variables = variables_of(self.program, expr.expr)
             if variables is not None:
@@ -173,7 +173,7 @@ class Behaviours:
             undecided = np.flatnonzero(result == expr.is_and)
             if not len(undecided):
                 break
-            result[undecided] = self._truths(part, values, items[undecided], on_steps=on_steps)
+            result[undecided] = self._holds(part, values, items[undecided], on_steps=on_steps)
         return result
 
     def _evaluated(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
@@ -196,9 +196,9 @@ class Behaviours:
         # Evaluate the states or edges in their original order, and not in the order into which `np.unique` sorted them.
         # If several evaluations fail, the error that is reported then does not depend on how values are numbered.
         order = np.argsort(first)
-        truths = np.empty(len(first), np.bool_)
-        truths[order] = self._each(expr, values, items[first[order]], on_steps)
-        return truths[which]
+        results = np.empty(len(first), np.bool_)
+        results[order] = self._each(expr, values, items[first[order]], on_steps)
+        return results[which]
 
     def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
         """Evaluate a predicate on each state or edge in `items`, without reusing results for equal values."""

@@ -153,12 +153,13 @@ def _column(checked: Program, expr: ir.Expr, steps: Sequence[Step], closing: Ste
     evaluate: Callable[..., Value] | None = None
     values: dict[int, Value] = {}
     so_far: list[Step] = []
-    for index in range(is_action, len(states)):
-        so_far.append(steps[index - is_action])
+    back = 1 if is_action else 0  # an action also reads the state before
+    for index in range(back, len(states)):
+        so_far.append(steps[index - back])
         try:
             evaluate = evaluate or checked.compile_value(expr, action=is_action)
             with checked.progress.along(so_far):
-                values[index] = written_out(evaluate(*states[index - is_action : index + 1]))
+                values[index] = written_out(evaluate(*states[index - back : index + 1]))
         except SpecError as error:
             values[index] = f"error: {error.message}"
         except RecursionError:

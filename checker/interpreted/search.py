@@ -29,6 +29,8 @@ from .program import Program, State
 from .reduction import Exact, Identity
 
 REPORT_SECONDS = 0.25
+TICK_STATES = 64
+"""The number of expanded states between two looks at the clock, for progress and checkpoints."""
 INITIAL_TOGETHER = 16
 """The number of initial states between two tests for an interrupt or a hand-over."""
 
@@ -250,7 +252,8 @@ class Search(SearchRecord, frozen=False):
             self.stats.generated += self.program.progress.take_composed()
             # Count the next breadth-first level in the depth if one of its states has been found. The depth is at least
             # 1 if any state was generated, because TLC reports 1 even if the constraints exclude every initial state.
-            self.stats.depth = max(int(self.stats.generated > 0), self.stats.depth + self.is_filling)
+            if self.is_filling or (self.stats.generated and not self.stats.depth):
+                self.stats.depth += 1
             self.stats.queue = self.waiting
             self.stats.actions = self._actions()
         if self.findings:
@@ -295,7 +298,7 @@ class Search(SearchRecord, frozen=False):
                 self.level = self.stats.depth = self.stats.depth + 1
             self._expand(self.position, successors)
             self.position += 1
-            if self.position & 63 == 0:
+            if self.position % TICK_STATES == 0:
                 self._tick()
         return True
 
@@ -405,6 +408,7 @@ class Search(SearchRecord, frozen=False):
             self.is_checking = True
             predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
             inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
+            # `known` is the successor's number: the next free one if it is new, or -1 if it is outside the model.
             known = number(successor, len(states)) if inside else -1
             if inside and self.graph is not None:
                 self.graph.edge(index, known, label, successor)
@@ -498,7 +502,7 @@ class DepthFirstSearch(Search, frozen=False):
             if self.graph is not None:
                 self.counts[index] = len(self.states), self.waiting
             self.position += 1
-            if self.position & 63 == 0:
+            if self.position % TICK_STATES == 0:
                 self._tick()
         return True
 

@@ -88,6 +88,9 @@ class RandomBehaviours(Struct, frozen=False):
     """
     started: float = field(default_factory=time.monotonic)
     _reported: float = 0.0
+    # TLCGet may ask any traversal for these, but a simulation has no queue and no levels.
+    waiting = initial_count = 0
+    is_filling = False
 
     @property
     def problem(self) -> Problem:
@@ -102,19 +105,6 @@ class RandomBehaviours(Struct, frozen=False):
     def level(self) -> int:
         """The length of the current behaviour, up to and including the state being expanded."""
         return len(self.behaviour)
-
-    @property
-    def waiting(self) -> int:
-        """Always 0, because a simulation has no queue."""
-        return 0
-
-    @property
-    def is_filling(self) -> bool:
-        return False
-
-    @property
-    def initial_count(self) -> int:
-        return 0
 
     def run(self) -> Violation | None:
         """Simulate to the end, or to the first violation."""

@@ -22,6 +22,7 @@ from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
 from ..analysis.conjuncts import conjuncts
+from ..analysis.reachable import nodes_of
 from ..codegen.coverage import Coverage, Point, place_of
 from ..results.check_result import UNNAMED_ACTION
 from .implied import implied_by_types
@@ -94,11 +95,9 @@ def vacuity_warnings(search: SearchRecord, found: Sequence[Implication], *, is_a
         *_implied_invariants(program),
     ]
     more = len(warnings) - MAX_WARNINGS
-    return (
-        warnings
-        if is_all or more <= 1
-        else [*warnings[:MAX_WARNINGS], f"{more} more warnings of this kind; --coverage shows all"]
-    )
+    if is_all or more <= 1:
+        return warnings
+    return [*warnings[:MAX_WARNINGS], f"{more} more warnings of this kind; --coverage shows all"]
 
 
 # --- actions ---------------------------------------------------------------------------------------------------------
@@ -163,9 +162,8 @@ def _most_specific(program: Program, points: list[Point]) -> list[Point]:
     If a conjunct inside a definition `Op` is never TRUE, a call of `Op` may be in the list too. Normally keep the inner
     conjunct, which is more specific. If several separate calls lead to that conjunct, keep the calls instead.
     """
-    reached = {
-        point.index: _reached(program.problem, point.node) for point in points if isinstance(point.node, ir.Call)
-    }
+    calls = [point for point in points if isinstance(point.node, ir.Call)]
+    reached = {call.index: set(map(id, nodes_of(program, call.node))) for call in calls}
 
     def calls_around(point: Point, among: Iterable[Point]) -> list[Point]:
         return [
@@ -184,28 +182,6 @@ def _most_specific(program: Program, points: list[Point]) -> list[Point]:
     return [point for point in kept if point.index not in covered]
 
 
-def _reached(problem: Problem, node: ir.Node) -> set[int]:
-    """Return the `id` of every subexpression of `node`, including those inside the definitions that it uses.
-
-    A definition is used if it is called, or passed as an operator argument.
-    """
-    pending, seen = ir.children(node), set[int]()
-    if isinstance(node, ir.Call) and (definition := called_definition(problem, node)) is not None:
-        pending.append(definition.body)
-    while pending:
-        below = pending.pop()
-        if id(below) in seen:
-            continue
-        seen.add(id(below))
-        pending.extend(ir.children(below))
-        target = called_definition(problem, below) if isinstance(below, ir.Call) else None
-        if isinstance(below, ir.OperatorRef) and isinstance(below.target, ir.Definition):
-            target = below.target
-        if target is not None:
-            pending.append(target.body)
-    return seen
-
-
 class _Constants:
     """Decides which subexpressions of Next depend only on constants.
 
@@ -216,20 +192,13 @@ class _Constants:
         self.program = program
         self.meanings: dict[object, list[ir.Node]] = {}
         """Maps each operator parameter in Next to the arguments passed for it, and each bound variable to its sets."""
-        pending: list[ir.Node | None] = [program.problem.next]
-        seen: set[int] = set()
-        while pending:
-            node = pending.pop()
-            if node is None or id(node) in seen:
-                continue
-            seen.add(id(node))
-            pending.extend(ir.children(node))
+        assert program.problem.next is not None
+        for node in nodes_of(program, program.problem.next):
             if isinstance(node, ir.Bound):
                 for local in node.locals:
                     self.meanings.setdefault(local, []).append(node.set)
             definition = called_definition(program.problem, node) if isinstance(node, ir.Call) else None
             if isinstance(node, ir.Call) and definition is not None:
-                pending.append(definition.body)
                 for param, argument in zip(definition.params, node.args, strict=False):
                     self.meanings.setdefault(param, []).append(argument)
 

@@ -88,8 +88,9 @@ class Compilation:
     def cached(self) -> Built | None:
         """Return the executable of an earlier run, if the model has not changed since."""
         with suppress(build.CompilerMissing):  # building reports that
-            found = self._cache and self._cache.restore(self.compiler, self._mode())
-            return found and Built(self.plan, *found)
+            if self._cache is not None and (found := self._cache.restore(self.compiler, self._mode())):
+                return Built(self.plan, *found)
+        return None
 
     def generate(self) -> tuple[Unit, Translation]:
         """Generate the C++, and remember it for the next run. Raise NotCompilable."""
@@ -146,6 +147,7 @@ class Compilation:
             self._evaluate_constants_in_order()
         packed = self._layouts() if mode.allows(Feature.PACKING) else None
         optimisations = run.program.optimisations
+        # The fingerprints in a checkpoint depend on how symmetric states were identified when it was written.
         if self.checkpoints is not None and not self.checkpoints.allows_canonical_states:
             optimisations = optimisations.without("canonical_states")
         return Unit(

@@ -1,4 +1,9 @@
-"""Runs a compiled search: starts the executable, confirms its violations in the interpreter, and builds the result."""
+"""Runs a compiled check, simulation or hunt, confirms its violations in the interpreter, and builds the result.
+
+The search runs in a child process, so that a crash or a lack of memory there still ends in a proper report. This
+process waits for the child's answer. Meanwhile it shows the progress, and evaluates the operators that have no C++.
+`compiled/driver/` has the protocol between the two.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +14,7 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError
-from ...model.structs import Struct, replace
+from ...model.structs import replace
 from ..compiled.driver import process
 from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
 from ..compiled.driver.budget import budget_of, resident_bytes
@@ -59,21 +64,13 @@ SHORTENING = "a counterexample is being shortened; Ctrl-C reports it as it was f
 VERDICTS = {"pass": Verdict.PASS, "incomplete": Verdict.INCOMPLETE}
 
 
-class Finished(Struct, frozen=False):
+class Finished:
     """The final counts of a compiled search, for TLCGet in a postcondition. It implements `progress.Traversal`."""
 
-    stats: Stats
-    initial_count: int
-    is_checking: bool = False
-    is_filling: bool = False
+    is_checking = is_filling = False
 
-    @property
-    def level(self) -> int:
-        return self.stats.depth
-
-    @property
-    def waiting(self) -> int:
-        return self.stats.queue
+    def __init__(self, stats: Stats, initial_count: int) -> None:
+        self.stats, self.initial_count, self.level, self.waiting = stats, initial_count, stats.depth, stats.queue
 
     def so_far(self) -> None:
         return None
@@ -231,7 +228,7 @@ class CompiledSearch(CompiledAttempt):
         except process.OverBudget:
             if not spilling.is_restartable:
                 raise
-            answer = None  # one level was too large for the child to hand its states over
+            answer = None  # the child was lost before it could move its states to disk
         search.started -= child.seconds_before  # a resumed search also counts the time before its checkpoint
         if answer is None or (answer.verdict == OUTGROWN and answer.distinct == 0):
             raise process.Outgrown("the search does not fit in memory")

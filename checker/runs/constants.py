@@ -39,7 +39,7 @@ class Offloading:
         self._program = program
         self._counts_all = program.coverage is not None and program.coverage.everything
         self._seconds = CONSTANT_SECONDS
-        self._spare_seconds = RUNTIME_SECONDS
+        self._runtime_seconds = RUNTIME_SECONDS
         self._assumptions: Budget | None = None
         """The budget of the assumption being evaluated, if it can be compiled together with the following ones."""
         self.has_compiled = False
@@ -54,8 +54,8 @@ class Offloading:
             is_ready = build.has_runtime(build.find_compiler())
         except build.CompilerMissing:
             return float("inf")
-        spare, self._spare_seconds = self._spare_seconds, 0.0
-        return 0.0 if is_ready else spare
+        extra, self._runtime_seconds = self._runtime_seconds, 0.0  # one check gets this extension only once
+        return 0.0 if is_ready else extra
 
     def _evaluate(
         self, program: Program, node: ir.Expr, evaluate: Callable[[], Value], may_create_strings: bool
@@ -90,6 +90,7 @@ class Offloading:
         waiting = list(program.problem.module.assumptions)
         if self._counts_all or not program.optimisations.compiled_assumptions:
             return false_assumption(program, waiting)
+        # Compile as many assumptions together as possible, because each compilation has a high fixed cost.
         while waiting:
             batch = list(takewhile(lambda one: _is_ready(program, one.expr), waiting))
             violated = self._false_in(batch) if batch else false_assumption(program, waiting[:1])

@@ -65,7 +65,9 @@ class CompilerHandover:
         self._created = time.thread_time()
         self._started: float | None = None
         self._forecast_at = 0.0
+        """The time of the next forecast. It is infinite once compiling has been tried."""
         self._polled_at = inf
+        """The time of the last poll between states. Before the search starts, it cannot be stalled."""
         self._pause_end = 0.0
         self._unit: Unit | None = None
         self._builder: Thread | None = None
@@ -107,9 +109,11 @@ class CompilerHandover:
             self._advance(now)
 
     def _advance(self, now: float) -> None:
+        """Take the next step: start the compiler, wait for it, or hand over."""
         if self._builder is not None:
             while self._builder.is_alive() and self._should_pause():
                 self._builder.join(PAUSE_STEP_SECONDS)
+            # Once the time is up, a new attempt would stop at once, with fewer states than this one has.
             if not self._builder.is_alive() and self._run.program.progress.seconds_left:
                 self._finish()
         elif now >= self._forecast_at and self._run.traversal is not None:
@@ -162,9 +166,8 @@ class CompilerHandover:
         if self._is_short_of_memory():
             return True
         queued = len(search.states) - search.position
-        return (
-            queued * ENDING_RATIO > search.position or not search.has_all_initial
-        ) and time.monotonic() < self._pause_end
+        is_nearly_finished = search.has_all_initial and queued * ENDING_RATIO <= search.position
+        return not is_nearly_finished and time.monotonic() < self._pause_end
 
     def _start(self) -> None:
         """Translate the model in this thread, and start the compiler in another."""
@@ -184,7 +187,7 @@ class CompilerHandover:
             warn(f"interpreted, which is slower: {reason}{place}")
             return
         self._unit, self._compiler = unit, compiler
-        if build.has_runtime(compiler):
+        if build.has_runtime(compiler):  # compiling the runtime as well takes too long to wait for
             self._pause_end = time.monotonic() + 3 * self._compile_seconds + PAUSE_SECONDS
 
         def compile_text() -> None:
@@ -238,6 +241,7 @@ def interpreter_seconds(traversal: SearchRecord | RandomBehaviours, spent_second
     if traversal.is_complete:
         return spent_seconds / 3  # the temporal check imports numpy, which says nothing about the size of the model
     found, expanded, problem = len(traversal.states), traversal.position, traversal.problem
+    # `growth` is the ratio of the whole time to the time so far.
     growth = 1 + DESCENDANTS * ((found - expanded) / expanded if expanded else 0.5)
     if traversal.limits.max_states is not None and found:
         growth = min(growth, traversal.limits.max_states / found)

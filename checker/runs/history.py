@@ -11,7 +11,7 @@ from .run import Run
 
 
 def lineage_of(run: Run) -> str | None:
-    """Return a name that the versions of a model share, or None if this run must not build on earlier ones.
+    """Return the lineage of a model: a name that survives edits. Return None if this run must not use earlier ones.
 
     Checkpoints need numbers without gaps. A run that verifies the generated code has to generate it, so it gets a new
     name and proceeds like any first run.
@@ -29,8 +29,9 @@ class LastHandover:
 
     def __init__(self, run: Run, task: Limits | Simulation) -> None:
         lineage, size = lineage_of(run), task if isinstance(task, Limits) else task.behaviours
-        self._name, self._key = lineage and caching.entry_name("long", f"{lineage} {size}"), f"{lineage}".encode()
-        stored = self._name and caching.load(self._name, self._key)
+        self._name = None if lineage is None else caching.entry_name("long", f"{lineage} {size}")
+        self._key = f"{lineage}".encode()
+        stored = None if self._name is None else caching.load(self._name, self._key)
         self.generated = int(stored) if stored else None
 
     def record(self, generated: int) -> None:

@@ -62,7 +62,9 @@ def _operands(union: ir.Expr, count: int | None) -> list[ir.Expr]:
     operands: list[ir.Expr] = []
     while count is None or len(operands) < count - 1:
         if not (isinstance(union, ir.Builtin) and union.operator.name == "\\cup"):
-            return [] if count else operands and [*operands, union]
+            if count:
+                return []
+            break
         union, right = cast("tuple[ir.Expr, ir.Expr]", union.args)
         operands.append(right)
-    return operands and [*operands, union]
+    return [*operands, union] if operands else []

@@ -118,9 +118,11 @@ class Engine:
 def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
     """Do the work, and complete its result however it ends.
 
-    After an interrupt or a failure, the completion starts again. After two, it omits all evaluation.
+    Completing a result evaluates expressions, so it can be interrupted or fail as well. It therefore gets three tries.
+    The last one evaluates nothing, so that an impatient user still sees the verdict.
     """
-    searched, endings = None, list[BaseException]()
+    searched: CheckResult | None = None
+    endings: list[BaseException] = []
     with run.active(), run.program.registers.journal.restartable(), listening(run.notices.append):
         for may_evaluate in (True, True, False):
             try:
@@ -130,6 +132,7 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
                 result = with_display_states(run.program, result) if may_evaluate else result
                 break
             except (KeyboardInterrupt, Exception) as ending:
+                # Any other exception is a bug in Comitia. It passes through, unless that would lose a finding.
                 if not (run.hunted or isinstance(ending, (KeyboardInterrupt, SpecError, MemoryError))):
                     raise
                 endings.append(ending)
@@ -137,8 +140,9 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
             raise endings[-1]
         if run.options.search == HUNT:
             result = replace(result, seed=run.problem.seed or 0)
-        if interrupt := next((one for one in endings if isinstance(one, KeyboardInterrupt)), None):
-            raise Interrupted(result) from interrupt
+        for ending in endings:
+            if isinstance(ending, KeyboardInterrupt):
+                raise Interrupted(result) from ending
         return result
 
 
@@ -172,6 +176,7 @@ class Run(OpenModel):
         self.notices: list[str] = []
         """The warnings that were delivered at once. Unlike `warnings`, they outlast a restart."""
         self._unchecked: list[str] = []
+        """A warning for each property that is skipped. If there is one, the run cannot pass."""
         self.samples_temporal = False
         """True if this is a simulation that checks the temporal properties."""
         self.needs_interpreter = False
@@ -185,6 +190,7 @@ class Run(OpenModel):
         self._assumptions_hold = False
         self._initial_warnings: list[str] | None = None
         self._initial_hits: list[int] | None = None
+        """The warnings and coverage counts from before the first attempt, to which each later one returns."""
         self.search = make_search(self)
 
     def _make_coverage(self) -> Coverage | None:
@@ -233,7 +239,7 @@ class Run(OpenModel):
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
         self.program.progress.simulation, self.program.progress.seed = simulation, simulation.seed
         self.program.registers.random.seed(simulation.seed)
-        is_compiled = self.search.name == "compiled"  # the default engine may take that name for the assumptions
+        is_compiled = self.search.name == COMPILED  # the default engine may take that name for the assumptions
         violated = self.check_assumptions()
         if violated is not None:
             return violated
@@ -256,6 +262,7 @@ class Run(OpenModel):
 
     def _scheduled(self, simulation: Simulation) -> Simulation:
         """Arrange that the actions are tried one at a time, on request or if the model has effects."""
+        # A replayed trace needs all successors to choose from, and a model of mutants is compiled without a schedule.
         if simulation.allows or self.problem.schema:
             return simulation
         has_effects = dependence_of_search(self.program) is Dependence.ORDER
@@ -411,7 +418,7 @@ class Run(OpenModel):
         """Discard all that earlier attempts at the search have left. The journal deals with their effects."""
         if self._initial_warnings is None:
             self._initial_warnings = list(self.warnings)
-        else:
+        else:  # the last attempt may have been abandoned in the middle of a step
             self.program.progress.composed, self.program.progress.in_step = 0, False
         skipped = [one for one in self._unchecked if one not in self._initial_warnings]
         self.warnings, self.traversal = [*plan.warnings, *self._initial_warnings, *skipped], None
@@ -488,7 +495,7 @@ class Run(OpenModel):
     def obligations(self) -> list[Obligation]:
         """Return the temporal properties in the form that the liveness checker takes. They are translated once."""
         if self._obligations is None:
-            self._obligations = []
+            self._obligations = []  # this stays if the translation fails, so that the error is raised only once
             if self.problem.temporal_properties:
                 self._obligations = make_plan(
                     self.problem,
@@ -511,8 +518,9 @@ class Run(OpenModel):
         result = self._base_result(verdict, stats, violations)
         result = with_possible(self.program, result, is_symmetric=lambda: bool(self.symmetry_group()))
         progress = self.program.progress
+        # An exit at the very last state leaves nothing unexplored, and so does not spoil the verdict.
         is_cut = progress.is_exiting and (stats.queue > 0 or progress.is_simulation)
-        self.program.registers.begin_worker(0)
+        self.program.registers.begin_worker(0)  # as in TLC, a postcondition reads the first worker's registers
         result = with_postconditions(self.program, result)
         if is_cut and not violations:
             left = f"search with {stats.queue:,} of its states unexplored" if stats.queue else "simulation"
@@ -596,7 +604,7 @@ class Run(OpenModel):
 
     def out_of_memory_result(self, error: BaseException | None) -> CheckResult:
         """Build the result of a run that ran out of memory. Free the states first, because reporting needs memory."""
-        while error is not None:
+        while error is not None:  # the frames of a traceback keep their states alive
             error.__traceback__ = None
             error = error.__context__
         if isinstance(self.traversal, SearchRecord):

@@ -30,6 +30,7 @@ from .run import Run
 LEAST_GENERATED, LEAST_SECONDS = 500_000, 1.0
 """The walks start when the search has passed both."""
 PERMILLE_PER_WORKER = 30
+"""The walks' share of the processor time, in thousandths."""
 STATES_RATIO = 4
 """With `--max-states N`, the walks generate N / STATES_RATIO states, so that the result does not depend on timing."""
 CATCH_UP_SECONDS, CATCH_UP_SHARE = 10.0, 0.1
@@ -64,10 +65,11 @@ class SideHunt:
     def poll(self, stats: Stats) -> None:
         """Start the walks once the search is long, and show what they have found."""
         if stats.usage is not None and 2 * stats.usage.memory_bytes > self._memory_bytes:
-            self.close()
+            self.close()  # the search needs the memory
         elif self._is_wanted and stats.generated >= LEAST_GENERATED and stats.seconds >= LEAST_SECONDS:
             permille = PERMILLE_PER_WORKER * self._settings.workers
             self._wait(stats, CALLBACK_SECONDS if self._unit.sites else 0, workers=1, permille=permille)
+        # Show a finding only once: in its shortened form, unless that takes long.
         if self._hunt is None or self._hunt.is_slow_to_shorten:
             self._show(stats)
 

@@ -51,7 +51,7 @@ class Spilling:
             from .checkpoints.header import read_header
 
             self._resumes_on_disk = "stores" in read_header(saving.resume)
-        if self._resumes_on_disk and self._obstacle is not None:
+        if self._resumes_on_disk and self._obstacle is not None:  # the next attempt starts without the checkpoint
             raise process.Renumbered(self._obstacle)
         self.starts_on_disk = plan.on_disk or self._resumes_on_disk or JOINED.get() is not None
         if JOINED.get() is not None:
@@ -61,6 +61,7 @@ class Spilling:
                 raise InputError("--distributed cannot resume a search in memory", hint=hint)
         self._is_on_disk = False
         self.not_saved: list[str] = []
+        """For each checkpoint of the search on disk: why it could not be written, or "" if it was."""
 
     def memory(self) -> process.MemoryArguments:
         """Return the limits of the search in memory."""
@@ -107,6 +108,7 @@ class Spilling:
             if run.observer is not None:
                 run.observer.progress(stats)
 
+        # Rank 0 leads: it reports the progress and writes the checkpoint's header. One process alone is rank 0 too.
         leader = Leader(lambda: run.is_interrupted, answering, progress, self._publish, traversal.started)
         job, search = self._job(limits), None
         with ExitStack() as stack:
@@ -165,7 +167,7 @@ class Spilling:
         from .checkpoints.external import publish
 
         run, saving = self._run, self._saving
-        if saving is None:
+        if saving is None:  # the disk has failed in a search without checkpoints, and `_rescue` saves it all the same
             checkpoints = Checkpoints(Checkpointing(saved.folder.parent), run.problem, run.options, records_graph=False)
             saving = checkpoints.saving(self._unit, run.program.coverage, packs=self._packs)
             hits = self._unit.without_gaps(saved.position.hits)

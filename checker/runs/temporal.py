@@ -45,13 +45,13 @@ class TemporalCheck:
         Return the number of states at which to check next, or 0 if a violation or an error should end the search.
         """
         search = self._search
-        position = search.current, search.pending
+        position = search.current, search.pending  # a failed check overwrites these
         try:
             self._early_violations = self._violations(behaviours_for)
         except SearchFailed:
             raise  # the engine cannot finish this attempt
         except SpecError as error:
-            self._early_error = error, search.current
+            self._early_error = error, search.current  # the search must first come to an orderly end
         finally:
             search.current, search.pending = position
         return 0 if self._early_violations or self._early_error else count * self._run.early_growth
@@ -77,6 +77,7 @@ class TemporalCheck:
                 raise KeyboardInterrupt  # the request to stop arrived just as the search ended
             run.note_interruption()
             return ()
+        # A violation among the states of an incomplete search is still real, so that search is checked too.
         if not is_complete and not run.skip_unrepeatable():
             return ()
         with nullcontext() if is_complete else run.program.registers.muted():

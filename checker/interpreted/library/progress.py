@@ -193,7 +193,8 @@ class Progress:
             return self.found_then[2]
         if self.run is None or not self.is_searching:
             return 0
-        return self.run.level + (self.run.is_checking and not self.in_step)
+        is_in_successor = self.run.is_checking and not self.in_step
+        return self.run.level + 1 if is_in_successor else self.run.level
 
     def duration(self) -> int:
         elapsed = self._elapsed = time.monotonic() - self._started
@@ -255,7 +256,8 @@ class Progress:
         if self.simulation is not None:
             begun = self._counts.behaviours
             return (begun - 1) % self.simulation.share + 1 if begun and self.is_searching else 0
-        return max(1, self._counts.depth + (run is not None and self.is_searching and run.is_filling))
+        is_filling = run is not None and self.is_searching and run.is_filling
+        return self._counts.depth + 1 if is_filling else max(1, self._counts.depth)
 
     def _stats(self) -> Value:
         counts = self._counts

@@ -11,7 +11,7 @@ from comitia.checker.codegen.scopes import free_names
 from comitia.checker.codegen.tree import Name, call
 from comitia.checker.interpreted import program as program_module
 from comitia.checker.interpreted.generate.operands import TRUE, Walrus, with_temporaries
-from comitia.checker.interpreted.generate.printer import lines_of, source_of
+from comitia.checker.interpreted.generate.printer import STEP, lines_of, source_of
 from comitia.checker.interpreted.generate.writer import Writer
 from comitia.checker.interpreted.program import Program
 from comitia.checker.results.check_result import Verdict
@@ -58,7 +58,7 @@ def test_the_printer_omits_declarations_and_fills_empty_blocks() -> None:
         with writer.else_():
             pass
         writer.return_(item)
-    expected = "def first(s):\n for item in s:\n  break\n else:\n  pass\n return item\n"
+    expected = f"def first(s):\n {STEP}\n for item in s:\n  {STEP}\n  break\n else:\n  pass\n return item\n"
     assert source_of(lines_of(writer.statements)) == expected
 
 
