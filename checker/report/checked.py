@@ -24,7 +24,9 @@ def checked_by(result: CheckResult, problem: Problem, target: Target) -> Checked
         return tuple(dict.fromkeys(one.name for one in formulas if one and problem.next and one.name not in without))
 
     properties = names([*problem.initial_properties, *problem.action_properties, *problem.temporal_properties])
+    # Each such warning begins with the name of the property.
     skipped = {warning.partition(" is not checked")[0] for warning in result.unchecked}
+    # The constants that the user has changed on the command line are listed first.
     changed = [match[1] for match in map(CONSTANT.match, reversed(target.settings.constants)) if match]
     skips_deadlock = problem.next is None or any("deadlock" in bound for bound in result.bounds)
     return Checked(

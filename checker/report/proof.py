@@ -40,15 +40,21 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
     printer, width = Printer(stream), width_of(stream)
     lines = [Text(f"{model}: {headline(proof)}", STYLES.get(proof.answer, VIOLATION_STYLE))]
     lines += [Text(f"  bound: {bound}") for bound in proof.bounds]
-    lines += [Text(f"  {line}") for line in _scope(proof.generality)] if proof.generality else []
-    lines += [Text(f"  inherited from {proof.refined}: {', '.join(proof.inherited)}")] if proof.inherited else []
-    lines += [Text(f"  history variables: {', '.join(proof.history)}")] if proof.history else []
-    lines += [Text(f"  assuming: {'; '.join(proof.assumptions)}")] if proof.assumptions else []
+    if proof.generality:
+        lines += [Text(f"  {line}") for line in _scope(proof.generality)]
+    if proof.inherited:
+        lines.append(Text(f"  inherited from {proof.refined}: {', '.join(proof.inherited)}"))
+    if proof.history:
+        lines.append(Text(f"  history variables: {', '.join(proof.history)}"))
+    if proof.assumptions:
+        lines.append(Text(f"  assuming: {'; '.join(proof.assumptions)}"))
     lines += [Text(f"  cross-check: {line}") for line in proof.cross_checks]
     for line in (*lines, Text(""), *_table(proof, width), Text("")):
         for part in wrapped(line, width):
             printer.print(part)
     first = next((one for one in proof.failures if one.counterexample is not None), None)
+    # A lemma that should follow from others fails for all actions at once, so it is listed once. The failure with the
+    # counterexample comes last, next to the hint about it.
     distinct = {one.lemma if one.is_consequence else id(one): one for one in proof.failures}
     for failure in sorted(distinct.values(), key=lambda one: one is first):
         printer.print(Text(failure_text(failure, proof.invariant), STYLES.get(failure.answer, VIOLATION_STYLE)))
@@ -104,6 +110,7 @@ def headline(proof: ProofResult) -> str:
         return f"{name} does not imply {', '.join(str(one.lemma) for one in refuted)}"
     goals = {one.goal for one in refuted or proof.failures if one.lemma not in proof.inherited}
     if goals == {Goal.REFINEMENT} and refuted:
+        # A step from an arbitrary state may be unreachable. Only an initial state or a behaviour refutes a refinement.
         is_real = any(one.action in (None, BEHAVIOUR) for one in refuted)
         return (
             f"the model does not refine {proof.refined}" if is_real else f"{name} allows a step outside {proof.refined}"

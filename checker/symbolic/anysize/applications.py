@@ -42,6 +42,7 @@ def _application(
     fixed: Collection[Term],
     earlier: Sequence[Requirement],
 ) -> Term:
+    """Translate one application, for all values of `bounds`. It may be used only where its arguments have values."""
     found = [*earlier]
     context = replace(context, requirements=found)
     with translator.tentatively():
@@ -58,6 +59,7 @@ def _application(
 
 
 def _instance(translator: Translator, selection: Selection, args: Mapping[str, Value], context: Context) -> Term:
+    """Return the selected part of a lemma for `args`, under the bounds and antecedents on the way to it."""
     conditions: list[Term] = []
     path = context.path
     for expr in selection.route[:-1]:

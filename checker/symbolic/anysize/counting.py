@@ -21,6 +21,7 @@ from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, f
 from .values import ELEMENT, Branch, Set, equal, for_some, scalars, unknown
 
 HOLE = terms.variable(INT, "size")
+"""Stands for the size of the set in a threshold, as in `2 * HOLE > Cardinality(Node)`."""
 MAX_LISTED = 4
 """The largest number for which "a constant set has at least so many elements" is spelled out."""
 MAX_CONSTANT_SUBSETS = 4
@@ -110,6 +111,7 @@ class Counting:
 
     def at_most(self, left: Term, right: Term, text: str) -> Term:
         """Translate `left <= right`. `text` is the source of the comparison."""
+        # "Has at least two elements" needs no arithmetic: it says that two different elements exist.
         for size, limit, is_lower in ((right, terms.number(left), True), (left, terms.number(right), False)):
             if size not in self._counted or limit is None or not size.is_uninterpreted:
                 continue
@@ -119,6 +121,7 @@ class Counting:
             if not varies(size) and size in self._sizes and count <= MAX_LISTED:
                 listing = eq(le(literal(count), size), _at_least(elements, count))
                 self._listings[Fact(listing, frozenset({size.name}))] = None
+        # A threshold compares one size that varies with constants. Anything else stays a plain comparison.
         plain = le(left, right)
         varying = [term for term in terms.subterms(plain) if term in self._sizes and varies(term)]
         if len(varying) != 1:
@@ -126,6 +129,7 @@ class Counting:
         size, condition = self._sizes[varying[0]], terms.substitute(plain, {varying[0]: HOLE})
         if condition.free != (HOLE,) or condition.reads_state or not self._has_natural_weights(size):
             return plain
+        # Either the comparison or its negation may be the one that stays true as the set grows.
         for sign, label in ((lambda term: term, text), (not_, _negated(text))):
             if self._grows(threshold := Threshold(size.sort, size.weight, sign(condition))):
                 member, used = self._with_excluded(size.member, threshold)
@@ -162,6 +166,7 @@ class Counting:
         return self._is_natural[size.weight]
 
     def _grows(self, threshold: Threshold) -> bool:
+        """Test whether a condition on a size stays true for every larger size."""
         if threshold not in self._is_monotone:
             more = terms.variable(INT)
             grown = terms.substitute(threshold.condition, {HOLE: more})
@@ -216,6 +221,7 @@ def _at_least(elements: Set, count: int) -> Term:
 
 
 def _contains_quorum(member: Term, threshold: Threshold) -> Term:
+    """State that the set of the elements that satisfy `member` has a subset that is a quorum."""
     x, quorum = _element(threshold.sort), terms.variable(subset_sort(threshold.sort))
     for subset in member.args[:1]:
         if subset.sort == quorum.sort and member is is_member(subset, x) and x not in subset.free:
@@ -226,7 +232,9 @@ def _contains_quorum(member: Term, threshold: Threshold) -> Term:
 class _Diagram:
     """The Venn diagram of two arbitrary subsets, A and B, and of the constant subsets of one sort.
 
-    A region is a tuple of Booleans: membership in A, in B, and in each constant subset.
+    A region is a tuple of Booleans: membership in A, in B, and in each constant subset. Each region has an unknown
+    size, and the size of a set is the sum over its regions. So "two majorities intersect" becomes plain arithmetic:
+    if the sums for A and for B each exceed half of the whole, the regions within both are not all empty.
     """
 
     def __init__(
@@ -303,6 +311,7 @@ class _Diagram:
                 yield Fact(forall([quorum, y], law), frozenset({is_large.name, is_small.name}))
 
     def _existence(self, threshold: Threshold) -> Iterator[Fact]:
+        """Prove that there is no quorum, or that a constant subset contains one, as all correct nodes may."""
         x, quorum = _element(self._sort), terms.variable(subset_sort(self._sort))
         is_quorum = threshold.is_quorum(quorum)
         if self._follows(implies(self._laws, not_(self._passes(threshold, TRUE)))):

@@ -24,6 +24,7 @@ def hidden_value(definition: Unknown, args: Sequence[Value], expanded: Value) ->
     parts: list[Term] = []
 
     def add(term: Term, takes_literal: bool) -> None:
+        """Add a term as a part if it is a scalar without bound variables. Otherwise add its operator to the form."""
         is_part = term.sort != BOOL and not term.height and (takes_literal or term.kind is not Kind.LITERAL)
         if term in bound:
             form.append((numbers.setdefault(term, len(numbers)), term.sort))

@@ -81,6 +81,7 @@ def _select(call: Call) -> Value:
     whole = call.value(0)
 
     def selection(items: Value, n: Term) -> Value:
+        # `origin` maps an index of the result to its index in `items`, and `place` is the inverse.
         i, j = terms.variable(INT), terms.variable(INT)
         is_index = contains(sets.interval(ONE, n), j)
         passes = and_(is_index, values.truth(call.assuming(is_index).apply(1, values.apply(items, j))))

@@ -1,4 +1,8 @@
-"""Translates the built-in operators whose operands are all evaluated."""
+"""Translates the built-in operators whose operands are all evaluated.
+
+An operand may be of any kind, since TLA+ has no types. So an operation is given as a function for the expected kind, as
+in `call.integers(lambda a, b: ...)`. Where an operand is of another kind, the result is an unknown value.
+"""
 
 from __future__ import annotations
 
@@ -43,10 +47,13 @@ class Call:
         return sequences.with_length(self.args[position], operation, self.abstract)
 
     def require(self, condition: Value, failure: str) -> None:
+        """Demand a proof that the operator is defined here. `failure` is the message if there is none."""
         self.context.require(truth(condition), self.node.span, failure)
 
 
 def _comparison(is_reversed: bool, is_negated: bool) -> Callable[[Call], Value]:
+    """Express a comparison by `<=`: `a < b` is `~(b <= a)`. `Counting` sees it, since it may be about sizes of sets."""
+
     def translate(call: Call) -> Value:
         text = call.node.span.brief(100)
 
@@ -107,6 +114,7 @@ def _merge(call: Call) -> Value:
     def merged(left: Value, right: Value) -> Value:
         if not all(isinstance(one, values.Record | values.Function) for one in (left, right)):
             return call.abstract()
+        # The first rule that matches applies, so f takes precedence.
         rules = (
             replace(row, element=tuple_of(row.element, values.apply(one, row.element)))
             for one in (left, right)

@@ -44,6 +44,7 @@ def prove_for_any_size(
         encodings = _encodings(translator, goals)
         search.facts, search.laws = [*translator.choices, *translator.counting.facts()], translator.counting.laws
         encoding = encodings[-1]
+        # Contradictory assumptions, or an Init without a state, would prove any invariant.
         no_start = not_(or_(*encoding.initial))
         if violation is not None:
             obligations = [_vacuous(violation)]
@@ -124,7 +125,8 @@ def _is_provable(formula: Term, search: Search, options: SolverOptions) -> bool:
 def _obligations(
     encodings: Sequence[Encoding], translator: Translator, search: Search, options: SolverOptions
 ) -> Iterator[Obligation]:
-    is_open = False
+    """Decide the obligations of each encoding in turn. An inherited lemma counts only if all before it is proved."""
+    is_open = False  # True once an earlier encoding has an obligation that is not proved
     for encoding in encodings:
         schedule = Schedule(encoding.tasks, search, options)
         found = [*schedule.obligations()]

@@ -110,6 +110,7 @@ class Recursion:
     def call(self, definition: ir.Definition, call: ir.Call, context: Context, branches: bool) -> Value:
         """Translate a call of a RECURSIVE operator."""
         given = {param: Argument(arg, context.names) for param, arg in zip(definition.params, call.args, strict=True)}
+        # A parameter that every recursive call just passes on is a constant of the recursion, and may be of any kind.
         used = (definition, *mentioned(self._translator.problem, [definition.body]))
         changed = {
             x for one in used if isinstance(one, ir.Definition) for x in _changed_parameters(definition, one.body)
@@ -166,6 +167,7 @@ class Recursion:
         return self._value(one, split(key, span, context))
 
     def _value(self, one: _Recursive, args: Row) -> Value:
+        """Translate a call. Unless the body makes no recursive call, try each argument as the one that descends."""
         with self._translator.tentatively():
             first = self._body(one, args, lambda row: one.placeholder(None, row))
         if not first.calls:
@@ -226,6 +228,7 @@ class Recursion:
         """Translate a recursion in which the rank of one parameter descends. Return None if it may not."""
         if (others := _other_variables(args, position)) is None:
             return None
+        # Translate the body for an arbitrary rank and arbitrary other arguments.
         rank, top = terms.variable(INT), view.rank(args[position])
         generic = [*others[:position], view.value(rank), *others[position:]]
         shape, body = self._typed(one, generic)
@@ -244,6 +247,7 @@ class Recursion:
 
         variables, is_valid = (rank, *others), and_(view.valid(rank), one.domain(generic))
         described = Set((Branch(variables, is_valid, tuple_of(*generic, body.value)),))
+        # Find a least rank, such that from any rank above it each call goes to a lower one, but not below it.
         for low in _lower_bounds(body, rank, unknown("", described).args):
             if self._translator.follows(implies(and_(is_valid, le(low, rank)), descends(low))):
                 break
@@ -258,12 +262,14 @@ class Recursion:
         # The equation must be well founded there too.
         unused = any_value(shape, Unknown("call that is not made"))
         body = self._body(one, generic, lambda row: values.choice(is_lower(row, low), result(ranked(row)), unused))
+        # Below the least rank, the recursion ends only if the body makes no call.
         makes_no_call = body.each_call(lambda _: FALSE)
         makes_no_call = forall([x for x in makes_no_call.free if x not in (*variables, *source.args)], makes_no_call)
         ends = or_(le(low, rank), makes_no_call)
         is_first = and_(*map(eq, variables, ranked(args)))
         one.context.require(implies(is_first, ends), one.span, ENDLESS)
         _require(one, body, and_(is_valid, or_(is_first, and_(le(low, rank), not_(le(top, rank))))))
+        # The result is an uninterpreted function, and the definition's equation is its axiom.
         value = result(variables)
         self._translator.add_definition(implies(and_(is_valid, ends), equal(value, body.value)), source)
         if isinstance(value, Term) and not self._depth:
@@ -351,6 +357,7 @@ class Recursion:
         if (weight := addend(fold.step, fold.rest)) is not None:
             found = self._translator.counting.sum(whole, span.brief(), replace(fold.row, element=weight))
             return found if fold.base is ZERO else arithmetic("+", fold.base, found)
+        # A maximum is `IF item <= rest THEN rest ELSE item`. It is an item that no other exceeds. Likewise a minimum.
         item = next((arm for arm in fold.step.args[1:] if fold.rest not in arm.free), None)
         if item is None or not fold.step.is_a("ite"):
             return None

@@ -1,4 +1,10 @@
-"""The constructors of sets, and unknown elements of sets."""
+r"""The constructors of sets, and unknown elements of sets.
+
+A set is a union of *branches* `{element : variables | guard}`, whose variables are scalars. `0..n` is
+`{x : x | 0 <= x /\ x <= n}`, and a set of records has a variable for each field. First-order logic has no variables for
+sets or functions. So `SUBSET S` has one variable of a new sort, and an uninterpreted relation says which elements each
+of its values stands for. `[S -> T]` is described likewise.
+"""
 
 from __future__ import annotations
 
@@ -57,6 +63,7 @@ def bounds_of(elements: Set) -> tuple[Term, Term] | None:
         case [Branch([x], guard, element)] if element is x and guard.is_a("and") and len(guard.args) == 2:
             above, below = guard.args
             if below.is_a("<=") and (above.is_a("<=") or not_(above).is_a("<=")):
+                # The lower bound is written `m <= x`, or `~(x <= m - 1)`. The last test confirms the guess.
                 low = above.args[0] if above.is_a("<=") else terms.arithmetic("+", not_(above).args[1], literal(1))
                 high = below.args[1]
                 if x.sort == INT and x not in (*low.free, *high.free) and guard is _between(low, x, high):
@@ -121,6 +128,7 @@ def single_branch(elements: Set) -> Branch | None:
     """Describe a set by one branch that has each element once. The elements must be scalars or records of one form."""
 
     def pattern(examples: Sequence[Value], keeps_literals: bool) -> Value | None:
+        """Return a value of the examples' common form, with a variable for each scalar, or None if they have none."""
         first = examples[0]
         if isinstance(first, Term) and all(isinstance(one, Term) and one.sort == first.sort for one in examples):
             if keeps_literals and first.kind is terms.Kind.LITERAL and all(one is first for one in examples):

@@ -125,6 +125,10 @@ class Statements:
     def _read(
         self, theorem: ir.Assumption, bounds: tuple[ir.Bound, ...], hypothesis: ir.Expr, conclusion: ir.Expr
     ) -> None:
+        """Record the theorem `hypothesis => conclusion` under each lemma that it concludes, or warn that it is unused.
+
+        Each conjunct of the hypothesis is a lemma applied to arguments, an action, or a part of some lemma.
+        """
         problem, level = self._problem, self._problem.levels.level_of
         applied = {one: found for one in conjoined(hypothesis) if (found := self._selection(one, self._lemmas))}
         others = [one for one in conjoined(hypothesis) if one not in applied]
@@ -133,21 +137,22 @@ class Statements:
         given = [part for one in others if level(one) < ir.Level.ACTION for part in conjuncts_of(problem, one)]
         if {*conjuncts_of(problem, self._system.init)} <= {*given}:
             return  # initiation has no lemmas to choose from
+        # Find the lemma to which each part belongs. A state predicate that belongs to none cannot be a premise.
         owners = {part: next((name for name in self._order if part in self._conjuncts[name]), None) for part in given}
-        stranger = next((part for part in given if owners[part] is None and level(part) is ir.Level.STATE), None)
+        unowned = next((part for part in given if owners[part] is None and level(part) is ir.Level.STATE), None)
         statement = Statement(
-            theorem.span.place,
-            bounds,
-            frozenset(self._hidden(theorem)),
-            frozenset(filter(None, owners.values())),
-            tuple(applied.values()),
-            frozenset(action.name for step in steps for action in actions_of(problem, step)),
-            tuple(call for step in steps for call in _calls(step)),
-            conclusion,
+            place=theorem.span.place,
+            bounds=bounds,
+            hidden=frozenset(self._hidden(theorem)),
+            premises=frozenset(filter(None, owners.values())),
+            applications=tuple(applied.values()),
+            actions=frozenset(action.name for step in steps for action in actions_of(problem, step)),
+            calls=tuple(call for step in steps for call in _calls(step)),
+            conclusion=conclusion,
         )
         for name, goal in self._goals(statement):
-            if stranger is not None:
-                obstacle = f"`{stranger.span.brief(40)}` is no part of the invariant"
+            if unowned is not None:
+                obstacle = f"`{unowned.span.brief(40)}` is no part of the invariant"
             else:
                 obstacle = None if steps or name is None else self._obstacle_to_consequence(name, statement.lemmas)
             if obstacle is None:
@@ -197,6 +202,7 @@ class Statements:
             self.warnings.append(warning)
 
     def _obstacle_to_consequence(self, name: str, premises: Collection[str]) -> str | None:
+        """Say why a lemma cannot be derived from these premises, or return None. Their order rules out a circle."""
         if name in self._typing:
             return f"{name} gives a variable its type, so it needs induction"
         later = self._order[self._order.index(name) :] if name in self._order else []

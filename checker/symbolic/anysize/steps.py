@@ -40,6 +40,7 @@ class Steps:
         return cases
 
     def cases(self, expr: ir.Expr, context: Context) -> Iterator[Context]:
+        """Yield the cases of `context` in which `expr` holds. A formula that assigns nothing only adds to the guard."""
         self._translator.count_step(expr.span)
         is_open = len(self.assigned(context)) < len(self._variables)
         found = self._split(expr, context) if is_open and self._may_assign(expr, context) else None
@@ -47,7 +48,7 @@ class Steps:
             found = [context.assuming(self._translator.formula(expr, context, branches=is_open))]
         for case in found:
             if case.path is not FALSE:
-                yield replace(case, names=context.names)
+                yield replace(case, names=context.names)  # the names that `expr` has bound go out of scope
 
     def choices(self, bounds: Sequence[ir.Bound], context: Context) -> list[Context]:
         r"""List the ways to give values to the variables of an `\E`, in terms of new parameters."""
@@ -113,6 +114,7 @@ class Steps:
             return None
         left, right = expr.args
         assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)
+        # Look through definitions and parameters for a variable without a value. In an action it must be primed.
         is_target, inner = self._is_initial, context
         while True:
             if (inlined := self._translator.inlined(left, inner)) is not None:
@@ -131,6 +133,7 @@ class Steps:
         if operator == "=":
             return [self._with(context, variable, self._translator.value(right, context))]
         bound = self._translator.set(right, context)
+        # `x' \in S` has a case for each branch of S, whose variables become parameters of the step.
         branches = [*map(Branch.opened, (bound if operator == r"\in" else sets.powerset(bound)).branches)]
         self._translator.parameters.update(x for branch in branches for x in branch.variables)
         return [self._with(context.assuming(branch.guard), variable, branch.element) for branch in branches]

@@ -1,8 +1,12 @@
 """Sums over finite sets, and the laws that relate the sums in a query. A cardinality is a sum of ones.
 
-A sum is an uninterpreted function. Every law is an instance of one theorem: a finite sum of numbers that are not
-negative is at least zero, and at least each of them. It is applied to differences of sums, element by element, after
-the few elements that an action changes are taken out. Each law has the premise that its sets are finite.
+A sum is an uninterpreted function, so the solver knows only the laws that it is given. Take a transfer from the account
+a to b. The sum of the new balances has the same text as that of the old ones, except at a and b. The law says that both
+sums are equal once these two *points* are taken out, and arithmetic does the rest.
+
+Every law is an instance of one theorem: a finite sum of numbers that are not negative is at least zero, and at least
+each of them. It is applied to differences of sums, element by element, after the points are taken out. Each law has the
+premise that its sets are finite. So the choice of sums and points is only a heuristic, and cannot make a law false.
 """
 
 from __future__ import annotations
@@ -33,6 +37,7 @@ def total(summands: Sequence[Term]) -> Term:
 
 
 def varies(term: Term) -> bool:
+    """Test whether a term is not a constant: it reads the state, or has a free variable."""
     return term.reads_state or bool(term.free)
 
 
@@ -134,7 +139,10 @@ class Sums:
     def laws(
         self, found: Sequence[Sum], formulas: Iterable[Term], free: Collection[Term]
     ) -> Iterator[tuple[Term, int]]:
-        """Yield laws about sums, each with its generation. The variables `free` are constants."""
+        """Yield laws about sums. The variables `free` are constants.
+
+        Each law comes with its generation. The search turns to a later generation only if the earlier ones do not help.
+        """
 
         def is_ground(one: Sum) -> bool:
             return all(x in free for x in one.free)
@@ -145,15 +153,15 @@ class Sums:
 
         for variables in dict.fromkeys(one.variables for one in found):
             group = [one for one in found if one.variables == variables]
-            representatives: list[Sum] = []
+            representatives: list[Sum] = []  # the sums that are no update of an earlier one
             for one in group:
-                yield from ((law_of([], [one]), 0), (law_of([one], []), 0))
+                yield from ((law_of([], [one]), 0), (law_of([one], []), 0))  # its sign
                 if law := next(filter(None, (self._update(old, one) for old in representatives)), None):
                     yield forall([x for x in law.free if x not in free], law), 0
                 else:
                     representatives.append(one)
             compared = group if len(group) <= MAX_COMPARED else representatives
-            if [x.sort for x in variables] == [INT]:
+            if [x.sort for x in variables] == [INT]:  # the size of an interval is known, so it may give a bound
                 intervals = dict.fromkeys(_intervals_in([*(one.member for one in group), *formulas], free))
                 compared = [*compared, *islice(intervals, MAX_COMPARED)]
             for smaller, larger in islice(_comparisons(compared, is_ground), MAX_LAWS):
@@ -178,8 +186,11 @@ def _intervals_in(formulas: Iterable[Term], free: Collection[Term]) -> Iterator[
 def _comparisons(group: Sequence[Sum], is_ground: Callable[[Sum], bool]) -> Iterator[tuple[list[Sum], list[Sum]]]:
     """Yield the sums on the smaller and on the larger side of each inequality that is worth stating."""
     opaque = [one for one in group if one.value.is_uninterpreted]
+    # One sum against another.
     yield from (([a], [b]) for a, b in permutations(group, 2) if (a in opaque or b in opaque) and _are_alike(a, b))
+    # A sum with parameters against itself, for other values of them.
     yield from (([a], [a]) for a in opaque if not is_ground(a))
+    # Two parts against one or two wholes: two disjoint sets of nodes have no more elements than there are nodes.
     pairs = [[a, b] for a, b in combinations_with_replacement(opaque, 2) if a is not b or not is_ground(a)]
     constant = [one for one in group if not varies(one.value)]
     for wholes in (*zip(constant), *combinations(constant, 2), *((one,) for one in group if varies(one.value))):
@@ -233,7 +244,11 @@ def _update(old: Sum, new: Sum) -> Term | None:
 
 
 def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) -> Term:
-    """State that an inequality between sums holds if it holds for each element, with a few exceptions."""
+    """State that an inequality between sums holds if it holds for each element, with a few exceptions.
+
+    `rest` is the larger side minus the smaller, without the shares of the points. If no other element has a negative
+    share, `rest` is not negative, and is at least each share.
+    """
     group = [
         one.substituted({x: terms.variable(x.sort) for x in one.free if x not in free}) for one in (*smaller, *larger)
     ]
@@ -265,7 +280,7 @@ def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) 
 def _points(group: Sequence[Sum]) -> list[Point]:
     """List the elements at which the sums are likely to differ. Any list would be sound."""
     found = [boundary for one in group for boundary in one.boundaries]
-    if len(group[0].variables) == 1 < len(group):
+    if len(group[0].variables) == 1 and len(group) > 1:  # a comparison that all sums have makes no difference
         found = [boundary for boundary in found if not all(boundary in one.boundaries for one in group)]
     columns = (terms.unique(term for _, y, term in found if y is x) for x in group[0].variables)
     return [*islice(product(*columns), MAX_POINTS)]

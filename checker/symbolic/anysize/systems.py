@@ -71,6 +71,7 @@ def inheritances(problem: Problem, refined: Specification) -> Iterator[Inheritan
     for instance in problem.module.instances.values():
         own = _OwnVariables(problem, instance)
         abstract = Specification(refined.name, *own.copy((refined.init, refined.next, refined.subscript)))
+        # `refined` belongs to this instance if it mentions only the instance's variables.
         visible = variables_in(problem, abstract.init, abstract.step)
         if not visible or not visible <= {*own.variables.values()}:
             continue
@@ -92,14 +93,15 @@ def inheritances(problem: Problem, refined: Specification) -> Iterator[Inheritan
                 [replace(one, expr=own.copy(one.expr)) for one in instance.theorems()],
                 lambda name, own=own: own.copy(model.lookup(name)),
             )
+            # The theorem may be about a variant of `refined` with history variables, whose Init or Next then differs.
             pairs = (proved.init, abstract.init), (proved.next, abstract.next)
             parts = conjuncts_of(problem, always.expr)
             yield Inheritance(
-                system,
-                NamedExpr(source_text(always.expr.span), invariant),
-                abstract,
-                any([*conjuncts_of(problem, a)] != [*conjuncts_of(problem, b)] for a, b in pairs),
-                frozenset(part for part in parts if variables_in(problem, own.copy(part)) <= visible),
+                system=system,
+                invariant=NamedExpr(source_text(always.expr.span), invariant),
+                refined=abstract,
+                has_history=any([*conjuncts_of(problem, a)] != [*conjuncts_of(problem, b)] for a, b in pairs),
+                conjuncts=frozenset(part for part in parts if variables_in(problem, own.copy(part)) <= visible),
             )
 
 

@@ -1,5 +1,8 @@
 r"""Shows that a step satisfies another next-state relation, given the action of it that the step takes.
 
+A refinement proof must show, say, that a step satisfies the abstract `\E n \in Node, v \in Value : Vote(n, v) \/ ...`.
+A *hint* says that this step is `Vote(m.from, m.value)`.
+
 The relation is narrowed to the disjuncts that call this action, and the action's arguments become the witnesses of the
 `\E` on the way. The result implies the relation, whichever action and arguments were given. So a wrong hint only makes
 the proof fail. The solver neither sees the other actions nor has to invent a witness.
@@ -39,6 +42,7 @@ class Narrowing:
         self._translator, self._steps, self._hint = translator, steps, hint
 
     def reaches(self, expr: ir.Expr, context: Context) -> bool:
+        """Test whether some branch of an action calls the hint's action."""
         return any(True for _ in self._calls(expr, context))
 
     def cases(self, expr: ir.Expr, context: Context) -> list[Context]:
@@ -72,6 +76,7 @@ class Narrowing:
         return definition is not None and definition.body is self._hint.body
 
     def _call(self, call: ir.Call, context: Context) -> list[Context]:
+        """Return the cases of one call. If the step is known to satisfy this very call, nothing is left to show."""
         hint, translator = self._hint, self._translator
         pairs = [(Argument(arg, context.names), given) for arg, given in zip(call.args, hint.args, strict=True)]
         if not hint.holds:
@@ -96,6 +101,7 @@ class Narrowing:
 
     def _witnessed(self, expr: ir.Quantifier, context: Context) -> Iterator[Context]:
         """Bind each variable that is an argument of the action to the hint's value. The others become parameters."""
+        # To see which variable is passed as which argument, bind each to a marker, and look for those in the calls.
         marks = {Unknown(str(id(local))): local for bound in expr.bounds for local in bound.locals}
         choices: dict[tuple[object, ...], dict[ir.Local, Value]] = {}
         for args in self._calls(expr.body, context.binding({local: mark for mark, local in marks.items()})):
@@ -106,6 +112,7 @@ class Narrowing:
             yield from self._bound(expr.bounds, given, context)
 
     def _bound(self, bounds: Sequence[ir.Bound], given: dict[ir.Local, Value], context: Context) -> Iterator[Context]:
+        """Bind the variables that have a witness, which must be in their sets. The others become parameters."""
         rest: list[ir.Bound] = []
         for bound in bounds:
             groups = [bound.locals] if bound.is_tuple else [(local,) for local in bound.locals]
@@ -211,6 +218,7 @@ def abstract_step(translator: Translator, refined: Specification, statement: Sta
                 return [(case, False) for case in steps.cases(expr, context)]
 
     def complete() -> list[Context]:
+        """List the cases of the conclusion. One that calls no abstract action must leave the abstract state alone."""
         stated = statement.conclusion
         for bound in reversed(statement.open_bounds([stated], step.names)):
             stated = ir.Quantifier(stated.span, False, (bound,), stated)

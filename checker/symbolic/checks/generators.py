@@ -147,6 +147,7 @@ class _Expander:
             return self._collection(type_.kind, parts, size)
         if not parts:
             return _Generator({"Int": "Int", "Bool": "BOOLEAN"}.get(type_.kind) or self._strings(type_.kind, size))
+        # A tuple, record or variant has a record of seeds, one for each part. Its `gen_tag` selects the variant.
         seeds = ", ".join(f"gen_{i} : {part.seeds}" for i, part in enumerate(parts))
 
         def decode(seed: str) -> str:
@@ -161,6 +162,12 @@ class _Expander:
         return _Generator(f"[{seeds}, gen_tag : 0..{len(parts) - 1 if type_.kind == 'variant' else 0}]", decode)
 
     def _collection(self, kind: str, parts: list[_Generator], size: int) -> _Generator:
+        """Return the generator of a set, sequence or function.
+
+        Its seed is `<<length, seeds of the items>>`, and only the first `length` items are used. For a function these
+        are the keys, and a third component has the seeds of their values.
+        """
+
         def decode(seed: str) -> str:
             i, key = f"gen_i{next(self._numbers)}", f"gen_k{next(self._numbers)}"
             first, used = parts[0].decode(f"{seed}[2][{i}]"), f"{i} \\in 1..{size}"

@@ -1,4 +1,7 @@
-"""Chooses small instances of a model that a proof for any size covers, as values for `--constant`."""
+"""Chooses small instances of a model that a proof for any size covers, as values for `--constant`.
+
+The cross-check tries the proved claim on them, so that a mistake of the prover shows as a counterexample.
+"""
 
 from __future__ import annotations
 
@@ -19,10 +22,12 @@ def variations(problem: Problem, claims: Iterable[NamedExpr], generalised: Mappi
     used = mentioned(problem, filter(None, (problem.init, problem.next, *(one.expr for one in claims))))
     names = [one.name for one in (*problem.constants, *problem.overrides) if one in used and one.name in generalised]
     rows = [[f"{name} = {text}" for text in _values(problem, name, given, generalised)] for name in names]
-    return [*filter(None, chain(*zip_longest(*rows)))]
+    # Take the first value of each constant, then the second of each, so that any prefix varies many constants.
+    return [text for text in chain(*zip_longest(*rows)) if text]
 
 
 def _values(problem: Problem, name: str, given: Mapping[str, object], generalised: Mapping[str, str]) -> Iterator[str]:
+    """Yield other values for a constant: nearby numbers, or sets of model values of other sizes."""
     value = given[name]
     if type(value) is int:
         yield from (str(value + offset) for offset in OFFSETS)
@@ -34,8 +39,8 @@ def _values(problem: Problem, name: str, given: Mapping[str, object], generalise
         shared = {x.name for other in given if other != name for x in model_values(given[other])}.intersection(own)
         unused = (text for i in count(1) if (text := f"{own[-1]}{i}") not in problem.strings)
         pool = [*sorted(own, key=lambda x: x not in shared), *islice(unused, max(SIZES))]
-        choices = [pool[:size] for size in SIZES if len(shared) <= size != len(own)]
-    else:
+        choices = [pool[:size] for size in SIZES if size >= len(shared) and size != len(own)]
+    else:  # it is a subset of another constant, so add one or two of that constant's other elements
         wholes = (one for one in given if generalised[name] in (f"any subset of {one}", f"any element of SUBSET {one}"))
         others = sorted(x.name for one in wholes for x in model_values(given[one]) if x not in value)
         choices = [[*own, *others[:size]] for size in (1, 2) if size <= len(others)]

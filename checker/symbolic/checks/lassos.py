@@ -72,10 +72,12 @@ class Lasso:
             case _:
                 sign = 1 if isinstance(formula, f.Eventually) else -1  # []P is ~<>~P
                 body = [sign * lit for lit in self.truths(formula.body)]
+                # <>P holds at a position if P holds later on the path, or anywhere in the loop.
                 recurs = circuit.any(map(circuit.both, self._in_loop, body))
                 return [sign * circuit.any([recurs, *body[index:]]) for index in positions]
 
     def _atom(self, atom: f.Atom, index: int) -> Lit:
+        """Encode an atom at a position. It is evaluated only under its conditions, since it may fail elsewhere."""
         circuit = self._circuit
         on_cycle = circuit.both(self.is_closed, self._in_loop[index]) if atom.on_cycles else YES
         reached = circuit.all([on_cycle, *(self.truths(f.Literal(one))[index] for one in atom.conditions)])

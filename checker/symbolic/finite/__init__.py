@@ -1,7 +1,19 @@
 """Evaluates a specification on unknown values, for the constants of one model, into a circuit that z3 can decide.
 
+This is an interpreter whose values may depend on unknowns. Where the ordinary one has the set `{n1, n2}`, this one has
+"n1 if a, and n2 if b", where a and b are *literals*: outputs of a Boolean circuit, with `-a` for the negation, and YES
+and NO for the constants. Such a pair of a condition and a value is called *guarded*. IF evaluates both arms and merges
+the results, and a quantifier evaluates its body for each element that the set may have.
+
 No types are needed. `x' = e` assigns, as in the interpreter, so a successor state has no fixed layout that it could
-fall out of. Wherever the interpreter would report an error, the evaluation yields a fault instead of a default value.
+fall out of.
+
+Wherever the interpreter would report an error, the evaluation records a *fault*, the condition for that error, instead
+of inventing a value. Two calls on the `Space`, which every operation receives, do that:
+
+  space.fail(lit, message)     The current operation is an error if `lit` holds.
+  space.under(guard, f, x)     Returns `f(x)`, whose faults count only if `guard` holds. It returns None if `f(x)` is
+                               never reached or always fails. The result does not matter then, so callers write `or NO`.
 """
 
 from .encoder import Encoder, Formula, Transition, prepared

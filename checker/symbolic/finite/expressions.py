@@ -1,4 +1,8 @@
-"""Evaluates expressions on symbolic values, in the interpreter's order."""
+r"""Evaluates expressions on symbolic values, in the interpreter's order.
+
+The order matters only for errors: `x # 0 /\ 1 \div x = 1` has no fault, because its second conjunct is evaluated under
+the first. `Space.every` does that for conjunctions, and with the sign -1, which negates, for disjunctions.
+"""
 
 from __future__ import annotations
 
@@ -160,6 +164,7 @@ class Expressions(Calls):
         return self.space.every(items, lambda item: self.test(item, scope), 1 if node.is_and else -1)
 
     def _subscripted(self, node: ir.ActionSubscript, scope: Scope) -> Lit:
+        r"""Evaluate `<<A>>_v` as `A /\ ~UNCHANGED v`, and `[A]_v` as `A \/ UNCHANGED v`."""
         sign = 1 if node.is_angle else -1
         parts = (lambda: self.test(node.action, scope), lambda: -sign * self.is_unchanged(node.subscript, scope))
         return self.space.every([(YES, part) for part in parts], lambda part: part(), sign)
@@ -217,6 +222,7 @@ class Expressions(Calls):
         space, circuit = self.space, self.space.circuit
         test = self._predicate(node.bound, node.body, scope)
         items = space.elements(self.set_of(node.bound, scope))
+        # The constant elements are in order, so each is tested only if none before it has passed.
         options: list[Guarded] = []
         found = NO
         for guard, element in items:
@@ -225,6 +231,7 @@ class Expressions(Calls):
                 passes = space.under(reached, test, element) or NO
                 options.append((circuit.both(reached, passes), element))
                 found = circuit.either(found, circuit.both(guard, passes))
+        # A symbolic element has no fixed place in that order. It wins if it passes, and precedes the best so far.
         best = space.merge(options) if any(guard != NO for guard, _ in options) else None
         for guard, element in items:
             if isinstance(element, Symbolic):
@@ -276,7 +283,7 @@ class Expressions(Calls):
             names = scope.names if node.this is None else {**scope.names, node.this: function}
             return self.value(node.body, scope.with_names(names_for(key, names)))
 
-        if node.this is not None:
+        if node.this is not None:  # a recursive function is evaluated only at the keys to which it is applied
             memo: dict[object, Outcome] = {}
 
             def unfold(key: Value) -> Value:
@@ -285,6 +292,7 @@ class Expressions(Calls):
 
             function = LazyFunction(domain, lambda key: self.recurse(unfold, [key]))
             return function
+        # `1..n` for an unknown n has no bound on its size, but `Interval.elements` can still list it, up to a limit.
         is_open = type(domain) is sets.Interval and domain.high is not None and domain.size() == float("inf")
         return (
             space.tabulate(domain, rule) if is_open or sets.size(domain) <= MAX_ELEMENTS else LazyFunction(domain, rule)

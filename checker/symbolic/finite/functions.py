@@ -1,4 +1,7 @@
-"""Operations on symbolic functions, records and sequences."""
+"""Operations on symbolic functions, records and sequences.
+
+A sequence of unknown length is a list of guarded items, in which an item is present only if all before it are.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +50,7 @@ def _matches(space: Space, table: Table, key: Value) -> list[Entry]:
 
 def apply(space: Space, function: Value, key: Value) -> Value:
     """Evaluate `function[key]`."""
-    if not isinstance(key, Symbolic):
+    if not isinstance(key, Symbolic):  # the common case needs no circuit
         if type(function) is tuple:
             index = function[0].get(key)
             return space.native(runtime.apply, function, key) if index is None else function[index]
@@ -61,7 +64,8 @@ def apply(space: Space, function: Value, key: Value) -> Value:
         return function.rule(key)
     table = space.table(function)
     matches = _matches(space, table, key)
-    if not (type(key) is Choice and all(table.fields.get(case, (NO,))[0] == YES for case in key.cases)):
+    is_always_inside = type(key) is Choice and all(table.fields.get(case, (NO,))[0] == YES for case in key.cases)
+    if not is_always_inside:
         space.fail(-space.circuit.any(guard for guard, _, _ in matches), OUTSIDE)
     return space.merge((guard, item) for guard, _, item in matches)
 
@@ -132,6 +136,7 @@ def sequence_items(space: Space, table: Table) -> tuple[Lit, list[Guarded]]:
             break
     if table.is_sequence:
         return YES, items
+    # It is a sequence if it has no other keys than these, and no gap among them.
     indices = frozenset(range(1, len(items) + 1))
     inside = (circuit.implies(guard, space.has(indices, key)) for guard, key, _ in table.entries())
     gapless = (circuit.implies(later[0], earlier[0]) for earlier, later in pairwise(items))
@@ -152,6 +157,7 @@ def sequence_of(items: Sequence[Guarded]) -> Value:
 
 
 def _length(space: Space, items: Sequence[Guarded]) -> Value:
+    """The length is n if item n is present and item n + 1 is not."""
     guards = [YES, *(guard for guard, _ in items), NO]
     return choice({n: space.circuit.both(guards[n], -guards[n + 1]) for n in range(len(items) + 1)})
 
@@ -162,6 +168,7 @@ def length(space: Space, sequence: Value) -> Value:
 
 def concatenate(space: Space, first: Value, second: Value) -> Value:
     front, back = items_of(space, first), items_of(space, second)
+    # The indices of `back` depend on the length of `front`, so build the result for each length, and merge.
     return space.split(lambda n: sequence_of([*((YES, item) for _, item in front[:n]), *back]), _length(space, front))
 
 
@@ -190,6 +197,7 @@ def subsequence(space: Space, sequence: Value, low: Value, high: Value) -> Value
     has_items = integers.at_most(space, low, high)
     inside = circuit.both(integers.at_most(space, 1, low), integers.at_most(space, high, _length(space, items)))
     space.fail(circuit.both(has_items, -inside), "SubSeq reaches beyond the sequence")
+    # Cutting off the end only changes guards. Cutting off the start moves the items, so each start is a case.
     kept = [(integers.at_most(space, index, high), item) for index, (_, item) in enumerate(items, 1)]
     starts = range(1, len(items) + 1)
     options = [(space.same(low, start), sequence_of(kept[start - 1 :])) for start in starts]
@@ -217,7 +225,7 @@ def sort(space: Space, sequence: Value, before: Callable[[Value, Value], Value])
     """Sort by insertion from the right, as TLC does. The algorithm matters if `before` is not a strict order."""
     items = items_of(space, sequence)
     result: list[Value] = []
-    for moves, item in items:
+    for moves, item in items:  # `moves` is the condition that the item is present, and has passed all places so far
         result.append(item)
         for place in reversed(range(len(result) - 1)):
             left, right = result[place : place + 2]

@@ -86,6 +86,7 @@ def _fold_right(space: Space, op: Operator, sequence: Value, start: Value) -> Va
 
 
 def _sum(space: Space, image: Operator, values: Value) -> Value:
+    """Sum over a set. The order does not matter, but two elements that may be equal must count once."""
     add = partial(integers.arithmetic, space, "+")
     return _fold(space, lambda total, item: add(total, image(item)), 0, space.distinct(values))
 
@@ -100,6 +101,7 @@ def _range(space: Space, function: Value) -> Value:
 
 
 def _is_injective(space: Space, function: Value) -> Value:
+    """A function is injective if it has as many values as keys."""
     image = _range(space, function)
     require_sortable(space, image)
     sizes = (integers.cardinality(space, one) for one in (functions.domain(space, function), image))
@@ -131,6 +133,7 @@ def _select_index(space: Space, sequence: Value, test: Operator, order: Callable
 
 
 def _bag(space: Space, bag: Value) -> Value:
+    """Return a bag as it is, and fail where it is none. A bag maps each element to its number of copies."""
     counts = [(guard, count) for guard, _, count in space.table(bag).entries()]
     space.fail(-space.every(counts, partial(integers.at_most, space, 1)), "expected a function to positive integers")
     return bag
@@ -142,6 +145,7 @@ def _copies(space: Space, element: Value, bag: Value) -> Value:
 
 
 def _combine_bags(space: Space, name: str, keys: Value, a: Value, b: Value) -> Value:
+    """Add or subtract the numbers of copies, and keep those of `keys` that have any left."""
     a, b = space.narrowed(a, tuple), space.narrowed(b, tuple)
 
     def copies(key: Value) -> Value:
@@ -156,6 +160,7 @@ def _is_subbag(space: Space, a: Value, b: Value) -> Value:
 
 
 def _bag_of_all(space: Space, image: Operator, bag: Value) -> Value:
+    """Map the elements of a bag. The copies of elements with the same image add up."""
     entries = [(guard, space.under(guard, image, key), count) for guard, key, count in space.table(bag).entries()]
     entries = [entry for entry in entries if entry[1] is not None]
 

@@ -1,4 +1,13 @@
-"""Set operators, the sets that are given by a rule, and the creation of unknown elements and subsets."""
+r"""Set operators, lazy sets, and the creation of unknown elements and subsets.
+
+`x \in [Nodes -> 0..9]` must not list the functions. So each such form of set is a class that works from its structure:
+
+  contains         returns the condition that a value is an element
+  pick             creates new unknowns for an arbitrary element, such as one number for each node
+  elements         lists them after all, for a quantifier that needs each
+  bounded          returns the part within the `Bounds` on unknown values, if the set is infinite
+  element_outline  says which kinds of value occur in the elements; see `outlines.py`
+"""
 
 from __future__ import annotations
 
@@ -61,6 +70,7 @@ def bounded(values: Value) -> Value:
 
 
 def _one_of(space: Space, items: Sequence[Guarded]) -> Guarded:
+    """Choose among guarded values by new unknowns. Return the condition that the choice is present, and its value."""
     if not items:
         return NO, FALSE
     selectors = space.circuit.one_of(len(items))
@@ -137,13 +147,13 @@ def _is_of_kind(space: Space, value: Value, kind: type) -> bool:
     return False
 
 
-class _Rule(LazySet):
+class _Lazy(LazySet):
     def __init__(self, space: Space) -> None:
         super().__init__()
         self.space = space
 
 
-class Strings(_Rule):
+class Strings(_Lazy):
     def size(self) -> float:
         return math.inf
 
@@ -160,7 +170,7 @@ class Strings(_Rule):
         self.space.refuse("an unknown element of STRING", hint="use a finite set of strings")
 
 
-class Interval(_Rule):
+class Interval(_Lazy):
     """`low..high`, Nat or Int. None stands for an infinite end."""
 
     def __init__(self, space: Space, low: Value | None, high: Value | None) -> None:
@@ -214,7 +224,7 @@ def interval(space: Space, low: Value, high: Value) -> Value:
     return values if values.size() > MAX_INTERVAL else make_set({n: guard for guard, n in values.elements()})
 
 
-class Union(_Rule):
+class Union(_Lazy):
     """The union of the sets whose guards hold."""
 
     def __init__(self, space: Space, parts: Sequence[Guarded]) -> None:
@@ -257,7 +267,7 @@ def union(space: Space, parts: Sequence[Guarded]) -> Value:
     return space.gather((space.circuit.both(g, h), x) for g, one in tables for h, x in (*one.constants(), *one.listed))
 
 
-class Filter(_Rule):
+class Filter(_Lazy):
     """The elements of a set that pass a test."""
 
     has_test = True
@@ -305,7 +315,7 @@ def difference(space: Space, a: Value, b: Value) -> Value:
     return filtered(space, a, lambda element: -member(space, element, b))
 
 
-class Subsets(_Rule):
+class Subsets(_Lazy):
     """`SUBSET base`."""
 
     def __init__(self, space: Space, base: Value) -> None:
@@ -337,7 +347,7 @@ class Subsets(_Rule):
         return Subsets(self.space, bounded(self.base))
 
 
-class Functions(_Rule):
+class Functions(_Lazy):
     """`[domain -> values]`, a set of records, or a Cartesian product. `range_at` gives the set of values for a key."""
 
     def __init__(self, space: Space, keys: Value, range_at: Callable[[Value], Value], key_kind: type | None) -> None:
@@ -353,6 +363,7 @@ class Functions(_Rule):
     def size(self) -> float:
         if isinstance(self.keys, LazySet) and self.keys.size() > MAX_BITS:
             return math.inf
+        # A key that may be absent has one more possibility.
         return _product([size(values) + (guard != YES) for guard, _, values in self._ranges()])
 
     def element_outline(self) -> Outline:
@@ -369,8 +380,8 @@ class Functions(_Rule):
         table = space.table(value)
         entries = table.entries()
         if self.key_kind is not None:
-            foreign = space.circuit.any(guard for guard, key, _ in entries if kind_of(key) is not self.key_kind)
-            space.fail(foreign, "a function is tested for membership in a set of functions with other kinds of key")
+            is_mixed = space.circuit.any(guard for guard, key, _ in entries if kind_of(key) is not self.key_kind)
+            space.fail(is_mixed, "a function is tested for membership in a set of functions with other kinds of key")
         if (fits := space.same(domain(space, table), self.keys)) == NO:
             return NO
         if self.key_kind is not None:
@@ -415,7 +426,7 @@ def product(space: Space, sets: dict[Value, Value]) -> Value:
     return Functions(space, frozenset(sets), ranges.__getitem__, type(next(iter(sets))))
 
 
-class Sequences(_Rule):
+class Sequences(_Lazy):
     """`Seq(base)`, or its sequences of at most `longest` elements."""
 
     def __init__(self, space: Space, base: Value, longest: int | None = None) -> None:
@@ -454,7 +465,7 @@ class Sequences(_Rule):
         present = YES
         for index in range(1, self._length() + 1):
             is_member, item = pick(space, self.base)
-            present = circuit.all((present, circuit.unknown(), is_member))
+            present = circuit.all((present, circuit.unknown(), is_member))  # only if the item before it is present
             fields[index] = (present, item)
         return YES, make_table(fields, is_sequence=True)
 

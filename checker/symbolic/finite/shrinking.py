@@ -1,4 +1,8 @@
-"""Makes a solver's counterexample small: few elements, short sequences, and then small numbers."""
+"""Makes a solver's counterexample small: few elements, short sequences, and then small numbers.
+
+Each way to be smaller is a literal, such as "this message is absent". The solver is asked for all of them at once. If
+that is impossible, it is asked for each half in turn, and so on. A literal that was granted stays required.
+"""
 
 from __future__ import annotations
 
@@ -28,6 +32,7 @@ def _parts(value: Value) -> Iterator[Value]:
 
 
 def _absences(value: Value) -> list[Lit]:
+    """Return the literals that say that an element or entry of a value is absent, or that the value is a scalar."""
     if type(value) is Set:
         return [-guard for guard in (*value.bits.values(), *(guard for guard, _ in value.listed))]
     if type(value) is Mixed:
@@ -36,23 +41,25 @@ def _absences(value: Value) -> list[Lit]:
 
 
 def _smallness(space: Space, value: Value) -> list[Lit]:
+    """Return the literals that say that a number is near zero, or that a Boolean is FALSE, the weakest first."""
     if type(value) is Integer:
         sides = ((integers.at_most(space, -n, value), integers.at_most(space, value, n)) for n in SMALL_NUMBERS)
         return [space.circuit.both(*pair) for pair in sides]
     if type(value) is Choice and value.kind is int:
-        return [-value.cases[number] for number in sorted(value.cases, key=abs)[:0:-1]]
+        _, *larger = sorted(value.cases, key=abs)
+        return [-value.cases[number] for number in reversed(larger)]
     return [value.cases[FALSE]] if type(value) is Choice and value.kind is Bool else []
 
 
 def small_assignment(space: Space, solver: Solver, required: Sequence[Lit], state: State) -> Assignment:
     """Given that the last query, for `required`, was satisfiable, return a solution in which `state` is small."""
     parts = [part for value in state for part in _parts(value)]
-    wishes = [
+    preferred = [
         *(lit for part in parts for lit in _absences(part)),
         *(n for part in parts for n in _smallness(space, part)),
     ]
     best, kept = solver.assignment(), list(required)
-    pending = [[lit for lit in dict.fromkeys(wishes) if lit not in (YES, NO)]]
+    pending = [[lit for lit in dict.fromkeys(preferred) if lit not in (YES, NO)]]
     last_query = solver.queries + MAX_QUERIES
     while pending and solver.queries < last_query:
         group = pending.pop()

@@ -1,4 +1,7 @@
-"""The operations that all kinds of symbolic value share: merging, splitting into cases, comparing and decoding."""
+"""The operations that all kinds of symbolic value share: merging, splitting into cases, comparing and decoding.
+
+`values.py` has the kinds, and the package's docstring explains guards. Here `g` and `h` are always guards.
+"""
 
 from __future__ import annotations
 
@@ -81,6 +84,7 @@ class Space(Faults):
         return value.cases[TRUE] if type(value) is Choice else YES if value is TRUE else NO
 
     def term(self, number: Value) -> Term:
+        """Return an integer as a term of the solver's arithmetic. A `Choice` becomes a chain of conditionals."""
         if type(number) is Integer:
             return number.term
         if type(number) is int:
@@ -193,6 +197,7 @@ class Space(Faults):
             self._require_few(high - low + 1)
             return [(circuit.equal(value.term, circuit.numeral(n)), n) for n in range(int(low), int(high) + 1)]
         self._require_few(value.width)
+        # Each element of a set is present or not, and each field of a function is absent or has one of its cases.
         if type(value) is Set:
             options = [[(guard, element), (-guard, None)] for element, guard in value.bits.items()]
             return [(guard, frozenset(row) - {None}) for guard, row in self.combinations(options)]
@@ -255,6 +260,7 @@ class Space(Faults):
                 groups.setdefault(value, []).append(guard)
         if len(groups) == 1:
             return next(iter(groups))
+        # Values of one kind merge part by part. If several kinds remain, the result is `Mixed`.
         kinds: dict[type, list[Guarded]] = {}
         for value, guards in groups.items():
             for lit, part in alternatives(value):
@@ -299,6 +305,7 @@ class Space(Faults):
                 for key in table:
                     holders.setdefault(key, []).append(guard)
             return make_set({k: YES if len(g) == len(sets) else self.circuit.any(g) for k, g in holders.items()})
+        # Each constant is an element if it is one of the set whose guard holds.
         keys = dict.fromkeys(itertools.chain.from_iterable(tables))
         bits = {key: self.circuit.select(guards, [table.get(key, NO) for table in tables]) for key in keys}
         lists = [self.as_set(values).listed for values in sets]
@@ -327,6 +334,7 @@ class Space(Faults):
                 continue
             index, lit = found.popitem()
             shape = frozenset(element.fields) if type(element) is Table else element.kind
+            # Take the first slot of this shape that has no element of the same set yet.
             number = next(n for n in itertools.count() if index not in slots.get((shape, n), ()))
             slots.setdefault((shape, number), {})[index] = (self.circuit.both(guards[index], lit), element)
         for slot in slots.values():
@@ -380,12 +388,13 @@ class Space(Faults):
 
     def _same_functions(self, a: Table, b: Table) -> Lit:
         circuit = self.circuit
-        if a.listed or b.listed:
+        if a.listed or b.listed:  # some keys are symbolic, so each entry must equal some entry of the other function
             return circuit.all(
                 circuit.implies(g, circuit.any(circuit.all((h, self.same(k, j), self.same(x, y))) for h, j, y in other))
                 for entries, other in ((a.entries(), b.entries()), (b.entries(), a.entries()))
                 for g, k, x in entries
             )
+        # A key that both may have must be present in both or neither, with equal values. Any other must be absent.
         shared = [(field, b.fields[key]) for key, field in a.fields.items() if key in b.fields]
         alone = [
             -one.fields[key][0] for one, other in ((a, b), (b, a)) for key in one.fields if key not in other.fields
@@ -405,6 +414,7 @@ class Space(Faults):
         circuit = self.circuit
         table = self.as_set(values)
         bits, listed = table.bits, self._among(element, table.listed)
+        # Either compare the element with each constant, or look up each of its cases, whichever is the smaller circuit.
         if width_of(element) > min(MAX_CASES, max(1, 4 * len(bits))) and type(element) is not Choice:
             return circuit.either(listed, self._among(element, table.constants()))
         cases = [(guard, bits.get(case, NO)) for guard, case in self.cases(element)]

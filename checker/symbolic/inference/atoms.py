@@ -1,4 +1,8 @@
-"""Collects the atoms of lemmas: from guards, updates and properties, and from the types of variables."""
+"""Collects the atoms of lemmas: from guards, updates and properties, and from the types of variables.
+
+An atom is TLA+ text with parameters, such as `votedFor[n] = m`. The search can find only lemmas whose atoms are here,
+but each further atom slows it. So the atoms come in two lists: `basic`, and `derived` for later rounds.
+"""
 
 from __future__ import annotations
 
@@ -117,6 +121,7 @@ class Atoms:
         if definition is None or self._program.analysis.is_closed(call):
             return
         args = [self._text(arg, scope) for arg in call.args]
+        # Calls whose arguments differ only in the names of parameters give the same atoms.
         key = (definition, canonical(listed("", (arg or Text("?") for arg in args), "")))
         if key not in self._visited or self._program.analysis.is_let_bound(definition):
             self._visited.add(key)
@@ -190,7 +195,7 @@ class Atoms:
         """Compare components of the same type, if the specification relates their variables, directly or not."""
         related = {variable.name: {variable.name} for variable in self._types.variables}
         for atom in self._written:
-            if atom.precedence == INFIX["="].low:
+            if atom.precedence == INFIX["="].low:  # a relation, such as `=`, `<` or `\in`
                 group = {name for word in WORD.findall(atom.text) for name in related.get(word, ())}
                 related |= dict.fromkeys(group, group)
         terms = [one for one in self._terms if not isinstance(one[2], BoolType)]
@@ -199,7 +204,7 @@ class Atoms:
             is_ordered = isinstance(t, IntType) and isinstance(other_type, IntType)
             if other_name in related[name] and (is_ordered or t is other_type):
                 other = self._apart(second)
-                yield from (infix(symbol, first, other) for symbol in ("=<>" if is_ordered else "="))
+                yield from (infix(symbol, first, other) for symbol in (("=", "<", ">") if is_ordered else ("=",)))
 
     def _of_quorums(self, atom: Text) -> Iterator[Text]:
         """Yield the statements that all members of some quorum satisfy the atom, and that none does."""

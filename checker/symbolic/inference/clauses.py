@@ -1,10 +1,16 @@
-"""Finds the simplest clause that is false in one state and true in all sampled states.
+r"""Finds the simplest clause that is false in one state and true in all sampled states.
 
 A *prefix* is a list of universally quantified variables, given by their sorts. Under a prefix, a state and distinct
 values for the variables give a *row*: the truth of each atom for each way to pass it the variables. A clause is false
 on a row if it denies some of the row's entries, and it holds in the sample if every sampled row differs from the row in
 one of these entries. So the clause is a hitting set of the differences. Sampled rows are fetched only when they refute
 a candidate, which keeps the search small however many states there are.
+
+Say that in the bad state, `leader[a]` and `leader[b]` are both true for two nodes, and that in each sampled row one of
+them is false. These two *columns* hit all differences, and give the clause `a = b \/ ~leader[a] \/ ~leader[b]`.
+
+A *code* numbers an atom with values for its parameters, and `code ^ 1` is its negation (see `vocabulary`). A state is
+given as `truths`, an array with the truth of each code. Sets of states, rows and columns are the bits of integers.
 """
 
 from __future__ import annotations
@@ -78,17 +84,23 @@ class _Sample:
             self.where[code] |= bit
 
     def satisfies(self, instances: Iterable[Iterable[int]]) -> bool:
+        """Test that no state makes all codes of an instance false."""
         return not any(reduce(and_, (self.where[code ^ 1] for code in codes)) for codes in instances)
 
 
 class _Prefix:
+    """The rows of states under one prefix. `sizes` has the number of values of each variable."""
+
     def __init__(self, atoms: Sequence[Atom], sorts: tuple[int, ...], sizes: Sequence[int], sample: _Sample) -> None:
         self._sorts, self._sample = sorts, sample
+        # A binding gives each variable a value. `distinct` keeps those in which no two of one sort are equal.
         self._bindings = np.indices(sizes).reshape(len(sizes), math.prod(sizes))
         self._pairs = [(a, b) for a, b in itertools.combinations(range(len(sorts)), 2) if sorts[a] == sorts[b]]
         distinct = self._bindings
         for first, second in self._pairs:
             distinct = distinct[:, distinct[first] != distinct[second]]
+        # A column is an atom applied to some of the variables. Drop one that is constant, or that repeats or negates
+        # an earlier one.
         columns: dict[bytes, tuple[Literal, Codes]] = {}
         for atom in atoms:
             choices = ([at for at, sort in enumerate(sorts) if sort == wanted] for wanted in atom.sorts)
@@ -174,6 +186,8 @@ class _HittingSet:
 
     def extend(self, chosen: tuple[int, ...], allowed: int, missed: int, size: int) -> tuple[int, ...] | None:
         """Add at most `size` of the `allowed` columns to `chosen`. `missed` holds rows that `chosen` does not hit."""
+        # Any solution must hit the first missed row, so branch on the columns in which that row differs. A column that
+        # has failed is not allowed in later branches. -1 is the set of all rows.
         if chosen and not missed:
             missed = self._missed(chosen)
             if not missed:
@@ -188,7 +202,7 @@ class _HittingSet:
                 if (found := self.extend((*chosen, column), allowed, rest, size - 1)) is not None:
                     return found
                 candidates &= allowed
-            elif rest := rest or self._missed((*chosen, column)):
+            elif rest := rest or self._missed((*chosen, column)):  # the last column must hit this row too
                 candidates &= self._differences(rest)
             else:
                 return (*chosen, column)
@@ -222,6 +236,7 @@ class Clauses:
         self._prefixes: dict[tuple[int, int], list[_Prefix]] = {}
 
     def _built(self, count: int, penalty: int) -> Iterator[_Prefix]:
+        """Yield the prefixes of `count` variables, over the atoms up to a penalty."""
         atoms = [atom for atom in self._vocabulary.atoms if atom.penalty <= penalty]
         most = {sort: MAX_SAME_SORT for atom in atoms if atom.codes.max() > 1 for sort in atom.sorts}
         most = {sort: max(limit, *(atom.sorts.count(sort) for atom in atoms)) for sort, limit in most.items()}

@@ -62,6 +62,7 @@ def lemma_lines(clause: Clause, sorts: Sorts) -> list[str]:
     if premises:
         body = [infix("/\\", *premises).above(INFIX["=>"].high), f"=> {body[0]}"]
     head = [f"\\A {', '.join(bound.text for bound in bounds)} :"] if bounds else []
+    # Take the first layout that fits: one line, the quantifier on a line of its own, or a break before `=>` too.
     for lines in ([" ".join([*head, *body])], [*head, " ".join(body)], [*head, *body]):
         if max(map(len, lines)) + 2 * len(INDENT) <= WIDTH:
             break
@@ -79,6 +80,7 @@ def conjunction(conjuncts: Sequence[str]) -> list[str]:
 
 def read_definitions(problem: Problem, source: Source) -> Iterator[NamedExpr]:
     """Resolve definitions without parameters as if they stood at the end of the root module. Raise SpecError."""
+    # The module does not gain the definitions. A later one sees the earlier ones as local names, which are replaced.
     earlier: dict[ir.Local, ir.Call] = {}
     for unit in parse_units(source):
         assert isinstance(unit, tree.OperatorDefinition)

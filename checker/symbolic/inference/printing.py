@@ -203,6 +203,7 @@ class Printer:
                 raise Unprintable
 
     def _named(self, bound: Iterable[ir.Local], scope: Scope) -> Scope:
+        """Give bound variables names that capture nothing in scope. TLA+ also forbids hiding a name of the module."""
         inner = dict(scope)
         for local in bound:
             taken = {word for one in inner.values() for word in WORD.findall(one.text)}

@@ -1,4 +1,9 @@
-"""Turns the inferred types of variables into a type invariant, and into atoms that test their components."""
+r"""Turns the inferred types of variables into a type invariant, and into atoms that test their components.
+
+Everything here is TLA+ text. If `state` maps nodes to strings, the type invariant is
+`state \in [Node -> {"idle", "busy"}]`. Its *component* is `state[n]`, where n is a parameter of the sort Node. The
+*patterns* of the component's type are "idle" and "busy", so its atoms are `state[n] = "idle"` and `state[n] = "busy"`.
+"""
 
 from __future__ import annotations
 
