@@ -38,6 +38,8 @@ LOCAL_FUNCTION = "recursive"
 """The prefix of the names of the functions generated for recursive LET operators."""
 INLINE_SIZE = 60
 """A definition with at most this many IR nodes is inlined."""
+INLINE_ENTRY_SIZE = 15
+"""The same limit for an operator that computes one entry of a function; see `single_entry`."""
 CURRENT = Name("s")
 """The parameter that holds the current state."""
 
@@ -529,7 +531,9 @@ class Binder(ABC, Generic[T]):
     def _is_inlined(self, definition: ir.Definition, args: Sequence[ir.Node], context: Context) -> bool:
         facts = self.analysis.body(definition)
         is_by_name = facts.primed or any(param.arity or facts.primes(param) for param in definition.params)
-        if is_by_name or self.is_small(facts):
+        # The entries of one function are read in many places, so only the cheapest are worth a copy in each.
+        is_entry = definition in self.program.entry_operators.values()
+        if is_by_name or (self.is_small(facts) and not (is_entry and facts.size > INLINE_ENTRY_SIZE)):
             return True
         if any(self.is_unbuilt_function(arg, context) for arg in args):
             return True  # a generated function would get the whole function, though it may need only some entries

@@ -35,6 +35,24 @@ class BaseEmitter(Binder[T]):
     AND: ClassVar[str]
     OR: ClassVar[str]
     NOT: ClassVar[str]
+    NO_CASE: T
+    """The code that fails because no arm of a CASE applies."""
+
+    @abstractmethod
+    def test(self, node: ir.Argument, context: Context) -> Expr:
+        """Return the condition that holds if a formula is TRUE."""
+
+    @abstractmethod
+    def branch(self, node: ir.Expr, context: Context) -> Expr:
+        """Return the condition for a formula inside an expression. With `--coverage`, also count its outcomes."""
+
+    @abstractmethod
+    def truth(self, value: T, /) -> Expr:
+        """Convert a value to a condition. A value that is not a Boolean is an error."""
+
+    @abstractmethod
+    def select(self, condition: Expr, emit_then: Callable[[], T], emit_else: Callable[[], T]) -> T:
+        """Return the value of `IF condition THEN … ELSE …`."""
 
     @abstractmethod
     def at(self, node: ir.Node, context: Context) -> AbstractContextManager[None]:

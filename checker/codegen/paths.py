@@ -16,7 +16,7 @@ from ...model.semantics import ir
 from ...model.structs import Struct, field
 from .context import Binding, Context
 from .coverage import Coverage
-from .tree import Expr, Name, NextValue, Role
+from .tree import Expr, Name, NextValue, Return, Role
 
 Outcome = frozenset[int]
 """The indices of the variables that have been assigned a next-state value at the end of one branch of an action."""
@@ -181,6 +181,40 @@ class PathWriter(ABC):
         """Test whether a formula is more than a guard: it assigns a variable, or it can hold in several ways."""
         return self.assigns(node, context) or self.emitter.has_several_ways(node, context)
 
+    # --- statements that both languages have --------------------------------------------------------------------------
+
+    def statement(self, effect: Expr) -> None:
+        """Write a statement that consists of one function call."""
+        self.emitter.writer.do(effect)
+
+    def call(self, invocation: Expr) -> None:
+        """Write a call of a generated helper function that holds part of the action.
+
+        If the code only tests whether a next state exists (`is_test`), it returns as soon as the helper finds one.
+        """
+        if self.is_test:
+            self.emitter.writer.when(invocation, Return(self.emitter.TRUE))
+        else:
+            self.statement(invocation)
+
+    def succeed(self) -> None:
+        """Write the `return` that reports that a next state exists, in code that only tests this, as for ENABLED."""
+        self.emitter.writer.return_(self.emitter.TRUE)
+
+    def leave(self) -> None:
+        """Write the `return` that leaves the generated function without reporting a next state."""
+        self.emitter.writer.return_(self.emitter.FALSE if self.is_test else None)
+
+    def when(self, condition: Expr) -> AbstractContextManager[None]:
+        return self.emitter.writer.if_(condition)
+
+    def otherwise(self) -> AbstractContextManager[None]:
+        return self.emitter.writer.else_()
+
+    def declare(self, name: NextValue, value: Expr) -> None:
+        """Write the declaration of the local variable that holds a state variable's next-state value."""
+        self.emitter.writer.let(name, value)
+
     # --- the target language ------------------------------------------------------------------------------------------
 
     @property
@@ -188,27 +222,8 @@ class PathWriter(ABC):
     def coverage(self) -> Coverage | None: ...
 
     @abstractmethod
-    def statement(self, effect: Expr) -> None:
-        """Write a statement that consists of one function call."""
-
-    @abstractmethod
-    def call(self, invocation: Expr) -> None:
-        """Write a call of a generated helper function that holds part of the action.
-
-        If the code only tests whether a next state exists (`is_test`), it returns as soon as the helper finds one.
-        """
-
-    @abstractmethod
-    def succeed(self) -> None:
-        """Write the `return` that reports that a next state exists, in code that only tests this, as for ENABLED."""
-
-    @abstractmethod
     def abandon(self) -> None:
         """Write the statement that leaves the current path."""
-
-    @abstractmethod
-    def leave(self) -> None:
-        """Write the `return` that leaves the generated function without reporting a next state."""
 
     @abstractmethod
     def fail(self) -> Any:
@@ -236,16 +251,6 @@ class PathWriter(ABC):
     @abstractmethod
     def is_deep(self, more: int) -> bool:
         """Test whether `more` additional loops would nest too deeply, so that they must go in a new function."""
-
-    @abstractmethod
-    def when(self, condition: Expr) -> AbstractContextManager[None]: ...
-
-    @abstractmethod
-    def otherwise(self) -> AbstractContextManager[None]: ...
-
-    @abstractmethod
-    def declare(self, name: NextValue, value: Expr) -> None:
-        """Write the declaration of the local variable that holds a state variable's next-state value."""
 
     @abstractmethod
     def differ(self, left: Any, right: Any) -> Expr:

@@ -12,7 +12,7 @@ module, LOCAL is removed from the copy of the root module.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -23,11 +23,17 @@ from ...model.config import Assignment, Expression, ModelConfig, Replacement, re
 from ...model.diagnostics import InputError, UnsupportedError
 from ...model.modules.library import SUFFIX
 from ...model.pluscal.algorithm import DEFAULT_VALUE
+from ...model.pluscal.reading import read_module
 from ...model.problem import Problem
 from ...model.semantics import ir
-from ...model.semantics.operators import FALLBACK
+from ...model.semantics.operators import FALLBACK, STANDARD
+from ...model.semantics.references import NUMBER_SETS
+from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
+from ...model.syntax import tree
 from ...model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
+from ...model.syntax.lexer import MODULE_START, Lexer
+from ...model.syntax.parser import parse_module
 from ...model.syntax.words import KEYWORDS
 from ...model.values import cardinality, is_set, model_value, show
 from ..interpreted.failures import constant_value
@@ -35,9 +41,8 @@ from ..interpreted.program import Program
 from ..targets.catalog import Settings, Target, find_target
 from ..targets.loading import configuration, is_plain, load_root_module
 from ..targets.settings import expressions
-from .module_copies import module_copies
 from .output import write_files
-from .proof_libraries import PROOF_LIBRARIES, stand_in
+from .proof_libraries import PROOF_LIBRARIES, stand_in, without_proofs
 from .target_options import constant_option, deadlock_option, target_options
 
 BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")
@@ -412,3 +417,76 @@ def export(
     click.get_current_context().meta["report"] = {"files": [str(output / name) for name in result.texts]}
     for name in result.texts:
         click.echo(output / name)
+
+
+# --- copies of the modules --------------------------------------------------------------------------------------------
+#
+# Copies those modules of a specification that are not built into TLC, rewritten so that TLC can read them.
+
+MODULE_NAME = re.compile(MODULE_START.pattern + r"\s+(\w+)")
+DEFINED_SIGN = re.compile(r"([ℕℤℝ])[ \t]*(?:==(?!=)|≜)")
+PRIME = "′"
+BULLET = re.compile(r"/\\|\\/|∧|∨")
+
+
+def module_copies(module: ResolvedModule, *, exports_local_names: bool) -> dict[str, str]:
+    """Return the text of each module that is not built into TLC, by module name.
+
+    A PlusCal algorithm without a translation gets one.
+    With `exports_local_names`, the keyword LOCAL is removed from the root module.
+    """
+    copies: dict[str, str] = {}
+    signs = _signs(module.sources)
+    for source in module.sources:
+        found = MODULE_NAME.search(source.text)
+        assert found is not None, "a module that was read has a name"
+        if found[1] not in STANDARD:
+            translated = read_module(source, found[1]).text
+            copies[found[1]] = _with_known_signs(Source(source.name, translated) if translated else source, signs)
+    if exports_local_names:
+        copies[module.name] = _without_local(Source(module.name, copies[module.name]))
+    if any(name in PROOF_LIBRARIES and name in FALLBACK for name in module.module_names if name not in copies):
+        copies = {name: without_proofs(Source(name, text)) for name, text in copies.items()}
+    return {name: text.lstrip("\n") for name, text in copies.items()}
+
+
+def _without_local(source: Source) -> str:
+    """Return the text of a module with each LOCAL blanked out, so that all columns stay the same."""
+    lines = list(source.lines)
+    for unit in parse_module(source).units:
+        if isinstance(unit, tree.OperatorDefinition | tree.FunctionDefinition | tree.Instance) and unit.is_local:
+            at, line = unit.span.column - 1, lines[unit.span.line - 1]
+            lines[unit.span.line - 1] = line[:at] + line[at:].replace("LOCAL", "     ", 1)
+    return "\n".join(lines)
+
+
+def _signs(sources: Iterable[Source]) -> dict[str, str]:
+    """Map each Unicode symbol that TLC does not know to its ASCII form.
+
+    A symbol for a number set, such as ℕ, is not mapped if the specification has its own definition of that symbol.
+    """
+    defined = {match[1] for source in sources for match in DEFINED_SIGN.finditer(source.text)}
+    return {PRIME: "'", **{sign: name for sign, name in NUMBER_SETS.items() if sign not in defined}}
+
+
+def _with_known_signs(source: Source, signs: Mapping[str, str]) -> str:
+    r"""Replace the Unicode symbols that TLC does not know, such as ℕ by Nat.
+
+    A replacement that is longer than its symbol would shift a `/\` or `\/` list that starts later on the same line, and
+    break the list's alignment. The rest of such a line therefore moves to a new line, where it keeps its column.
+    """
+    if not any(sign in source.text for sign in signs):
+        return source.text
+    lexer = Lexer(source)
+    lexer.module()
+    lines = list(source.lines)
+    for token in reversed(lexer.tokens):
+        span = token.span
+        line = lines[span.line - 1]
+        before, sign, after = line[: span.column - 1], line[span.column - 1 : span.end_column], line[span.end_column :]
+        if sign in signs:
+            is_longer = len(signs[sign]) > len(sign)
+            breaks = is_longer and BULLET.search(after.partition("\n")[0])
+            separator = "\n" + " " * span.end_column if breaks else ""
+            lines[span.line - 1] = before + signs[sign] + separator + after
+    return "\n".join(lines)

@@ -3,5 +3,5 @@
 A history is linearizable if each call can be given one moment, between its start and its return, such that the
 specification allows the calls in that order. `formats.py` and `history.py` read the operations. `effects.py` binds each
 to an action, with the code of trace validation. `search.py` looks for an order, and sees only numbers of effects and
-states. If there is none, `shrinking.py` finds a few calls that show why. `checking.py` runs these steps.
+states. If there is none, `checking.py`, which runs these steps, finds a few calls that show why.
 """

@@ -2,22 +2,29 @@
 
 from __future__ import annotations
 
+import dataclasses
 import gc
 import math
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+import tomllib
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import NamedTuple
 
 from ...model.diagnostics import InputError, SpecError, did_you_mean
+from ...model.files import is_file, read_source
+from ...model.modules.loader import load_module
+from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
+from ...model.structs import replace
 from ...model.writing import protect
-from ..targets.catalog import Target
-from ..targets.loading import catalog_simulation, load_problem
-from .mutants import Mutant, Usage, candidates_of, mutants_of, sample_of
-from .reasons import SURVIVORS, read_reasons, stale_reasons, stray_tables
+from ..report.summary import NOTHING_VIOLATED
+from ..targets.catalog import SUFFIX, Target, find_target, suites_for
+from ..targets.loading import catalog_simulation, load_problem, load_root_module
+from .mutants import Mutant, Usage, candidates_of, mutants_of, reached, sample_of
 from .results import SKIPPED, UNUSED, MutantResult, MutationResult, Outcome
 from .schema import Schema
-from .targets import Named, action_modules, find_models, find_module
 from .trial import Resources, Trial, generated_states
 
 Progress = Callable[[float, str, int], None]
@@ -155,15 +162,125 @@ class _Campaign:
         # A schema numbers its mutants from 1, because 0 is the intact specification.
         for name in (alive[number - 1].id for number in schema.used):
             if self.results[name].detail == UNUSED:  # any outcome of the trial replaces this
-                self.results[name] = replace(self.results[name], detail=SKIPPED)
+                self.results[name] = dataclasses.replace(self.results[name], detail=SKIPPED)
         killed = len(self._mutants) - len(alive)
         self._progress(index / count, target.name, killed)
         trial = Trial(schema, catalog_simulation(target, None), self._resources)
         for done, (number, outcome, detail) in enumerate(trial.outcomes(size), 1):
             known = self.results[alive[number - 1].id]
             model = None if outcome is Outcome.UNREACHED and not detail else target.name
-            self.results[known.id] = known.merged(replace(known, outcome=outcome, model=model, detail=detail))
+            self.results[known.id] = known.merged(
+                dataclasses.replace(known, outcome=outcome, model=model, detail=detail)
+            )
             killed += outcome is Outcome.KILLED
             self._progress((index + done / len(schema.used)) / count, target.name, killed)
         self.models.append(target.name)
         self.warnings += [f"{target.name}: {warning}" for warning in trial.warnings]
+
+
+# --- reasons for survivors --------------------------------------------------------------------------------------------
+#
+# Reads `survivors.toml`: a table for each module, which says for the keys of mutants why they may survive.
+
+SURVIVORS = "survivors.toml"
+FORM = 'a line `[Module]`, then lines `"Action:drop:1@3fa9c1" = "why it is safe"`'
+
+
+def read_reasons(path: Path) -> dict[str, dict[str, str]]:
+    """Return the reasons by module and key; none if there is no such file. Raise InputError if it is malformed."""
+    if not is_file(path):
+        return {}
+    try:
+        tables = tomllib.loads(read_source(path).text)
+    except (ValueError, RecursionError) as error:
+        raise InputError(f"{path} is not valid TOML: {error}", expected=FORM) from error
+    for module, table in tables.items():
+        if not isinstance(table, dict):
+            raise InputError(f"{path}: `{module}` is not the table of a module", expected=FORM)
+        for name, reason in table.items():
+            if not isinstance(reason, str) or not reason.strip():
+                raise InputError(f"{path}: `{name}` has no reason", expected=FORM)
+            table[name] = " ".join(reason.split())
+    return tables
+
+
+def stray_tables(names: Iterable[str], folder: Path, mutated: str) -> Iterator[str]:
+    """Describe the tables that belong to no module in `folder`."""
+    modules = {mutated, *(path.stem for path in folder.glob("*.tla"))}
+    for name in sorted(set(names) - modules):
+        text = f"[{name}] is ignored, since this folder has no such module"
+        yield "; ".join(filter(None, (text, did_you_mean(name, modules))))
+
+
+def stale_reasons(keys: Iterable[str], mutants: Iterable[Mutant]) -> Iterator[str]:
+    """Describe the keys that belong to no mutant."""
+    by_id = {one.id: one for one in mutants}
+    for key in sorted(keys):
+        mutant = by_id.get(key) or by_id.get(key.rpartition("@")[0])
+        if mutant is None:
+            yield f"there is no mutant {key}"
+        elif key != mutant.key:
+            why = "it has no hash" if key == mutant.id else "its definition has changed"
+            yield f'{key} is ignored, since {why}; if the reason holds for "{mutant.change}", write {mutant.key}'
+
+
+# --- models -----------------------------------------------------------------------------------------------------------
+#
+# Finds the models that a user names, and the module to mutate.
+
+
+class Named(NamedTuple):
+    """A model, and whether a pattern selected it."""
+
+    target: Target
+    is_matched: bool = False
+
+
+def find_models(texts: Sequence[str], library: tuple[Path, ...]) -> list[Named]:
+    """Resolve names, patterns and files. A .cfg file configures the module before it, or else that of its own name."""
+    found: list[Named] = []
+    module: str | None = None
+    # A .tla file is a model only if no .cfg file follows it. Otherwise each of those is one.
+    for text, next_text in zip(texts, [*texts[1:], ""], strict=True):
+        if text.endswith(".cfg"):
+            target = find_target(module or text.removesuffix(".cfg") + SUFFIX, Path(text), library)
+            found.append(Named(replace(target, name=text)))
+            continue
+        module = text if text.endswith(SUFFIX) else None
+        if module is None and any(sign in text for sign in "*?["):
+            found += _matches(text, library)
+        elif module is None or not next_text.endswith(".cfg"):
+            found.append(Named(find_target(text, None, library)))
+    return [one for index, one in enumerate(found) if all(one.target != other.target for other in found[:index])]
+
+
+def _matches(pattern: str, library: tuple[Path, ...]) -> Iterator[Named]:
+    suites, wanted = suites_for(pattern)
+    known = (model for suite in suites for model in suite.models)
+    models = [one for one in known if fnmatchcase(one.name, wanted) and one.verdict in NOTHING_VIOLATED]
+    if not models:
+        raise InputError(f"no passing model of `comitia list` matches {pattern}")
+    return (Named(replace(one.target(), library=(*library, *one.library)), is_matched=True) for one in models)
+
+
+def find_module(targets: Sequence[Target], name: str) -> ResolvedModule:
+    """Load the named module on its own."""
+    stem = Path(name).name.removesuffix(SUFFIX)
+    known: set[str] = set()
+    for target in {one.module: one for one in targets}.values():
+        for path in filter(None, (source.path for source in load_root_module(target).sources)):
+            if path.stem == stem:
+                return load_module(path, (target.module.parent, *target.library))
+            known.add(path.stem)
+    raise InputError(f"no model uses a module {stem}", hint=did_you_mean(stem, known))
+
+
+def action_modules(target: Target) -> list[str]:
+    """Name the modules that define the actions of a model, that with most actions first."""
+    problem = load_problem(target)
+    used = reached([] if problem.next is None else [problem.next], problem.resolve)
+    spans = {one.body.span for one in used if isinstance(one, ir.Definition) and one.level is ir.Level.ACTION}
+    if not spans and problem.next is not None:
+        spans = {problem.next.span}
+    counts = Counter(span.source.path.stem for span in spans if span.source.path is not None)
+    return sorted(counts, key=lambda name: (-counts[name], name)) or [target.module.stem]

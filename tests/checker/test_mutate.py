@@ -18,10 +18,9 @@ from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine.interface import Limits, Options, Simulation
 from comitia.checker.mutation import campaign, trial
+from comitia.checker.mutation.campaign import SURVIVORS, find_module, read_reasons
 from comitia.checker.mutation.mutants import Mutant, candidates_of, mutants_of, reached, sample_of, site_of
-from comitia.checker.mutation.reasons import SURVIVORS, read_reasons
 from comitia.checker.mutation.results import EXCLUDED, ONLY_REMOVES, SKIPPED, Outcome
-from comitia.checker.mutation.targets import find_module
 from comitia.checker.targets.catalog import catalog, find_target, specs_folder
 from comitia.model.modules.loader import load_module
 from comitia.model.semantics import ir

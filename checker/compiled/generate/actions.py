@@ -19,7 +19,7 @@ from ..mode import Feature
 from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import Array, Enumeration, Layout
 from .bits import word_count
-from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Elements, atom, equality, method, type_of
+from .cpp import CURRENT_STATE, FALSE, NULLPTR, UNSET, Cpp, Elements, atom, equality, method, type_of
 from .domains import field_domains, field_loops, loop_domain
 from .emitter import Emitter
 from .encoding import is_packed_directly, packed_value
@@ -65,21 +65,6 @@ class CppWalk(Walk):
 
     # --- control flow -------------------------------------------------------------------------------------------------
 
-    def statement(self, effect: Expr) -> None:
-        self.emitter.writer.do(effect)
-
-    def call(self, invocation: Expr) -> None:
-        if self.is_test:
-            self.emitter.writer.when(invocation, Return(TRUE))
-        else:
-            self.statement(invocation)
-
-    def succeed(self) -> None:
-        self.emitter.writer.return_(TRUE)
-
-    def leave(self) -> None:
-        self.emitter.writer.return_(FALSE if self.is_test else None)
-
     def fail(self) -> Statement:
         return CONTINUE if self.emitter.writer.loops else Return(FALSE if self.is_test else None)
 
@@ -88,12 +73,6 @@ class CppWalk(Walk):
 
     def abandon(self) -> None:
         self.emitter.writer.add(self.fail())
-
-    def when(self, condition: Expr) -> AbstractContextManager[None]:
-        return self.emitter.writer.if_(condition)
-
-    def otherwise(self) -> AbstractContextManager[None]:
-        return self.emitter.writer.else_()
 
     def is_deep(self, more: int) -> bool:
         return False
@@ -147,9 +126,6 @@ class CppWalk(Walk):
 
     def next_type(self, index: int) -> str:
         return type_of(self.emitter.unit.layout(index)) if self._word_count(index) > 1 else "V"
-
-    def declare(self, name: NextValue, value: Expr) -> None:
-        self.emitter.writer.let(name, value)
 
     def differ(self, left: Cpp, right: Cpp) -> Expr:
         return prim("!{}", equality(left, right))

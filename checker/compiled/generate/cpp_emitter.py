@@ -23,7 +23,7 @@ from . import functions, logic, sets, updates  # noqa: F401  # importing them re
 from .bits import word_count
 from .cpp import TRUE_VALUE, UNSET, Bits, Cpp, Integer, Kind, LoopDomain, Range, atom, type_of
 from .domains import bit_loop, loop_domain
-from .emitter import TESTS, VALUES, Emitter, FieldPrefilter
+from .emitter import TRANSLATIONS, Emitter, FieldPrefilter
 from .memo import is_worth_memoising, memoised
 from .operators import native_call, operator_value
 from .packed import component, decoded, encoded
@@ -57,11 +57,11 @@ class CppEmitter(Emitter):
         if constant is not None:
             return constant
         if is_worth_memoising(self.unit, node) and layout_of(self, node, context) is None:
-            found = memoised(self, node, context, lambda: VALUES[type(node)](self, node, context).boxed)
+            found = memoised(self, node, context, lambda: TRANSLATIONS.values[type(node)](self, node, context).boxed)
             if found is not None:
                 return self.operand(found)
         with self.at(node, context):
-            cpp = VALUES[type(node)](self, node, context)
+            cpp = TRANSLATIONS.values[type(node)](self, node, context)
         # An effect must happen here, and once, however often the caller repeats the expression.
         return self.keep(cpp) if self.analysis.facts(node).impure else cpp
 
@@ -72,7 +72,7 @@ class CppEmitter(Emitter):
             return constant.expr
         if constant is not None and self.unit.program.is_deferred(node):
             return self.truth(constant)
-        emit = TESTS.get(type(node))
+        emit = TRANSLATIONS.tests.get(type(node))
         if isinstance(node, ir.Quantifier) and emit is not None:
             found = memoised(self, node, context, lambda: call("boolean", emit(self, node, context)))
             if found is not None:

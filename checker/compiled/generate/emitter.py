@@ -20,6 +20,7 @@ from ...codegen.bindings import State
 from ...codegen.context import Binding, Context
 from ...codegen.coverage import Point
 from ...codegen.emitter import BaseEmitter
+from ...codegen.nodes import Translations
 from ...codegen.tree import Do, Expr, Name, Role, Statement, StateWord, call, prim
 from ..interface import NotCompilable
 from ..optimise.layouts import Layout
@@ -53,6 +54,7 @@ class Emitter(BaseEmitter[Cpp]):
     OPERATOR_TYPE = "Op*"
     TRUTH_TYPE = "bool"
     TRUE, FALSE = TRUE, FALSE
+    NO_CASE = Cpp(failure("no_case"))
     AND, OR, NOT = " && ", " || ", "!({})"
     writer: Writer
 
@@ -85,10 +87,6 @@ class Emitter(BaseEmitter[Cpp]):
         """The place in the specification that is being translated."""
 
     # --- implemented by `CppEmitter` ----------------------------------------------------------------------------------
-
-    @abstractmethod
-    def test(self, node: ir.Argument, context: Context) -> Expr:
-        """Return the C++ condition for a formula."""
 
     @abstractmethod
     def variable(self, index: int, *, primed: bool) -> Cpp:
@@ -175,8 +173,10 @@ class Emitter(BaseEmitter[Cpp]):
         cpp = self.value(node, context)
         return cpp.expr if cpp.kind == "int" else call("number", cpp.boxed)
 
-    @staticmethod
-    def truth(cpp: Cpp) -> Expr:
+    def boolean(self, condition: Expr) -> Cpp:
+        return Cpp(condition, "bool")
+
+    def truth(self, cpp: Cpp, /) -> Expr:
         """Return the C++ condition for a value that must be a Boolean."""
         return cpp.expr if cpp.kind == "bool" else call("truth", cpp.boxed)
 
@@ -294,30 +294,5 @@ class Emitter(BaseEmitter[Cpp]):
         return self.state_array(primed=True)
 
 
-VALUES: dict[type, Callable[[Emitter, ir.Expr, Context], Cpp]] = {}
-TESTS: dict[type, Callable[[Emitter, ir.Expr, Context], Expr]] = {}
-
-
-def emits_value(*types: type) -> Callable[[Callable[..., Cpp]], Callable[..., Cpp]]:
-    """Register a function that translates nodes of these types to values."""
-
-    def register(function: Callable[..., Cpp]) -> Callable[..., Cpp]:
-        VALUES.update(dict.fromkeys(types, function))
-        return function
-
-    return register
-
-
-def emits_test(*types: type) -> Callable[[Callable[..., Expr]], Callable[..., Expr]]:
-    """Register a function that translates nodes of these types to C++ conditions.
-
-    Unless another function is registered with `emits_value`, it is also used where such a node is needed as a value.
-    """
-
-    def register(function: Callable[..., Expr]) -> Callable[..., Expr]:
-        TESTS.update(dict.fromkeys(types, function))
-        for kind in types:
-            VALUES.setdefault(kind, lambda emitter, node, context: Cpp(function(emitter, node, context), "bool"))
-        return function
-
-    return register
+TRANSLATIONS = Translations[Cpp]()
+emits_value, emits_test = TRANSLATIONS.emits_value, TRANSLATIONS.emits_test

@@ -1,4 +1,4 @@
-"""Translates names, literals, connectives, IF, CASE, LET, primes and ENABLED."""
+"""Translates literals, UNCHANGED, ENABLED and the other logical forms that `codegen/nodes.py` does not cover."""
 
 from __future__ import annotations
 
@@ -17,43 +17,6 @@ def literal(emitter: Emitter, node: ir.Literal, _context: Context) -> Cpp:
     return emitter.unit.embed_literal(node.value, node.span)
 
 
-@emits_value(ir.VariableRef)
-def variable_ref(emitter: Emitter, node: ir.VariableRef, context: Context) -> Cpp:
-    return emitter.variable(node.variable.index, primed=context.primed)
-
-
-@emits_value(ir.LocalRef)
-def local_ref(emitter: Emitter, node: ir.LocalRef, context: Context) -> Cpp:
-    return emitter.local(node.local, context)
-
-
-@emits_value(ir.Call)
-def call(emitter: Emitter, node: ir.Call, context: Context) -> Cpp:
-    return emitter.call(node, context)
-
-
-@emits_test(ir.Call)
-def call_test(emitter: Emitter, node: ir.Call, context: Context) -> Expr:
-    inlined = emitter.inlined(node, context) if node.args else None
-    if inlined is not None:
-        return emitter.test(*inlined)
-    return emitter.truth(emitter.call(node, context))
-
-
-@emits_test(ir.Junction)
-def junction(emitter: Emitter, node: ir.Junction, context: Context) -> Expr:
-    emitters = [lambda item=item: emitter.branch(item, context) for item in node.items]
-    return emitter.chain(emitters, is_and=node.is_and)
-
-
-@emits_value(ir.If)
-def if_(emitter: Emitter, node: ir.If, context: Context) -> Cpp:
-    condition = emitter.branch(node.condition, context)
-    return emitter.select(
-        condition, lambda: emitter.value(node.then, context), lambda: emitter.value(node.otherwise, context)
-    )
-
-
 @emits_test(ir.If)
 def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
     condition = emitter.branch(node.condition, context)
@@ -63,33 +26,6 @@ def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
         lambda: Cpp(emitter.test(node.otherwise, context), "bool"),
     )
     return chosen.expr
-
-
-@emits_value(ir.Case)
-def case(emitter: Emitter, node: ir.Case, context: Context) -> Cpp:
-    def arm(index: int) -> Cpp:
-        if index == len(node.arms):
-            return Cpp(failure("no_case")) if node.other is None else emitter.value(node.other, context)
-        guard, body = node.arms[index]
-        condition = emitter.branch(guard, context)
-        return emitter.select(condition, lambda: emitter.value(body, context), lambda: arm(index + 1))
-
-    return arm(0)
-
-
-@emits_value(ir.Let)
-def let(emitter: Emitter, node: ir.Let, context: Context) -> Cpp:
-    return emitter.value(node.body, emitter.bind_let(node, context))
-
-
-@emits_test(ir.Let)
-def let_test(emitter: Emitter, node: ir.Let, context: Context) -> Expr:
-    return emitter.test(node.body, emitter.bind_let(node, context))
-
-
-@emits_value(ir.Prime)
-def prime(emitter: Emitter, node: ir.Prime, context: Context) -> Cpp:
-    return emitter.value(node.expr, context.under_prime())
 
 
 @emits_test(ir.Unchanged)

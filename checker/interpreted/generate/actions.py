@@ -14,12 +14,12 @@ from ...codegen.bindings import CURRENT
 from ...codegen.context import Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
-from ...codegen.tree import Expr, Name, NextValue, Return, call, prim
+from ...codegen.tree import Expr, Name, NextValue, call, prim
 from ...codegen.walk import Walk
 from . import builtins, membership
 from .expressions import MAX_LOOPS, Emitter, Exit
 from .field_prefilter import filtered_bound
-from .operands import FALSE, FOUND, TRUE, Py, literal, tuple_of
+from .operands import FOUND, Py, literal, tuple_of
 
 UNUSED = Name("_")
 ONCE = prim("ONCE")
@@ -39,21 +39,6 @@ class PythonWalk(Walk):
     @property
     def coverage(self) -> Coverage | None:
         return self.emitter.program.coverage
-
-    def statement(self, effect: Expr) -> None:
-        self.emitter.writer.do(effect)
-
-    def call(self, invocation: Expr) -> None:
-        if self.is_test:
-            self.emitter.writer.when(invocation, Return(TRUE))
-        else:
-            self.statement(invocation)
-
-    def succeed(self) -> None:
-        self.emitter.writer.return_(TRUE)
-
-    def leave(self) -> None:
-        self.emitter.writer.return_(FALSE if self.is_test else None)
 
     def fail(self) -> Exit:
         writer = self.emitter.writer
@@ -91,15 +76,6 @@ class PythonWalk(Walk):
     def is_deep(self, more: int) -> bool:
         loops = self.emitter.writer.loops
         return loops > 0 and loops + more > MAX_LOOPS
-
-    def when(self, condition: Expr) -> AbstractContextManager[None]:
-        return self.emitter.writer.if_(condition)
-
-    def otherwise(self) -> AbstractContextManager[None]:
-        return self.emitter.writer.else_()
-
-    def declare(self, name: NextValue, value: Expr) -> None:
-        self.emitter.writer.let(name, value)
 
     def differ(self, left: Py, right: Py) -> Expr:
         return prim("not {}", builtins.equality(self.emitter, left, right))

@@ -15,7 +15,7 @@ from . import builtins
 from .expressions import MAX_LOOPS, Emitter, Exit
 from .field_prefilter import quantifier_domain
 from .membership import loop_domain
-from .nodes import TESTS, VALUES
+from .nodes import TRANSLATIONS
 from .operands import FALSE, FALSE_VALUE, TRUE, TRUE_VALUE, Py
 from .printer import has_many_brackets
 
@@ -45,9 +45,9 @@ class PythonEmitter(Emitter):
         if (deferred := self.program.deferred(node)) is not None:
             py = deferred
         elif writer.loops >= MAX_LOOPS and isinstance(node, LOOPING):
-            py = Py(self._in_function(node, context, lambda: VALUES[type(node)](self, node, context).code))
+            py = Py(self._in_function(node, context, lambda: TRANSLATIONS.values[type(node)](self, node, context).code))
         else:
-            py = VALUES[type(node)](self, node, context)
+            py = TRANSLATIONS.values[type(node)](self, node, context)
         if not py.simple and self._needs_statement(node, py.code):
             py = self.keep(py)
         writer.span, writer.calls = outside
@@ -58,7 +58,7 @@ class PythonEmitter(Emitter):
         constant = self.program.constant(node)
         if constant is TRUE_VALUE or constant is FALSE_VALUE:
             return TRUE if constant is TRUE_VALUE else FALSE
-        emit = TESTS.get(type(node))
+        emit = TRANSLATIONS.tests.get(type(node))
         writer = self.writer
         outside = writer.span, writer.calls
         writer.span, writer.calls = node.span, context.calls

@@ -36,6 +36,7 @@ class Emitter(BaseEmitter[Py]):
     """The abstract Python code generator that the other generator modules call. `emitter.PythonEmitter` extends it."""
 
     TRUE, FALSE = TRUE, FALSE
+    NO_CASE = Py(call("no_case"))
     AND, OR, NOT = " and ", " or ", "not ({})"
     writer: Writer
 
@@ -52,10 +53,6 @@ class Emitter(BaseEmitter[Py]):
         """The known type ("int", "set" and so on, or None) of each variable in which the generated code
         caches a value.
         """
-
-    @abstractmethod
-    def test(self, node: ir.Argument, context: Context) -> Expr:
-        """Return a Python condition that is true if `node` is TRUE."""
 
     @abstractmethod
     def loops(
@@ -143,7 +140,7 @@ class Emitter(BaseEmitter[Py]):
         """Convert a Python condition to a TLA+ Boolean."""
         return Py(prim("(TRUE if {} else FALSE)", condition), "bool")
 
-    def truth(self, py: Py) -> Expr:
+    def truth(self, py: Py, /) -> Expr:
         """Convert a value to a Python condition. A value that is not a Boolean is an error."""
         if py.kind == "bool":
             return prim("{} is TRUE", py.code)

@@ -1,8 +1,8 @@
-"""Translates each kind of IR node to Python. `VALUES` and `TESTS` map the node classes to these functions."""
+"""Translates each kind of IR node to Python. `codegen/nodes.py` has those that need nothing special."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from ....model.semantics import ir
 from ....model.values import sets
@@ -10,6 +10,7 @@ from ....model.values.core import boolean, domain_of, sequence_domain
 from ....model.values.set_operators import union_of_each
 from ...codegen.action_tests import composition_test, enabled_test
 from ...codegen.context import Binding, Context, Evaluated
+from ...codegen.nodes import Translations
 from ...codegen.single_entry import single_entry
 from ...codegen.tree import Do, Expr, Name, call, join, prim
 from . import builtins, membership
@@ -19,34 +20,9 @@ from .field_prefilter import filter_tests, removal_tests
 from .operands import FALSE, TRUE, Py, literal, tuple_of, with_temporaries
 from .writer import BREAK
 
-VALUES: dict[type, Callable[[Emitter, ir.Expr, Context], Py]] = {}
-TESTS: dict[type, Callable[[Emitter, ir.Expr, Context], Expr]] = {}
+TRANSLATIONS = Translations[Py]()
+emits_value, emits_test = TRANSLATIONS.emits_value, TRANSLATIONS.emits_test
 Env = dict[object, Binding]
-
-
-def emits_value(*types: type) -> Callable[[Callable[..., Py]], Callable[..., Py]]:
-    """Register the function that emits the value of these node classes."""
-
-    def register(function: Callable[..., Py]) -> Callable[..., Py]:
-        VALUES.update(dict.fromkeys(types, function))
-        return function
-
-    return register
-
-
-def emits_test(*types: type) -> Callable[[Callable[..., Expr]], Callable[..., Expr]]:
-    """Register the function that generates a Python condition for these node classes.
-
-    Unless `emits_value` registers another function, the condition is also used to compute their TLA+ value.
-    """
-
-    def register(function: Callable[..., Expr]) -> Callable[..., Expr]:
-        TESTS.update(dict.fromkeys(types, function))
-        for kind in types:
-            VALUES.setdefault(kind, lambda emitter, node, context: emitter.boolean(function(emitter, node, context)))
-        return function
-
-    return register
 
 
 def _binding(code: Expr) -> Evaluated:
@@ -56,29 +32,6 @@ def _binding(code: Expr) -> Evaluated:
 @emits_value(ir.Literal)
 def literal_value(emitter: Emitter, node: ir.Literal, _context: Context) -> Py:
     return emitter.embed(boolean(node.value) if isinstance(node.value, bool) else node.value)
-
-
-@emits_value(ir.VariableRef)
-def variable_ref(emitter: Emitter, node: ir.VariableRef, context: Context) -> Py:
-    return emitter.variable(node.variable.index, primed=context.primed)
-
-
-@emits_value(ir.LocalRef)
-def local_ref(emitter: Emitter, node: ir.LocalRef, context: Context) -> Py:
-    return emitter.local(node.local, context)
-
-
-@emits_value(ir.Call)
-def call_value(emitter: Emitter, node: ir.Call, context: Context) -> Py:
-    return emitter.call(node, context)
-
-
-@emits_test(ir.Call)
-def call_test(emitter: Emitter, node: ir.Call, context: Context) -> Expr:
-    inlined = emitter.inlined(node, context) if node.args else None
-    if inlined is not None:
-        return emitter.test(*inlined)
-    return emitter.truth(emitter.call(node, context))
 
 
 @emits_value(ir.Builtin)
@@ -95,12 +48,6 @@ def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Py:
 @emits_test(ir.Builtin)
 def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> Expr:
     return builtins.builtin_test(emitter, node.operator, node.args, context)
-
-
-@emits_test(ir.Junction)
-def junction(emitter: Emitter, node: ir.Junction, context: Context) -> Expr:
-    emitters = [lambda item=item: emitter.branch(item, context) for item in node.items]
-    return emitter.chain(emitters, is_and=node.is_and)
 
 
 @emits_test(ir.Quantifier)
@@ -348,47 +295,12 @@ def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, contex
     return Py(result, None, True)
 
 
-@emits_value(ir.If)
-def if_(emitter: Emitter, node: ir.If, context: Context) -> Py:
-    condition = emitter.branch(node.condition, context)
-    return emitter.select(
-        condition, lambda: emitter.value(node.then, context), lambda: emitter.value(node.otherwise, context)
-    )
-
-
 @emits_test(ir.If)
 def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
     condition = emitter.branch(node.condition, context)
     return emitter.select(
         condition, lambda: Py(emitter.test(node.then, context)), lambda: Py(emitter.test(node.otherwise, context))
     ).code
-
-
-@emits_value(ir.Case)
-def case(emitter: Emitter, node: ir.Case, context: Context) -> Py:
-    def arm(index: int) -> Py:
-        if index == len(node.arms):
-            return Py(call("no_case")) if node.other is None else emitter.value(node.other, context)
-        guard, body = node.arms[index]
-        condition = emitter.branch(guard, context)
-        return emitter.select(condition, lambda: emitter.value(body, context), lambda: arm(index + 1))
-
-    return arm(0)
-
-
-@emits_value(ir.Let)
-def let(emitter: Emitter, node: ir.Let, context: Context) -> Py:
-    return emitter.value(node.body, emitter.bind_let(node, context))
-
-
-@emits_test(ir.Let)
-def let_test(emitter: Emitter, node: ir.Let, context: Context) -> Expr:
-    return emitter.test(node.body, emitter.bind_let(node, context))
-
-
-@emits_value(ir.Prime)
-def prime(emitter: Emitter, node: ir.Prime, context: Context) -> Py:
-    return emitter.value(node.expr, context.under_prime())
 
 
 @emits_test(ir.Unchanged)

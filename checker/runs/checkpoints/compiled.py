@@ -22,12 +22,23 @@ from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ....model.values.core import domain_of
 from ...codegen.coverage import Coverage
 from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments, Renumbered
 from ...compiled.interface import Interface
 from ...compiled.mode import Feature
-from ...compiled.optimise.layouts import Layouts
+from ...compiled.notation import Reader
+from ...compiled.optimise.layouts import (
+    BitSet,
+    Booleans,
+    Description,
+    Integers,
+    Layout,
+    Layouts,
+    describe,
+    describe_layouts,
+)
 from ...engine.interface import COMPILED, Checkpointing, Options
 from ...interpreted.open_model import OpenModel
 from .header import (
@@ -44,7 +55,6 @@ from .header import (
     renumbering,
 )
 from .interpreted import literal_strings
-from .stored_layouts import adopt_layouts
 
 WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
@@ -214,3 +224,52 @@ def _has_made_names(path: Path) -> bool:
     with path.open("rb") as file:
         file.readline()
         return any(file.read(2 * WORD_BYTES)[WORD_BYTES:])
+
+
+# --- packed layouts ---------------------------------------------------------------------------------------------------
+#
+# Saves in a checkpoint's header how each variable is packed into bits (its layout), and restores the layouts.
+#
+# The saved states and their fingerprints depend on the layouts. A resumed search therefore uses the saved layouts, even
+# if it would infer others.
+
+
+def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Description], names: list[str]) -> None:
+    """Make `layouts` encode each variable in the same bits as the search that wrote a checkpoint did.
+
+    `stored` is the output of `describe_layouts` that was saved in the checkpoint. `names` is the checkpoint's list of
+    TLA+ strings, in their stored order.
+    """
+    inferred = describe_layouts(layouts, problem)
+    for index, variable in enumerate(problem.module.variables):
+        if variable.name not in stored:
+            layouts.variables.pop(index, None)
+        elif stored[variable.name] != inferred.get(variable.name):
+            layouts.variables[index] = _build(layouts, stored[variable.name], names)
+
+
+def _build(layouts: Layouts, description: Description, names: list[str]) -> Layout:
+    """Return the packed layout (how a value is stored in bits) for a JSON description.
+
+    An equal layout is reused if one exists, because the code generator compares layouts by identity.
+    """
+    known = next((layout for layout in layouts.all if describe(layout) == description), None)
+    if known is not None:
+        return known
+    match description:
+        case ["numbers", low, high]:
+            made = Integers(len(layouts.all), low, high)
+        case ["values", *texts]:
+            listed = layouts.of_values(Reader(text, names).value() for text in texts)
+            assert listed is not None
+            return listed
+        case ["mask", element]:
+            inner = _build(layouts, element, names)
+            made = BitSet(len(layouts.all), inner)
+        case ["array", keys, *items]:
+            domain = domain_of(frozenset(Reader(key, names).value() for key in keys))
+            return layouts.array_of(domain, tuple(_build(layouts, item, names) for item in items))
+        case _:
+            made = Booleans(len(layouts.all))
+    layouts.all.append(made)
+    return made

@@ -25,9 +25,8 @@ from ....model.modules.interning import tokens
 from ....model.problem import Problem
 from ....model.source import Source, Span
 from ...engine.interface import Checkpointing, Options, damaged_checkpoint
-from .bundled import is_of_released_model
 from .inputs import check_inputs, input_fields, unrecorded_file_warnings
-from .legacy import converted, format_of
+from .legacy import converted, format_of, is_of_released_model
 
 FORMAT, VERSION = "comitia checkpoint", 4
 EXTERNAL_VERSION = 5

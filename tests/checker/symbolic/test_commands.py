@@ -52,6 +52,6 @@ def test_an_undecided_claim_does_not_hide_a_failed_one() -> None:
 
 
 def test_importing_the_command_does_not_load_z3() -> None:
-    program = "import sys, comitia.checker.commands.quorums, comitia.checker.commands.cli\nprint('z3' in sys.modules)"
+    program = "import sys, comitia.checker.commands.prove, comitia.checker.commands.cli\nprint('z3' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", program], check=True, capture_output=True, text=True)
     assert done.stdout == "False\n"
