@@ -7,7 +7,7 @@ import sys
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.commands import quorums as commands
+from comitia.checker.commands import prove as commands
 from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.cardinality import Answer, Decision, Statement
 from comitia.checker.symbolic.quorums import SECTIONS, Claim

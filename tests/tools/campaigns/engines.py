@@ -37,7 +37,7 @@ MEASURED = {
     "checker/liveness": ("checker/liveness/*",),
     "Python generator": (
         "checker/interpreted/generate/*",
-        "checker/interpreted/arguments.py",
+        "checker/interpreted/display.py",
         "checker/interpreted/predicates.py",
         "checker/interpreted/quantifiers.py",
         "checker/codegen/*",
