@@ -44,7 +44,7 @@ class Product(Struct, frozen=False):
 def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Product:
     """Build the product of the behaviour graph and the tableau of `branch`. Unreachable nodes get no edges."""
     satisfied: BoolArray | None = None
-    if branch.rest == f.TRUE:
+    if branch.rest == f.TRUE:  # only acceptance conditions are left, so the graph is its own product
         digraph, steps = Digraph(graph.size, graph.sources, graph.targets), np.arange(len(graph.sources))
         entries, fulfilling = np.ones(graph.size, bool), []
     else:
@@ -52,6 +52,7 @@ def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Prod
         digraph, steps, entries = _joined(automaton, branch, graph, valuation)
         if branch.may_be_finite:
             satisfied = _satisfied(automaton, graph, valuation)
+        # An eventuality `<>F` must not be postponed for ever, so the edges that do not postpone it must recur.
         node_of = digraph.sources // graph.size
         fulfilling = [
             np.array([item not in node.postponed for node in automaton.nodes])[node_of]
@@ -95,9 +96,9 @@ def _joined(
     none = np.zeros(0, np.int64)
     pieces: list[tuple[Numbers, Numbers, Numbers]] = [(none, none, none)]
     total = 0
-    for node, following in enumerate(automaton.successors):
+    for node, successors in enumerate(automaton.successors):
         usable = leaves[node] & holds[node][graph.sources]
-        for other in following:
+        for other in successors:
             edges = np.flatnonzero(usable & holds[other][graph.targets])
             total += len(edges)
             if total > MAX_EDGES:

@@ -130,6 +130,8 @@ class _Construction:
         return found
 
     def _covers(self, obligations: int) -> Iterator[_Cover]:
+        """Yield each way to satisfy a set of formulas, by expanding them until only literals remain."""
+        # An entry has the formulas to expand, the mask of those that are already met, and the requirements so far.
         pending: list[tuple[list[int], int, _Cover]] = [(list(_numbers(obligations)), 0, _Cover(0, 0, 0))]
         while pending:
             todo, met, cover = pending.pop()

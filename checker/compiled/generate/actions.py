@@ -58,6 +58,7 @@ class CppWalk(Walk):
     def enter_disjunct(self, node: ir.Expr) -> None:
         super().enter_disjunct(node)
         self.emitter.unit.numbers.enter(self._title())
+        # When the steps of one mutant are compared with the original's, skip the disjuncts that it does not change.
         schema = self.emitter.program.problem.schema
         if schema is not None and self.is_step and node in schema.relevant:
             skips = (int(number > 0 and number not in schema.relevant[node]) for number in range(schema.count + 1))
@@ -78,6 +79,7 @@ class CppWalk(Walk):
         return False
 
     def branch(self, emit: Callable[[], None]) -> None:
+        """Write one disjunct. Its code is captured first, so that it can be moved into a function if it is long."""
         emitter, writer, numbers = self.emitter, self.emitter.writer, self.emitter.unit.numbers
         with numbers.within(numbers.scope):  # `enter_disjunct` extends it
             with writer.capture() as statements, writer.path(), self.path():
@@ -203,6 +205,7 @@ class CppWalk(Walk):
 
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
+        # Collect the values of the bound variables in one flat list, with a row for each combination.
         rows = writer.let(emitter.name("l", "Collector"))
         names = [local for bound in node.bounds for local in bound.locals]
         layouts: list[Layout | None] = []
@@ -301,6 +304,7 @@ def finish_state(walk: CppWalk, label: int) -> None:
                 # Intern the value in place, so that later iterations of inner loops find it already interned.
                 writer.set(value, call("intern", value))
     words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
+    # Report only the words that the step may change. The runtime copies the others, and updates the fingerprint.
     changed = {at: word for at, word in enumerate(words) if word != StateWord(CURRENT_STATE, at)}
     step = unit.step([label, unit.hit(walk.change_point()), len(changed), *changed])
     values = writer.let_array(emitter.name("next", "V[]"), changed.values()) if changed else NULLPTR

@@ -93,6 +93,8 @@ class Unit(UnitBase):
     def constant(self, node: ir.Expr) -> Cpp | None:
         if isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
             return None
+        # A constant is either evaluated now and written into the program, or computed by each worker at its first use.
+        # One with effects, such as Print, must not be evaluated again, so its value is always written.
         has_effects = self.program.has_effects_once(node)
         if not (self.optimisations.constant_folding or has_effects):
             return None
@@ -306,6 +308,7 @@ class Unit(UnitBase):
         layouts = [self._layout_setup(layout) for layout in self.layouts.all]
         held = [f"&{held.name}" if (held := self.layout(index)) else "nullptr" for index in range(variable_count)]
         names = self.names = string_order()
+        # C++ has no empty arrays, so each table below ends with an entry that is not used.
         types = [core.model_value(name).type or "\0" for name in names]
         symmetry, symmetry_fields = symmetry_tables(
             self.group, is_canonical=self.has_canonical_states, has_view=self._view != NULLPTR
@@ -336,6 +339,7 @@ class Unit(UnitBase):
             "using namespace specification;",
             f"__thread u64 hits[{2 * points + 1}];",
             "extern const Specification SPECIFICATION;",
+            # The fields are those of `Specification` in runtime/values/specification.hpp, in order.
             "const Specification SPECIFICATION = {",
             f"    {variable_count}, starts, {self.start_of(variable_count)}, layouts,",
             f"    {len(self.labels)}, names, {len(names)},",

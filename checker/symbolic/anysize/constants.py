@@ -110,10 +110,13 @@ class Constants:
         groups: list[tuple[str, frozenset[concrete.ModelValue]]] = []
         for name, value in given:
             if isinstance(value, frozenset) and _is_set_of_model_values(value):
-                for group in [group for group in groups if group[1] & value]:
-                    groups.remove(group)
-                    label = group[0] if value <= group[1] else name if group[1] <= value else f"({group[0]} ∪ {name})"
-                    name, value = label, value | group[1]
+                for other_name, other in [group for group in groups if group[1] & value]:  # merge those that overlap
+                    groups.remove((other_name, other))
+                    if value <= other:
+                        name = other_name
+                    elif not other <= value:
+                        name = f"({other_name} ∪ {name})"
+                    value |= other
                 groups.append((name, value))
         return {x: name for name, members in groups if not members & kept for x in members}
 
@@ -148,6 +151,7 @@ class Constants:
         return self._values[name]
 
     def _generalised(self, name: Name, given: object, typed: tuple[ir.Expr, bool] | None) -> tuple[Value, str] | None:
+        """Apply the rules at the top of this module. Return the general value and its description, or None."""
         source = Unknown(f"constant {name.name} {list(self._given).index(name)}")
         sorts = {self._sorts[x] for x in model_values(given) if x in self._sorts}
         if sorts == {name.name} and given == {x for x, sort in self._sorts.items() if sort == name.name}:

@@ -5,6 +5,9 @@ Each round here takes z3's model of the ground formulas, and keeps only the fact
 That small structure is searched for violations of the universal formulas, as in the chase of database theory. The
 violations with the oldest terms become instances, so new terms cannot crowd out a short proof.
 
+The age of a term is its *generation*. An instance, and the terms that first appear in it, are one generation later than
+the terms from which it is made. A *witness* is a new constant for the variable of an existential quantifier.
+
 Only `Ground.add` and z3's verdict bear on soundness: any instance of a universal formula follows from it.
 """
 
@@ -128,6 +131,7 @@ class Refutation:
         """Add the oldest instances that the model violates. Return False if there is none."""
         ground = self._ground
         present = self._build_structure()
+        # Begin one generation before that of the last round, and admit later ones only while nothing is found.
         self._level = max(0, self._level - 1)
         while not (found := [one for each in self._structure.universals for one in self._violations(each, present)]):
             if self._level > max(ground.generations.values()):
@@ -166,7 +170,7 @@ class Refutation:
             self._justify(formula)
         present: set[tuple[object, ...]] = set()
         pending = self._instances
-        while True:
+        while True:  # an instance that is justified adds facts and elements, which may make others apply
             self._spend(len(pending))
             waiting: list[_Instance] = []
             for one in pending:
@@ -218,6 +222,7 @@ class Refutation:
             for part in formula.args:
                 self._justify(part)
         elif formula.is_a("or"):
+            # One true disjunct is enough. Prefer one that adds little: already there, without quantifiers, or negative.
             parts = sorted(formula.args, key=lambda p: (p not in structure.visited, p.height, not p.is_a("not")))
             self._justify(next(filter(ground.value, parts)))
         else:
@@ -265,6 +270,7 @@ class Refutation:
         scope = (*bound, *variables)
         free, conjuncts = list(variables), list(terms.operands("and", formula))
         stages: list[Solutions] = []
+        # Plan the stages: test each conjunct as soon as its variables are bound, and bind by facts where possible.
         while conjuncts or free:
             ready = sorted((c for c in conjuncts if not any(x in free for x in c.free)), key=lambda c: c.height)
             atoms = [c for c in conjuncts if c.is_uninterpreted and any(arg in free for arg in c.args)]

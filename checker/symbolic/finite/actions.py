@@ -86,7 +86,7 @@ class Evaluator(Expressions):
 
     def walk(self, node: ir.Expr, scope: Scope) -> list[Way]:
         """List the ways to satisfy an action. If `scope.next` is None, the formula assigns the current state."""
-        if None not in _assigned(scope):
+        if None not in _assigned(scope):  # nothing is left to assign, so this is a plain test
             try:
                 return self.space.release(self.space.capture(self._check, node, scope))
             except NotEnumerable:
@@ -215,6 +215,7 @@ class Evaluator(Expressions):
             after: list[Way] = []
             for guard, assigned in ways:
                 inner = Scope(names, assigned, None) if scope.next is None else Scope(names, scope.state, assigned)
+                # Where the conjunct is absent, the way goes on as it is.
                 after += [Way(both(guard, -present), assigned), *self._under(both(guard, present), node, inner)]
             ways = self._joined(after)
         return ways
@@ -235,7 +236,7 @@ class Evaluator(Expressions):
             limit = MAX_TESTED if not assigns else MAX_LISTED_CONSTANTS if type(values) is frozenset else MAX_LISTED
             for pattern in patterns_of(bound):
                 ranges.append((pattern, self._choices(values, limit)))
-                if self._may_pick and sets.size(values) > MAX_REPLAYED:
+                if self._may_pick and sets.size(values) > MAX_REPLAYED:  # the replay must be told which element to try
                     chosen = [(guard, space.capture(space.expanded, item).value) for guard, item in ranges[-1][1]]
                     self.witnesses.setdefault(bound.span, []).extend(one for one in chosen if one[1] is not None)
         arms = [(guard, node.body, scope.with_names(names)) for guard, names in self.combined(ranges, scope.names)]

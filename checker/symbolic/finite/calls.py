@@ -1,4 +1,9 @@
-"""Evaluates calls of definitions and operators: argument passing, memoisation, recursion and native operators."""
+"""Evaluates calls of definitions and operators: argument passing, memoisation, recursion and native operators.
+
+A name is bound to one of three things. A plain value is an argument that cannot fail. An `Outcome` is one that has been
+evaluated, with a fault that counts only where the parameter is used, since TLC evaluates arguments lazily. A `Closure`
+is not evaluated yet, because its value may depend on where it is used, as under a prime.
+"""
 
 from __future__ import annotations
 
