@@ -52,7 +52,7 @@ class Branching:
             case ir.If():
                 return self.ways(node.then) | self.ways(node.otherwise)
             case ir.Case():
-                return self._all([*(body for _, body in node.arms), *([] if node.other is None else [node.other])])
+                return self._all(node.bodies)
             case ir.Let():
                 return self.ways(node.body)
             case ir.ActionSubscript() | ir.FunctionApplication():

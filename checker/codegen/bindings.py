@@ -572,8 +572,7 @@ class Binder(ABC, Generic[T]):
             case ir.If():
                 return [(node.then, context), (node.otherwise, context)]
             case ir.Case():
-                values = [*(value for _, value in node.arms), node.other]
-                return [(value, context) for value in values if value is not None]
+                return [(body, context) for body in node.bodies]
             case ir.Let():
                 return [(node.body, self.bind_let(node, context))]
             case ir.Prime(expr=inner) | ir.FunctionApplication(function=inner):

@@ -336,7 +336,7 @@ class LabelTest(NamedTuple):
 
 def label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
     """Return the conjunct of a formula by which the action of a label tests that its own process is there."""
-    return next(filter(None, (_as_label_test(problem, one) for one in _conjuncts(expr))), None)
+    return next(filter(None, (_as_label_test(problem, one) for one in ir.conjoined(expr))), None)
 
 
 def _as_label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
@@ -344,16 +344,10 @@ def _as_label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
     if sides is None or not isinstance(sides[1], ir.Literal) or not isinstance(sides[1].value, str):
         return None
     action = problem.module.definitions.get(sides[1].value)
-    if action is None or all(one.span != expr.span for one in _conjuncts(action.body)):
+    if action is None or all(one.span != expr.span for one in ir.conjoined(action.body)):
         return None
     left = sides[0]
     counter, process = (left.function, left.arg) if isinstance(left, ir.FunctionApplication) else (left, None)
     if action.params and not (isinstance(process, ir.LocalRef) and process.local.name == action.params[0].name):
         return None
     return LabelTest(expr, process) if isinstance(counter, ir.VariableRef) and counter.variable.name == "pc" else None
-
-
-def _conjuncts(expr: ir.Expr) -> list[ir.Expr]:
-    if isinstance(expr, ir.Junction) and expr.is_and:
-        return [one for item in expr.items for one in _conjuncts(item)]
-    return [expr]

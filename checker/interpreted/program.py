@@ -602,7 +602,7 @@ def _kind(body: ir.Expr) -> str | None:
     if isinstance(body, ir.If):
         return _common_kind((body.then, body.otherwise))
     if isinstance(body, ir.Case):
-        return _common_kind([arm for _, arm in body.arms] + ([] if body.other is None else [body.other]))
+        return _common_kind(body.bodies)
     if isinstance(body, (ir.Junction, ir.Quantifier)):
         return "bool"
     if isinstance(body, ir.Builtin):

@@ -31,7 +31,7 @@ def _alternatives(node: ir.Node) -> Sequence[ir.Node]:
         case ir.If():
             return node.then, node.otherwise
         case ir.Case():
-            return [*(body for _, body in node.arms), *([] if node.other is None else [node.other])]
+            return node.bodies
         case ir.Let() | ir.Quantifier() | ir.Lambda():
             return [node.body]
         case _:

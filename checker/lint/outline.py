@@ -47,18 +47,9 @@ class Outline:
         level_of = self._problem.module.levels.level_of
         for name, definition in self.definitions.items():
             if definition.level is ir.Level.TEMPORAL and not definition.params:
-                parts = list(_conjuncts(definition.body))
+                parts = ir.conjoined(definition.body)
                 init = [part for part in parts if level_of(part) is ir.Level.STATE]
                 always = [part.expr for part in parts if isinstance(part, ir.Box)]
                 steps = [one.action for one in always if isinstance(one, ir.ActionSubscript)]
                 if init and len(steps) == 1:
                     yield Behaviour(name, init, steps[0])
-
-
-def _conjuncts(formula: ir.Expr) -> Iterator[ir.Expr]:
-    match formula:
-        case ir.Junction(is_and=True):
-            for item in formula.items:
-                yield from _conjuncts(item)
-        case _:
-            yield formula

@@ -60,9 +60,9 @@ class Digraph(Struct, frozen=False):
         count, labels = connected_components(self._matrix(starts, targets), directed=True, connection="strong")
         return count, labels
 
-    def breadth_first(self, start: int, edges: BoolArray | slice = slice(None)) -> tuple[Numbers, Numbers]:
+    def breadth_first(self, start: int) -> tuple[Numbers, Numbers]:
         """Search breadth first from `start`. Return the nodes in the order reached, and the predecessor of each."""
-        starts, targets = self._rows(edges)
+        starts, targets = self._rows(slice(None))
         if _fits_budget(self.size + len(targets)):
             return _breadth_first(starts.tolist(), targets.tolist(), start)
         from scipy.sparse.csgraph import breadth_first_order

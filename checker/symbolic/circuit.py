@@ -37,8 +37,6 @@ OPERATIONS: Final[dict[str, Callable[..., int]]] = {
 class Circuit:
     def __init__(self) -> None:
         self.size = 1
-        self.unknowns = 0
-        """The number of inputs, Boolean and integer."""
         self.gates: dict[int, frozenset[Lit]] = {}
         self.operations: dict[int, tuple[str, tuple[int, ...]]] = {}
         """The operation and the operands of each compound term and each comparison of terms."""
@@ -54,7 +52,6 @@ class Circuit:
 
     def unknown(self) -> Lit:
         """Create a Boolean input."""
-        self.unknowns += 1
         return self._node()
 
     def all(self, lits: Iterable[Lit]) -> Lit:
@@ -132,7 +129,6 @@ class Circuit:
 
     def unknown_integer(self, within: Range = UNBOUNDED) -> Term:
         """Create an integer input that takes any value of a non-empty range."""
-        self.unknowns += 1
         term = self._node()
         self.ranges[term] = within
         return term

@@ -39,16 +39,9 @@ def _named(problem: Problem, expr: ir.Expr) -> NamedExpr | None:
     return NamedExpr(definition.name, definition.body, definition.span)
 
 
-def conjoined(expr: ir.Expr) -> list[ir.Expr]:
-    """List the operands of nested conjunctions, without looking into definitions."""
-    if isinstance(expr, ir.Junction) and expr.is_and:
-        return [operand for item in expr.items for operand in conjoined(item)]
-    return [expr]
-
-
 def conjuncts_of(problem: Problem, expr: ir.Expr) -> Iterator[ir.Expr]:
     """Yield the smallest conjuncts of a predicate, looking through definitions without parameters."""
-    for operand in conjoined(expr):
+    for operand in ir.conjoined(expr):
         named = _named(problem, operand)
         yield from [operand] if named is None else conjuncts_of(problem, named.expr)
 
@@ -72,13 +65,13 @@ def lemmas_of(problem: Problem, invariant: NamedExpr) -> list[NamedExpr]:
 
 
 def _lemmas(problem: Problem, whole: NamedExpr) -> Iterator[NamedExpr]:
-    operands = conjoined(whole.expr)
+    operands = ir.conjoined(whole.expr)
     for position, operand in enumerate(operands, 1):
         named = _named(problem, operand)
         if named is None:
             name = f"{whole.name}!{position}" if NAME.fullmatch(whole.name) else source_text(operand.span)
             yield whole if len(operands) == 1 else NamedExpr(name, operand, operand.span)
-        elif all(_named(problem, inner) for inner in conjoined(named.expr)):
+        elif all(_named(problem, inner) for inner in ir.conjoined(named.expr)):
             yield from _lemmas(problem, named)
         else:
             yield named

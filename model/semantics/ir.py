@@ -238,6 +238,12 @@ class Case(Node):
     arms: tuple[tuple[Expr, Expr], ...]
     other: Expr | None
 
+    @property
+    def bodies(self) -> list[Expr]:
+        """The right side of each arm, including that of OTHER."""
+        bodies = [body for _, body in self.arms]
+        return bodies if self.other is None else [*bodies, self.other]
+
 
 class Let(Node):
     definitions: tuple[Definition, ...]
@@ -357,6 +363,13 @@ class Assumption(Struct, frozen=False):
     span: Span
     hidden: tuple[str, ...] = ()
     """For a theorem, the names of the definitions that `HIDE DEF` hides from its proof."""
+
+
+def conjoined(expr: Expr) -> list[Expr]:
+    """List the operands of nested conjunctions, without looking into definitions."""
+    if isinstance(expr, Junction) and expr.is_and:
+        return [operand for item in expr.items for operand in conjoined(item)]
+    return [expr]
 
 
 def children(node: Node) -> list[Node]:

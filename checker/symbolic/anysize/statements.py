@@ -18,7 +18,7 @@ from ....model.source import Span
 from ....model.structs import replace as replace_node
 from ...analysis.actions import actions_of
 from ...explain.evaluator import operands_of
-from ..parts import called, conjoined, conjuncts_of
+from ..parts import called, conjuncts_of
 from .context import Argument, Context
 from .systems import System
 
@@ -130,8 +130,8 @@ class Statements:
         Each conjunct of the hypothesis is a lemma applied to arguments, an action, or a part of some lemma.
         """
         problem, level = self._problem, self._problem.levels.level_of
-        applied = {one: found for one in conjoined(hypothesis) if (found := self._selection(one, self._lemmas))}
-        others = [one for one in conjoined(hypothesis) if one not in applied]
+        applied = {one: found for one in ir.conjoined(hypothesis) if (found := self._selection(one, self._lemmas))}
+        others = [one for one in ir.conjoined(hypothesis) if one not in applied]
         steps = [one for one in others if level(one) is ir.Level.ACTION]
         steps = [one.action if isinstance(one, ir.ActionSubscript) else one for one in steps]
         given = [part for one in others if level(one) < ir.Level.ACTION for part in conjuncts_of(problem, one)]
@@ -162,7 +162,7 @@ class Statements:
 
     def _goals(self, statement: Statement) -> Iterator[tuple[str | None, Selection | None]]:
         """Yield each lemma that a statement concludes, or None for an abstract step."""
-        goals = conjoined(statement.conclusion)
+        goals = ir.conjoined(statement.conclusion)
         if statement.actions:
             is_action = self._problem.levels.level_of(statement.conclusion) is ir.Level.ACTION
             if self._reads_steps and is_action and not all(isinstance(one, ir.Prime) for one in goals):

@@ -66,8 +66,7 @@ class Steps:
             case ir.If():
                 return self._may_assign(expr.then, context) or self._may_assign(expr.otherwise, context)
             case ir.Case():
-                bodies = [*(body for _, body in expr.arms), *([expr.other] if expr.other else [])]
-                return any(self._may_assign(body, context) for body in bodies)
+                return any(self._may_assign(body, context) for body in expr.bodies)
             case ir.Quantifier():
                 return not expr.is_forall and self._may_assign(expr.body, context)
             case _:

@@ -135,7 +135,7 @@ def _action_parts(expr: ir.Expr) -> Sequence[ir.Expr]:
         case ir.If():
             return expr.then, expr.otherwise
         case ir.Case():
-            return [*(body for _, body in expr.arms), *([expr.other] if expr.other else [])]
+            return expr.bodies
         case ir.Quantifier(is_forall=False):
             return [expr.body]
         case _:

@@ -1,7 +1,6 @@
 """Runs the symbolic checks on a model, and confirms their counterexamples with the interpreter.
 
 bounded: the symbolic engine of `comitia check`.
-lassos: temporal properties in that engine.
 induction: `comitia prove inductive`.
 inference: `comitia prove infer`.
 generators, annotations: Apalache's operator `Gen`, and the type annotations that it needs.

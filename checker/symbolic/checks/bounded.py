@@ -22,7 +22,10 @@ from ...engine.interface import Interrupted, Limits, Observer, Options, Simulati
 from ...explain.evaluator import MAX_SECONDS, Scope
 from ...explain.temporal import Behaviour
 from ...interpreted.program import NO_VALUES, Program, Values
+from ...interpreted.quantifiers import constant_truth, instances
+from ...liveness import formula as f
 from ...liveness.formula import Atom, Formula
+from ...liveness.translation import Translation
 from ...results.check_result import CheckResult, Counterexample, Stats, Step, Verdict, Violation
 from ...runs.errors import verdict_of
 from ...runs.run import Engine, EngineSearch, Run
@@ -32,7 +35,6 @@ from ..finite.shrinking import small_assignment
 from ..replay import Replay, confirm, failure_of
 from ..solver import QuantifiedSolver, Solver, SolverOptions
 from .generators import expand_generators
-from .lassos import Lasso, violations_of
 
 NAME = "symbolic"
 LAST_STATE, LAST_STEP = (-1,), (-2, -1)
@@ -341,3 +343,80 @@ def _has_integer_inputs(circuit: Circuit, last_free: int) -> bool:
 
 def _values(step: Step) -> State:
     return tuple(step.state.values())
+
+
+# --- temporal properties, on a lasso: a path whose last state equals one of its states --------------------------------
+#
+# The behaviour repeats the part between those two for ever. A stuttering step joins them, which changes no TLA+
+# formula. If both are the last state, the behaviour ends in stuttering. The encoding is exact, so a solution is a real
+# violation.
+
+AtomTest = Callable[[ir.Expr, f.Atom, Sequence[int], Lit], Lit]
+"""Encodes an atom's formula on the states at the given positions. The literal says where it is evaluated."""
+
+
+def violations_of(program: Program) -> list[f.Formula]:
+    """Return, for each temporal property of the model, the formula of the fair behaviours that violate it."""
+    problem = program.problem
+    if not problem.temporal_properties:
+        return []
+    translation = Translation(
+        problem,
+        lambda bounds, values: instances(program, bounds, values),
+        lambda expr, values: constant_truth(program, expr, values),
+    )
+    fairness = [translation.translate(one) for one in problem.fairness]
+    negations = (f.negation(translation.translate(one.expr)) for one in problem.temporal_properties)
+    return [f.conjunction([*fairness, negation]) for negation in negations]
+
+
+class Lasso:
+    """A path with an unknown start of its loop. `is_closed` holds if the last state equals the one at that start."""
+
+    def __init__(self, encoder: Encoder, states: Sequence[State], test: AtomTest) -> None:
+        circuit = self._circuit = encoder.circuit
+        self._test = test
+        self._starts = circuit.one_of(len(states))
+        self._in_loop = [circuit.any(self._starts[: index + 1]) for index in range(len(states))]
+        self._truths: dict[f.Formula, list[Lit]] = {}
+        self.is_closed = circuit.all(
+            circuit.implies(start, circuit.all(map(encoder.space.same, state, states[-1])))
+            for start, state in zip(self._starts, states, strict=True)
+        )
+
+    def start(self, assignment: Assignment) -> int:
+        """Return the position at which the loop starts in a solution."""
+        return next(index for index, start in enumerate(self._starts) if assignment.holds(start))
+
+    def truths(self, formula: f.Formula) -> list[Lit]:
+        """Return the truth of a formula at each position."""
+        if formula not in self._truths:
+            self._truths[formula] = self._encoded(formula)
+        return self._truths[formula]
+
+    def _encoded(self, formula: f.Formula) -> list[Lit]:
+        circuit, positions = self._circuit, range(len(self._starts))
+        match formula:
+            case f.Literal(atom, is_positive=False):
+                return [-lit for lit in self.truths(f.Literal(atom))]
+            case f.Literal(atom):
+                return [self._atom(atom, index) for index in positions]
+            case f.And() | f.Or():
+                combine = circuit.all if isinstance(formula, f.And) else circuit.any
+                return [combine(self.truths(part)[index] for part in formula.parts) for index in positions]
+            case _:
+                sign = 1 if isinstance(formula, f.Eventually) else -1  # []P is ~<>~P
+                body = [sign * lit for lit in self.truths(formula.body)]
+                # <>P holds at a position if P holds later on the path, or anywhere in the loop.
+                recurs = circuit.any(map(circuit.both, self._in_loop, body))
+                return [sign * circuit.any([recurs, *body[index:]]) for index in positions]
+
+    def _atom(self, atom: f.Atom, index: int) -> Lit:
+        """Encode an atom at a position. It is evaluated only under its conditions, since it may fail elsewhere."""
+        circuit = self._circuit
+        on_cycle = circuit.both(self.is_closed, self._in_loop[index]) if atom.on_cycles else YES
+        reached = circuit.all([on_cycle, *(self.truths(f.Literal(one))[index] for one in atom.conditions)])
+        positions = [index] if atom.kind is f.Kind.STATE else [index, min(index + 1, len(self._starts) - 1)]
+        if atom.kind is f.Kind.CHANGE:
+            return circuit.both(reached, -self._test(ir.Unchanged(atom.expr.span, atom.expr), atom, positions, reached))
+        return circuit.both(reached, self._test(atom.expr, atom, positions, reached))

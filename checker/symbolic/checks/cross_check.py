@@ -5,13 +5,16 @@ This guards a proof against a wrong translation, and finds a counterexample wher
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import chain, count, islice, zip_longest
 
 from ....model.diagnostics import EvaluationError, InfiniteSetError, SpecError, UnsupportedError, quantity
-from ....model.problem import Problem
+from ....model.problem import NamedExpr, Problem
+from ....model.values import ModelValue
 from ....model.values.sets import TooManyElements
 from ....model.values.steps import DeadlineExceeded, deadline
+from ..anysize.constants import ANY_SET, mentioned, model_values
 from ..assumptions import check_assumptions
 from ..finite import Bounds, prepared
 from ..induction import model_assumptions
@@ -19,7 +22,6 @@ from ..parts import lemmas_of
 from ..results import BEHAVIOUR, Answer, Goal, Obligation, ProofResult
 from ..solver import SolverOptions
 from .induction import Claim, explained, prove
-from .instances import variations
 from .walks import Walker
 
 Loader = Callable[[Sequence[str]], tuple[Problem, Claim]]
@@ -195,3 +197,42 @@ def _is_limit(error: EvaluationError) -> bool:
 def _found_with(result: ProofResult, changes: Sequence[str]) -> ProofResult:
     notes = (f"this was found with --constant '{change}'" for change in changes)
     return replace(result, warnings=(*result.warnings, *notes))
+
+
+# --- small instances that the proof covers, as values for `--constant` ------------------------------------------------
+#
+# The cross-check tries the proved claim on them, so that a mistake of the prover shows as a counterexample.
+
+SIZES = (2, 4, 1, 3, 5)
+OFFSETS = (1, -1, 2)
+
+
+def variations(problem: Problem, claims: Iterable[NamedExpr], generalised: Mapping[str, str]) -> list[str]:
+    """List assignments that each change one generalised constant. Some may violate the ASSUMEs."""
+    given = {name.name: value for name, value in (*problem.constants.items(), *problem.overrides.items())}
+    used = mentioned(problem, filter(None, (problem.init, problem.next, *(one.expr for one in claims))))
+    names = [one.name for one in (*problem.constants, *problem.overrides) if one in used and one.name in generalised]
+    rows = [[f"{name} = {text}" for text in _values(problem, name, given, generalised)] for name in names]
+    # Take the first value of each constant, then the second of each, so that any prefix varies many constants.
+    return [text for text in chain(*zip_longest(*rows)) if text]
+
+
+def _values(problem: Problem, name: str, given: Mapping[str, object], generalised: Mapping[str, str]) -> Iterator[str]:
+    """Yield other values for a constant: nearby numbers, or sets of model values of other sizes."""
+    value = given[name]
+    if type(value) is int:
+        yield from (str(value + offset) for offset in OFFSETS)
+    if not isinstance(value, frozenset) or not all(isinstance(x, ModelValue) for x in value):
+        return
+    own = sorted(x.name for x in value)
+    if generalised[name] == ANY_SET:
+        # An element that another constant mentions must stay, as the proof takes it for a member.
+        shared = {x.name for other in given if other != name for x in model_values(given[other])}.intersection(own)
+        unused = (text for i in count(1) if (text := f"{own[-1]}{i}") not in problem.strings)
+        pool = [*sorted(own, key=lambda x: x not in shared), *islice(unused, max(SIZES))]
+        choices = [pool[:size] for size in SIZES if size >= len(shared) and size != len(own)]
+    else:  # it is a subset of another constant, so add one or two of that constant's other elements
+        wholes = (one for one in given if generalised[name] in (f"any subset of {one}", f"any element of SUBSET {one}"))
+        others = sorted(x.name for one in wholes for x in model_values(given[one]) if x not in value)
+        choices = [[*own, *others[:size]] for size in (1, 2) if size <= len(others)]
+    yield from ("{" + ", ".join(sorted(names)) + "}" for names in choices)
