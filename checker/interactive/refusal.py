@@ -63,6 +63,7 @@ def refusal_of(session: Session, trace: SavedTrace, replayed: Replayed) -> Refus
 
     last = replayed.states[-1]
     steps, after = tuple(last), _restored(session, trace.states[index], last).state
+    # Explain the action that the file names. If the model has no such action, explain them all.
     found = why_disabled(program, steps, 1, after, is_saved) or why_disabled(program, steps, 1, after)
     return Refusal(title, index, name, actions=tuple(one for one in found if not one.is_enabled))
 

@@ -70,6 +70,7 @@ def _key(node: Any, inlined: Inlined | None) -> Hashable:
         case tree.Name(path=(), name=name) if inlined and name in inlined:
             return _key(inlined[name], {})
         case tree.Junction() if inlined is not None:
+            # Flatten nested lists, and collect all unchanged variables in one set, wherever they stand.
             items = list(_items(node, node.operator))
             unchanged = [_unchanged(one) if node.operator == "/\\" else None for one in items]
             others = tuple(_key(one, inlined) for one, names in zip(items, unchanged, strict=True) if names is None)

@@ -72,7 +72,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
     host = _host(module, lines.start)
     if host is None:
         return Translated(module)
-    present = [unit for unit in host.units if unit.span.line in lines]
+    present = [unit for unit in host.units if unit.span.line in lines]  # the translation that is in the file
     own = {name for unit in host.units for name in declared_names(unit)}
     has_variables = any(isinstance(unit, tree.Variables) for unit in host.units)
     try:
@@ -91,6 +91,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
         )
         changed = replace(host, units=tuple(kept.get(unit, unit) for unit in host.units))
         return Translated(_replaced(module, host, changed), None, (warning,) if warning else warnings)
+    # There is no marked translation. A module that declares the same variables or Init has one without markers.
     clashes = own & _behaviour_names(units) if has_variables else set()
     if clashes and (lone := lone_marker_error(source)):
         if prefers_algorithm:
@@ -100,6 +101,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
     if clashes and not prefers_algorithm:
         text = f"the PlusCal algorithm is not checked, because the module itself declares `{min(clashes)}`"
         return Translated(module, warnings=((translation.algorithm.span, text),))
+    # Insert the translation into the tree, and also into a copy of the module's text.
     at = sum(unit.span.line < lines.start for unit in host.units)
     changed = replace(host, units=(*host.units[:at], *units, *host.units[at:]))
     text = source.text[: site.start] + translation.text + source.text[site.end :]
@@ -142,6 +144,7 @@ def _merged(
     definitions = {unit.name.name: unit for unit in ours if isinstance(unit, tree.OperatorDefinition)}
     pairs = ((unit, definitions.get(unit.name.name)) for unit in present if isinstance(unit, tree.OperatorDefinition))
     kept: dict[tree.Unit, tree.Unit] = {unit: other for unit, other in pairs if other and is_identical(unit, other)}
+    # Identical units need no comparison by meaning. But Next may be compared with `Terminating` inlined, so both stay.
     settled = {one for pair in kept.items() for one in pair if declared_names(one)[0] not in (TERMINATING, "Next")}
     names = differences(*([unit for unit in units if unit not in settled] for units in (ours, present)))
     if not names:

@@ -56,6 +56,7 @@ def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[tuple[Span, 
     for symbol in sorted(symbols, key=lambda symbol: symbol.kind):
         old = symbol.new = symbol.name.text
         uses[old] -= 1
+        # For x in the process P, try x_, x_P, and then append the number of its kind until the name is free.
         suffix = iter(f"_{symbol.scope}")
         while symbol.kind is not Kind.GLOBAL_VARIABLE and uses[symbol.new]:
             symbol.new += next(suffix, str(symbol.kind.value))
@@ -97,6 +98,7 @@ def _check(symbols: list[Symbol], algorithm: tree.Algorithm) -> None:
         if symbol.kind in LOCAL:
             keys = [(Kind.GLOBAL_VARIABLE, "", text), *((kind, symbol.scope, text) for kind in LOCAL)]
         other = next((seen[key] for key in keys if key in seen), None)
+        # Only `pc` and `stack`, which the translation declares, have the span of the whole algorithm.
         if (other is not None and other.name.span is algorithm.span) or (has_default and text == DEFAULT_VALUE):
             raise SemanticError(f"the name `{text}` is reserved for the translation", span)
         if other is not None:

@@ -77,6 +77,7 @@ class Scanner:
                 yield self._token(self._take(), accepts)
 
     def _token(self, word: Word, accepts: Callable[[str], bool]) -> Token:
+        """Classify a word. A keyword such as `macro` is an ordinary name where the parser cannot take the keyword."""
         text, span = word.text, span_of(word)
         kind = TERMINALS.get(text, "STRING" if text.startswith('"') else "OTHER")
         if not NAME.fullmatch(text) or (kind == "ALGORITHM" and accepts(kind)):
@@ -91,12 +92,14 @@ class Scanner:
         return Token("CALLED" if after == "(" and accepts("CALLED") else "NAME", text, span)
 
     def _expression(self, *, ends_at_comma: bool) -> list[Word]:
+        """Read a TLA+ expression without parsing it: up to a keyword, or a comma or bracket that is not its own."""
         words: list[Word] = []
         brackets: list[Word] = []
-        is_in_bounds = False
+        is_in_bounds = False  # between a quantifier and its `:`, where a comma does not end the expression
         while True:
             word = self._peek()
             text = word.text
+            # A field of a record may be named like a keyword, as in `r.end`.
             is_field = text.isalpha() and bool(words) and words[-1].text in (".", "[", ",")
             if text in ("", "*)") or (text in ENDS_EXPRESSION and not is_field):
                 break

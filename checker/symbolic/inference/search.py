@@ -151,7 +151,7 @@ class Search:
     def _needed(self) -> list[Claim]:
         """List the claims on which the proof of the invariant rests so far, breadth first."""
         claims: list[Claim] = [None, *self._goals]
-        for claim in claims:
+        for claim in claims:  # the list grows while it is read
             claims += [lemma for lemma in self._supports.get(claim, ()) if lemma not in claims]
         return claims
 
@@ -177,7 +177,7 @@ class Search:
         found = clauses.excluding(self.vocabulary.truths([before])[0], self.spend)
         if found := [clause for clause in found if clause not in self._refuted]:
             self._adopt(found[0], clauses)
-        elif isinstance(claim, Clause):
+        elif isinstance(claim, Clause):  # no clause excludes the state, so treat it and its successors as reachable
             after = self.encoder.decode(self.after, assignment)
             self._add_samples([before, *self.sampler.run_from(after, RUN_LENGTH)], clauses)
             self._discard([claim])
