@@ -9,10 +9,11 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import SpecError
+from ...model.diagnostics import InputError, SpecError
 from ...model.modules.loader import load_module
 from ..lint import lint
 from ..report.json_report import error_object
+from ..targets.catalog import TOOLBOX_SUFFIX
 from .target_options import library_option
 
 
@@ -28,6 +29,8 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
     printed: set[str] = set()
     for file in files:
         try:
+            if file.suffix == TOOLBOX_SUFFIX:
+                raise InputError(f"{file} is a Toolbox model", hint="name its module, or use `comitia check`")
             module = load_module(file, library)
         except SpecError as error:
             click.echo(str(error), err=True)

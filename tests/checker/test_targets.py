@@ -108,6 +108,10 @@ def test_an_annotated_java_class_is_refused(class_path, module, is_refused):
     assert ("Fast.class" in run("check Books.tla", CLASSPATH=class_path).output) == is_refused
 
 
+def test_parse_says_that_it_takes_no_toolbox_model():
+    assert "is a Toolbox model" in run("parse Books.toolbox/Books___One.launch").output
+
+
 def test_an_export_does_not_silently_lose_a_java_class():
     write("Ledger.class")
     assert "cannot run Java" in run("export Books.tla --out out").output

@@ -20,7 +20,7 @@ def field_prefilter(
 
     Return None if there is none. The caller must ensure that the loop body does nothing unless `condition` holds.
     """
-    if not emitter.optimisations.field_prefilter or emitter.is_init or bound.is_tuple or len(bound.locals) > 1:
+    if not emitter.optimisations.field_prefilter or emitter.is_init or bound.is_tuple or len(bound.locals) != 1:
         return None
     # Only the first conjunct may move before the loop: it may guard the later ones against an evaluation error.
     first = condition
