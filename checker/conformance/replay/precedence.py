@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from functools import cached_property
 
 from ....model.diagnostics import TraceError
 from ..trace import Event
@@ -60,15 +61,26 @@ class Precedence:
         if self.is_total:
             return (taken.bit_length(),) if taken.bit_length() < len(self._is_taken) else ()
         matched = (index for index in range(taken.bit_length()) if taken >> index & 1)
-        return self._ready_among(set(self.first).union(*(self._successors[index] for index in matched)), taken)
+        events = set(self.first).union(*(self._successors[index] for index in matched))
+        unmatched = (index for index in sorted(events) if not taken >> index & 1)
+        return tuple(index for index in unmatched if all(taken >> before & 1 for before in self._before[index]))
 
     def ready_after(self, ready: Ready, index: int, taken: int) -> Ready:
         """Return `self.ready(taken)`, given the events that were ready before event `index` joined `taken`."""
-        return self.ready(taken) if self.is_total else self._ready_among({*ready, *self._successors[index]}, taken)
+        if self.is_total:
+            return self.ready(taken)
+        found = [later for later, low, bits in self._needs[index] if taken >> low & bits == bits]
+        found += ready
+        found.remove(index)
+        found.sort()
+        return tuple(found)
 
-    def _ready_among(self, events: set[int], taken: int) -> Ready:
-        unmatched = (index for index in sorted(events) if not taken >> index & 1)
-        return tuple(index for index in unmatched if all(taken >> before & 1 for before in self._before[index]))
+    @cached_property
+    def _needs(self) -> list[list[tuple[int, int, int]]]:
+        """List the successors of each event, each with its first predecessor and a bit set of all from there on."""
+        lows = [min(before, default=0) for before in self._before]
+        bits = [sum({1 << one - low for one in before}) for low, before in zip(lows, self._before, strict=True)]
+        return [[(later, lows[later], bits[later]) for later in dict.fromkeys(one)] for one in self._successors]
 
     def has_taken(self, events: Iterable[int]) -> bool:
         """Return True if `take` has marked all these events of a partial order."""

@@ -29,7 +29,7 @@ MAX_ENTRIES = 64
 """A larger function is packed as a single value."""
 EVERYTHING = -1
 """The mask of an event whose footprint is unknown. Its effects are not stored."""
-HITS_PER_STEP = 50
+HITS_PER_STEP = 10
 """So many effects from the cache take about as long as one step that is evaluated."""
 
 Point = tuple[State, BudgetsLeft]
@@ -135,9 +135,7 @@ class StepCache:
         steps, self._hits = divmod(self._hits + len(points) * len(ready), HITS_PER_STEP)
         self._search.findings.evaluated += steps
         for event in ready:
-            if event not in self._effects:
-                self._effects[event] = self._mask(self._search.events[event]), {}
-            mask, known = self._effects[event]
+            mask, known = self._effects.get(event) or self._first_met(event)
             for packed in points:
                 effects = known.get(packed & mask)
                 if effects is None:
@@ -146,6 +144,9 @@ class StepCache:
                         known[packed & mask] = effects
                 for effect in effects:
                     yield event, packed ^ effect
+
+    def _first_met(self, event: int) -> tuple[int, dict[int, list[int]]]:
+        return self._effects.setdefault(event, (self._mask(self._search.events[event]), {}))
 
     def _evaluated(self, event: int, packed: int) -> list[int]:
         before, effects = self._state(packed), []

@@ -89,9 +89,11 @@ def _swept(search: Search, start: Level, events: int, steps: int | None) -> Leve
                 raise StepLimitReached
             for event, state in cache.outcomes(states, ready[taken]):
                 more = taken | 1 << event
-                if more not in next_level:
-                    next_level[more], next_ready[more] = {}, precedence.ready_after(ready[taken], event, more)
-                next_level[more][state] = None
+                if (known := next_level.get(more)) is None:
+                    next_level[more] = {state: None}
+                    next_ready[more] = precedence.ready_after(ready[taken], event, more)
+                else:
+                    known[state] = None
         level, ready = next_level, next_ready
     return {taken: cache.unpacked(states) for taken, states in level.items()}
 
