@@ -79,6 +79,7 @@ def verify(
             code = exit_code_of(interrupt)
         finally:
             progress.clear()
+    code = code or verification.result.exit_code
     if json_file != STANDARD_OUTPUT:
         verification.print(sys.stdout)
     for warning in verification.result.warnings:
@@ -86,7 +87,7 @@ def verify(
     if save is not None and verification.steps is not None:
         write_json(save, verification.steps)
     if json_file is not None:
-        write_json(json_file, verification.json())
+        write_json(json_file, verification.json() | {"exit_code": code})
     if html_file is not None:
         write_page(html_file, [verification.page()])
-    ctx.exit(code or verification.result.exit_code)
+    ctx.exit(code)

@@ -4,6 +4,7 @@ import json
 import re
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import comitia
 import pytest
@@ -135,3 +136,9 @@ def test_a_mapping_observes_an_argument_and_keys_keep_their_types(holders, verdi
     (tmp_path / "names.toml").write_text('[events]\ntook = { action = "Take", observe = { holders = "now" } }')
     spec = comitia.Spec(tmp_path / "Token.tla", {"Node": {"a"}}, tmp_path / "names.toml")
     assert comitia.verify(comitia.System(nodes={"a": Node}, spec=spec)).verdict == verdict
+
+
+def test_the_report_of_an_interrupted_search_has_the_exit_code_of_the_command(verify, monkeypatch):
+    monkeypatch.setattr("comitia.checker.verify.verification.Verification.run", Mock(side_effect=KeyboardInterrupt))
+    result = verify(EXAMPLE, "--json", "-")
+    assert result.exit_code == json.loads(result.stdout)["exit_code"] == 130
