@@ -14,6 +14,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
+from ...model.semantics.names import bound_by
 from ...model.values import sets
 from ...model.values.core import Value
 from ..analysis.facts import Analysis, Facts
@@ -40,6 +41,8 @@ INLINE_SIZE = 60
 """A definition with at most this many IR nodes is inlined."""
 INLINE_ENTRY_SIZE = 15
 """The same limit for an operator that computes one entry of a function; see `single_entry`."""
+UNKNOWN = Evaluated(None)
+"""The binding of a name in an expression that is analysed, but not translated."""
 CURRENT = Name("s")
 """The parameter that holds the current state."""
 
@@ -555,7 +558,8 @@ class Binder(ABC, Generic[T]):
             if isinstance(part, ir.FunctionConstructor):
                 if part.this is not None:  # a recursive function evaluates its entries on demand anyway
                     return False
-                found = not applications or is_unbuilt(part.body, within, applications - 1, in_constant=is_constant)
+                inner = within.bind(dict.fromkeys(bound_by(part), UNKNOWN))
+                found = not applications or is_unbuilt(part.body, inner, applications - 1, in_constant=is_constant)
             else:
                 applications += 1 if isinstance(part, ir.FunctionApplication) else 0
                 sources = self._sources(part, within, seen)
@@ -585,7 +589,7 @@ class Binder(ABC, Generic[T]):
                     if called in seen or native_of(called) is not None:
                         return []
                     seen.add(called)
-                    return [(called.body, Context({}))]
+                    return [(called.body, Context(dict.fromkeys(called.params, UNKNOWN)))]
                 entered = self.entered(node, context)
                 return [] if entered is None else [entered]
             case _:

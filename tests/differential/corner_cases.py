@@ -435,6 +435,16 @@ Inv == \A a \in (x + 1)..2 : LET v == 6 \div (a - x) f == {PARTIAL} row == Curri
         INVARIANT,
         "pass 13 9 5",
     ),
+    "a function that a recursive operator or another function passes on": Corner(
+        COUNT
+        + r"""Same(f) == f
+RECURSIVE Down(_, _)
+Down(n, f) == IF n = 0 THEN Same(f) ELSE Down(n - 1, f)
+Rows == [r \in {<<x>>} |-> Same(r)]
+Inv == Down(y, <<x>>)[1] = x /\ LET row == Rows[<<x>>] IN row[1] = x""",
+        INVARIANT,
+        "pass 13 9 5",
+    ),
     "the argument of a primed function is not primed": Corner(
         COUNT + f"F == {PARTIAL}\nP == [][x' < x + 1 \\/ x' = 2 \\/ F'[x + 2] = 6]_<<x, y>>", PROPERTY, "pass 13 9 5"
     ),
