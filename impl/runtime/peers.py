@@ -321,7 +321,9 @@ class Peers:
         if self._member.results.is_in_checkpoint(mismatch.key):
             reason += f"Its checkpoint may contain the wrong state, so correct the state machine and {self._repair}"
         else:
-            reason += "Correct the state machine, delete the file `stopped` in its folder and start it. "
+            reason += (
+                "Correct the state machine, delete the files `stopped` and `results` in its folder, and start it. "
+            )
             reason += f"If it stops again, {self._repair}"
         self._stop_for_good(Diverged(reason))
 

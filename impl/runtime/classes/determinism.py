@@ -12,6 +12,7 @@ import os
 import subprocess
 import sys
 import time
+import traceback
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from functools import partial, reduce
@@ -21,6 +22,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import Context
 from ..snapshots.objects import digest_objects
+from ..storage.files import write_all
 from .methods import Method, digest_of, methods_of
 from .service import SWITCH, Service, Switch
 
@@ -109,7 +111,7 @@ def check_determinism(kind: type) -> Generator[Trial]:
     """Run a test on the class `kind`, and then check that other interpreters get the same results and states.
 
     The service begins with the oldest version of the class. At the end of the block, new interpreters with different
-    hash seeds replay its calls; one skips the queries, and saves and loads the state after each command. Raises
+    hash seeds replay its calls; one skips the queries, and restarts from the saved state for each command. Raises
     AssertionError if they differ.
 
     The class must be importable, and its constructor must need no arguments.
@@ -165,16 +167,42 @@ def replay() -> None:
     # The class may print.
     output, sys.stdout = sys.stdout.buffer, sys.stderr
     machine, observations = _start(_load_class(job)), list[dict[str, str]]()
-    for number, call in enumerate(job.calls, 1):
-        if job.restarts and call.is_query:
+    state = machine.save()
+    for call in job.calls:
+        if not job.restarts:
+            observations.append(_observation(machine, call))
+        elif call.is_query:
             # Only one member runs a query, so it must leave no trace.
             observations.append({})
-            continue
-        try:
-            _observed(machine, call, observations.append)
-        except Exception:
-            if len(observations) < number:
-                raise
-        if job.restarts:
-            machine.load(machine.save())
+        else:
+            observation, state = _after_restart(machine, state, call)
+            observations.append(observation)
     output.write(msgspec.msgpack.encode(observations))
+
+
+def _observation(machine: Service, call: _Call) -> dict[str, str]:
+    found: list[dict[str, str]] = []
+    try:
+        _observed(machine, call, found.append)
+    except Exception:
+        if not found:
+            raise
+    return found[0]
+
+
+def _after_restart(machine: Service, state: bytes, call: _Call) -> tuple[dict[str, str], bytes]:
+    """Apply `call` to a saved state, and save that again. A fork does it, so that no variable of a module survives."""
+    reading, writing = os.pipe()
+    if not (child := os.fork()):
+        try:
+            machine.load(state)
+            write_all(writing, msgspec.msgpack.encode((_observation(machine, call), machine.save())))
+        except Exception:
+            traceback.print_exc()  # The parent fails for lack of an answer.
+        finally:
+            os._exit(0)
+    os.close(writing)
+    with open(reading, "rb") as pipe:
+        answer = pipe.read()
+    os.waitpid(child, 0)
+    return msgspec.msgpack.decode(answer, type=tuple[dict[str, str], bytes])

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+import signal
 import time
 import zlib
 from collections.abc import Callable
@@ -35,7 +36,8 @@ PERIOD_SECONDS = 2.0
 REST_PERIODS = 0.25
 """The time without commands after which a member is idle. It is also the least time between two passes."""
 PERIOD_TO_WORK = 50
-"""A period is at least this many times as long as the last pass of a forked process."""
+"""A period is at least this many times the processor time of the last forked process."""
+MAX_CHILD_SECONDS = 600
 SMALL_ATTRIBUTE_BYTES = 2**16
 
 
@@ -91,7 +93,7 @@ class Digests:
             return
         self._taken, self._taken_at = service.progress.commands, time.monotonic()
         # Release 0.3.0 has let members begin with different states. A class with `state_digest` says what counts.
-        if service.is_extended and not service.has_released_log and not hasattr(service, "state_digest"):
+        if service.is_extended and not service.has_released_log and not hasattr(service.instance, "state_digest"):
             try:
                 self._note(_checksums_of(service, SMALL_ATTRIBUTE_BYTES))
                 self._period_seconds = PERIOD_SECONDS
@@ -100,20 +102,27 @@ class Digests:
 
     def _fork(self) -> None:
         try:
-            self._child = save_in_child(lambda: [msgspec.msgpack.encode(_checksums_of(self._service, math.inf))])
+            self._child = save_in_child(self._read_in_child)
         except OSError as error:
             self._give_up(reason_of(error))
         else:
             self._child.add_done_callback(self._receive)
 
+    def _read_in_child(self) -> list[bytes]:
+        # A lock that another thread has held at the fork is never released, and would end the comparisons for good.
+        signal.alarm(MAX_CHILD_SECONDS)
+        began = time.process_time()
+        return [msgspec.msgpack.encode((_checksums_of(self._service, math.inf), time.process_time() - began))]
+
     def _receive(self, child: asyncio.Task[bytes]) -> None:
         self._child = None
         try:
-            self._note({} if child.cancelled() else msgspec.msgpack.decode(child.result()))
+            checksums, seconds = ({}, 0.0) if child.cancelled() else msgspec.msgpack.decode(child.result())
         except MachineFailed as error:
             self._give_up(str(error))
         else:
-            periods = max(1, PERIOD_TO_WORK * (time.monotonic() - self._taken_at) / PERIOD_SECONDS)
+            self._note(checksums)
+            periods = max(1, PERIOD_TO_WORK * seconds / PERIOD_SECONDS)
             self._period_seconds = PERIOD_SECONDS * 2 ** math.ceil(math.log2(periods))
 
     def _give_up(self, reason: str) -> None:

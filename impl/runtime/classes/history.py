@@ -223,7 +223,8 @@ class History:
     def _refusal(self, difference: str) -> WrongCode:
         return WrongCode(
             f"this code gives {difference} than before for the calls in {self._path.parent}, so it has changed or is"
-            f" not deterministic. {_DECLARE}. If these calls should have their new effect, delete {self._path}"
+            f" not deterministic. {_DECLARE}. If the last run was the wrong one, or these calls should have their new"
+            f" effect, delete {self._path}"
         )
 
     def _digest(self, max_bytes: float) -> Digest | None:

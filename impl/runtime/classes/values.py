@@ -193,26 +193,28 @@ def _refuse_changes(value: Any, decoded: Any) -> None:
 
 
 def _sort_untyped_sets(value: Any, decoded: Any) -> None:
-    """Sort the lists in `decoded` that were sets in `value`, which the annotation has not named."""
-    pairs: Iterable[tuple[Any, Any]] = ()
+    """Give a fixed order to the lists in `decoded` that were sets in `value`, which the annotation has not named."""
+    pairs: list[tuple[Any, Any]] = []
     if isinstance(value, dict) and isinstance(decoded, dict):
-        pairs = zip(value.values(), decoded.values(), strict=False)
+        pairs = list(zip(value.values(), decoded.values(), strict=False))
     elif isinstance(value, _COLLECTIONS) and isinstance(decoded, list | tuple):
-        pairs = zip(value, decoded, strict=False)
+        pairs = list(zip(value, decoded, strict=False))
     elif names := _fields_of(type(value)):
+        keys = getattr(value, "__struct_encode_fields__", names) if isinstance(decoded, dict) else names
         find = decoded.get if isinstance(decoded, dict) else partial(getattr, decoded)
-        pairs = [(getattr(value, name, None), find(name, None)) for name in names]
+        pairs = [(getattr(value, name, None), find(key, None)) for name, key in zip(names, keys, strict=True)]
     for inner, arrived in pairs:
         if type(inner) not in ATOMS:
             _sort_untyped_sets(inner, arrived)
-    # Numbers hash alike in every process, so logs of release 0.4.0 may have such a result in the set's own order.
-    if isinstance(value, set | frozenset) and isinstance(decoded, list) and _has_text(decoded):
-        decoded.sort(key=_encode)
+    if isinstance(value, set | frozenset) and isinstance(decoded, list):
+        found = dict(sorted(pairs, key=lambda pair: _encode(pair[1])))
+        # Numbers hash alike in every process, so release 0.4.0 could return them in the order of their set. A set that
+        # is filled in a fixed order nearly always repeats that, which keeps its logs and its members in agreement.
+        decoded[:] = [found[item] for item in (set(iter(found)) if all(map(_is_numeric, found)) else found)]
 
 
-def _has_text(decoded: Any) -> bool:
-    inner = decoded.values() if isinstance(decoded, dict) else decoded if isinstance(decoded, list) else ()
-    return isinstance(decoded, str | bytes) or any(map(_has_text, inner))
+def _is_numeric(item: Any) -> bool:
+    return all(map(_is_numeric, item)) if isinstance(item, tuple) else isinstance(item, int | float)
 
 
 def _plain(value: Any, has_times: bool) -> Any:

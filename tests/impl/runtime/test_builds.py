@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import importlib
+import itertools
 import json
 import sys
 import uuid
@@ -12,9 +13,11 @@ from collections import defaultdict
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from decimal import Decimal
+from enum import Enum
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 from comitia.impl.runtime import (
     Context,
@@ -491,9 +494,31 @@ def test_the_helper_finds_a_result_in_the_order_of_a_small_set():
         trial.service.count("a b")
 
 
+ORDER_NUMBERS = itertools.count(1)
+
+
+class Numbering:
+    @command
+    def order(self) -> int:
+        return next(ORDER_NUMBERS)
+
+
+@pytest.mark.slow
+def test_the_helper_finds_state_in_a_module_which_a_restart_would_lose():
+    with pytest.raises(AssertionError, match=r"call 2, order.* the result"), check_determinism(Numbering) as trial:
+        assert [trial.service.order(), trial.service.order()] == [1, 2]
+
+
 @dataclass
 class Tagged:
     tags: Any
+
+
+class Renamed(msgspec.Struct, rename="camel"):
+    all_tags: Any
+
+
+Role = Enum("Role", list("abcdefghij"))
 
 
 @pytest.mark.parametrize(
@@ -503,12 +528,18 @@ class Tagged:
         (dict, lambda tags: {"b": 1, "a": [tags]}),
         (list, lambda tags: (Tagged(tags),)),
         (list[Tagged], lambda tags: [Tagged(tags)]),
+        (dict, lambda tags: {"a": Renamed(tags)}),
     ],
 )
 def test_a_result_does_not_show_the_order_of_a_set_that_its_annotation_hides(annotation, wrap):
     kind, words = ValueType(annotation, "x"), sorted("abcdefghij")
     assert kind.encode(wrap(set(words))) == kind.encode(wrap(words))
     assert kind.encode(wrap({(1, word) for word in words})) == kind.encode(wrap([(1, word) for word in words]))
+    assert kind.encode(wrap(set(Role))) == kind.encode(wrap(list(Role)))
+    assert kind.encode(wrap({(number, None) for number in range(9)})) == kind.encode(
+        wrap([(n, None) for n in range(9)])
+    )
+    assert len({kind.encode(wrap(set(order))) for order in itertools.permutations([1008, 1000, 1016])}) == 1
     # Release 0.4.0 has given this on every member, so its logs and its members must not be contradicted.
     assert decode(kind.encode(wrap({8, 1}))) == decode(encode(wrap([8, 1])))
 
