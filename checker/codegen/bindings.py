@@ -501,6 +501,13 @@ class Binder(ABC, Generic[T]):
             return None
         return applied.body, context.entering(node, self.arguments(applied.params, node.args, context))
 
+    def meaning(self, node: ir.LocalRef | ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
+        """Return the unevaluated argument or the body that a name or a call stands for, or None if it has none."""
+        binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
+        if isinstance(binding, Deferred):
+            return binding.expr, binding.context
+        return self.entered(node, context) if isinstance(node, ir.Call) else None
+
     def called(self, node: ir.Call, context: Context) -> ir.Definition | InlineOperator | None:
         """Return the definition or inline operator that is called, or None for any other operator."""
         target: object = node.target
@@ -581,17 +588,13 @@ class Binder(ABC, Generic[T]):
                 return [(node.body, self.bind_let(node, context))]
             case ir.Prime(expr=inner) | ir.FunctionApplication(function=inner):
                 return [(inner, context)]
-            case ir.LocalRef(local=name) | ir.Call(target=name) if isinstance(found := context.env.get(name), Deferred):
-                return [(found.expr, found.context)]
-            case ir.Call():
-                called = self.called(node, context)
-                if isinstance(called, ir.Definition) and called.is_recursive:
-                    if called in seen or native_of(called) is not None:
-                        return []
-                    seen.add(called)
-                    return [(called.body, Context(dict.fromkeys(called.params, UNKNOWN)))]
-                entered = self.entered(node, context)
-                return [] if entered is None else [entered]
+            case ir.Call() if isinstance(called := self.called(node, context), ir.Definition) and called.is_recursive:
+                if called in seen or native_of(called) is not None:
+                    return []
+                seen.add(called)
+                return [(called.body, Context(dict.fromkeys(called.params, UNKNOWN)))]
+            case ir.LocalRef() | ir.Call() if (meaning := self.meaning(node, context)) is not None:
+                return [meaning]
             case _:
                 return []
 
@@ -601,15 +604,9 @@ class Binder(ABC, Generic[T]):
         if constant is not None:
             return isinstance(constant, sets.LazySet) and not sets.is_reducible(constant)
         match node:
-            case ir.LocalRef():
-                binding = context.env.get(node.local)
-                return isinstance(binding, Deferred) and self.is_lazy_set(binding.expr, binding.context)
-            case ir.Call():
-                binding = context.env.get(node.target)
-                if isinstance(binding, Deferred):
-                    return self.is_lazy_set(binding.expr, binding.context)
-                entered = self.entered(node, context)
-                return entered is not None and self.is_lazy_set(*entered)
+            case ir.LocalRef() | ir.Call():
+                meaning = self.meaning(node, context)
+                return meaning is not None and self.is_lazy_set(*meaning)
             case ir.Builtin():
                 return has_trait(node, Trait.LAZY)
             case ir.SetFilter():
@@ -626,15 +623,9 @@ class Binder(ABC, Generic[T]):
         if constant is not None:
             return self.program.is_infinite(constant)
         match node:
-            case ir.LocalRef():
-                binding = context.env.get(node.local)
-                return not isinstance(binding, Deferred) or self.may_be_infinite(binding.expr, binding.context)
-            case ir.Call():
-                binding = context.env.get(node.target)
-                if isinstance(binding, Deferred):
-                    return self.may_be_infinite(binding.expr, binding.context)
-                entered = self.entered(node, context)
-                return entered is None or self.may_be_infinite(*entered)
+            case ir.LocalRef() | ir.Call():
+                meaning = self.meaning(node, context)
+                return meaning is None or self.may_be_infinite(*meaning)
             case ir.Builtin():
                 operands = () if node.operator.name == ".." else node.args
                 return any(isinstance(arg, ir.Expr) and self.may_be_infinite(arg, context) for arg in operands)

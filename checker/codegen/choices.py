@@ -23,7 +23,7 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import sets
 from .choice_plans import INNER, ForAll, Planner, Step, Test, builtin_name
-from .context import Context, Deferred, Evaluated
+from .context import Context, Evaluated
 from .paths import Continuation, Formula, PathWriter
 from .tree import Const, Name, call, join, prim
 
@@ -114,13 +114,8 @@ def _planner(
         return None
     if of_powerset:
         return Planner(walk, chosen, of_subsets=True)
-    match node:
-        case ir.LocalRef(local=name) | ir.Call(target=name) if isinstance(found := context.env.get(name), Deferred):
-            return _planner(walk, chosen, found.expr, found.context)
-        case ir.Call() if (body := emitter.entered(node, context)) is not None:
-            return _planner(walk, chosen, *body)
-        case _:
-            pass
+    if isinstance(node, ir.LocalRef | ir.Call) and (meaning := emitter.meaning(node, context)) is not None:
+        return _planner(walk, chosen, *meaning)
     if not isinstance(node, (ir.RecordSet, ir.Times)) and builtin_name(node) not in ("FunctionSet", "SUBSET"):
         return None
     with suppress(EvaluationError):  # the loop reports a set that cannot be counted

@@ -279,6 +279,24 @@ class Return(Statement):
         return () if self.value is None else (self.value,)
 
 
+class When(Statement):
+    """An `if` with one short statement, printed on one line."""
+
+    __slots__ = ("condition", "statement")
+
+    def __init__(self, condition: Expr, statement: Statement) -> None:
+        self.condition = condition
+        self.statement = statement
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return (self.condition,)
+
+    @property
+    def body(self) -> Sequence[Statement]:
+        return (self.statement,)
+
+
 class Block(Statement):
     """Nested statements under a header, such as `else` or `try`. The header may declare variables for them."""
 

@@ -386,10 +386,7 @@ class Walk(PathWriter):
             return node.body, self.emitter.bind_let(node, context)
         if not isinstance(node, (ir.LocalRef, ir.Call)) or getattr(node, "args", ()):
             return None
-        binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
-        if isinstance(binding, Deferred):
-            return binding.expr, binding.context
-        return self.emitter.entered(node, context) if isinstance(node, ir.Call) else None
+        return self.emitter.meaning(node, context)
 
     def assign(self, index: int, value: Expr, then: Continuation) -> None:
         if not is_current_word(value):

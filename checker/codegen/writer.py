@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 
-from .tree import Block, Do, Expr, If, Let, Name, Return, Role, Set, Statement, has_role, prim
+from .tree import Block, Do, Expr, If, Let, Name, Return, Role, Set, Statement, When, has_role, prim
 
 CLOSURE = "closure"
 """A special key in a writer's scope dictionary. It marks that scope as the body of a generated nested function.
@@ -66,6 +66,10 @@ class BaseWriter:
 
     def return_(self, value: Expr | None = None) -> None:
         self.add(Return(value))
+
+    def when(self, condition: Expr, statement: Statement) -> None:
+        """Write an `if` with one short statement, on one line."""
+        self.add(When(condition, statement))
 
     def if_(self, condition: Expr) -> AbstractContextManager[None]:
         return self._open(If(condition), self.loops)

@@ -26,7 +26,7 @@ from ..engine.interface import (
 )
 from .ci_options import ci_options
 from .expectation import expect_option
-from .target_options import deadlock_option
+from .target_options import combined, deadlock_option
 from .workers_option import workers_option
 
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")
@@ -60,7 +60,7 @@ class Size(click.ParamType):
         return int(float(match[1]) * 1024 ** (2 + "MGT".index(match[2])))
 
 
-SIMULATING: tuple[Callable[..., Any], ...] = (
+simulation_options = combined(
     click.option("--simulate", is_flag=True, help="Check random behaviours instead of all states."),
     click.option(
         "--count",
@@ -84,13 +84,6 @@ SIMULATING: tuple[Callable[..., Any], ...] = (
 )
 
 
-def simulation_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the options that `parse_simulation` reads to a command."""
-    for option in reversed(SIMULATING):
-        command = option(command)
-    return command
-
-
 watch_option = click.option(
     "--watch", multiple=True, metavar="EXPR", help="Show the value of EXPR along the trace. May be repeated."
 )
@@ -112,7 +105,7 @@ SCALING: tuple[Callable[..., Any], ...] = (
     ),
 )
 
-OPTIONS: tuple[Callable[..., Any], ...] = (
+check_options = combined(
     click.option(
         "--engine",
         type=click.Choice((*ENGINES, SYMBOLIC)),
@@ -209,13 +202,6 @@ def _named_options(ctx: click.Context) -> dict[str, object]:
         for option in ctx.command.params
         if option.name and ctx.get_parameter_source(option.name) is not ParameterSource.DEFAULT
     }
-
-
-def check_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the options that `parse_check_options` reads to a command."""
-    for option in reversed(OPTIONS):
-        command = option(command)
-    return command
 
 
 class CheckOptions(Struct, eq=True):

@@ -22,7 +22,7 @@ from ..symbolic.quorums import SECTIONS, Claim
 from ..targets.catalog import Settings, find_target
 from .check_options import Amount
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
-from .target_options import cinit_option, constant_option, only_once, target_options
+from .target_options import cinit_option, combined, constant_option, only_once, target_options
 from .workers_option import workers_option_with
 
 __all__ = ["prove"]
@@ -33,26 +33,19 @@ def single_option(*names: str, **settings: Any) -> Any:
     return click.option(*names, multiple=True, callback=only_once, **settings)
 
 
-def limit_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Add the bounds on states, the seed and the time limit to a command."""
-    size = {"type": click.IntRange(0, 1000), "metavar": "N"}
-    options = (
-        single_option("--max-length", **size, help="Take steps from sequences of at most N elements."),
-        single_option("--max-size", **size, help="Bound subsets of infinite sets by N elements."),
-        single_option("--max-integer", **size, help="Bound Nat and Int by N."),
-        single_option("--seed", type=click.IntRange(0, 2**31 - 1), metavar="N", help="The random seed.  [default: 0]"),
-        single_option(
-            "--stop-after",
-            type=Amount(min=0, min_open=True),
-            metavar="SECONDS",
-            help="Leave the rest undecided after this time.",
-        ),
-    )
-    for option in reversed(options):
-        command = option(command)
-    return command
-
-
+SIZE = {"type": click.IntRange(0, 1000), "metavar": "N"}
+limit_options = combined(
+    single_option("--max-length", **SIZE, help="Take steps from sequences of at most N elements."),
+    single_option("--max-size", **SIZE, help="Bound subsets of infinite sets by N elements."),
+    single_option("--max-integer", **SIZE, help="Bound Nat and Int by N."),
+    single_option("--seed", type=click.IntRange(0, 2**31 - 1), metavar="N", help="The random seed.  [default: 0]"),
+    single_option(
+        "--stop-after",
+        type=Amount(min=0, min_open=True),
+        metavar="SECONDS",
+        help="Leave the rest undecided after this time.",
+    ),
+)
 json_option = single_option(
     "--json", "json_file", metavar="FILE|-", help="Write the result as JSON to FILE. With `-`, print only that."
 )

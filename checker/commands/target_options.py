@@ -3,13 +3,27 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import Any
 
 import click
 
 from ...model.files import is_folder
 from ..targets.catalog import CONSTANT
+
+Decorator = Callable[[Any], Any]
+
+
+def combined(*options: Decorator) -> Decorator:
+    """Return a decorator that adds several options to a command. The help lists them in this order."""
+
+    def add(command: Any) -> Any:
+        for option in reversed(options):
+            command = option(command)
+        return command
+
+    return add
 
 
 def _folders(context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[Path, ...]:
@@ -23,31 +37,26 @@ def _folders(context: click.Context, _option: click.Parameter, given: Sequence[s
     return tuple(folders)
 
 
-def library_option(command: click.decorators.FC) -> click.decorators.FC:
-    """Add `--library`, and TLC's name `-DTLA-Library` for it, to a command. Its value is a tuple of folders."""
-    return click.option(
-        "--library",
-        "-DTLA-Library",
-        multiple=True,
-        callback=_folders,
-        metavar="DIR",
-        help=f"Look for modules in DIR too. For several folders, repeat it or separate them by `{os.pathsep}`.",
-    )(command)
+library_option = click.option(
+    "--library",
+    "-DTLA-Library",
+    multiple=True,
+    callback=_folders,
+    metavar="DIR",
+    help=f"Look for modules in DIR too. For several folders, repeat it or separate them by `{os.pathsep}`.",
+)
 
 
-def config_option(command: click.decorators.FC) -> click.decorators.FC:
-    """Add `--config` to a command."""
-    return click.option(
-        "--config",
-        type=click.Path(path_type=Path, dir_okay=False),
-        metavar="FILE",
-        help="The configuration of the model.  [default: TARGET with the suffix .cfg]",
-    )(command)
+config_option = click.option(
+    "--config",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="The configuration of the model.  [default: TARGET with the suffix .cfg]",
+)
 
 
-def target_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Add TARGET, `--config` and `--library` to a command. The command should pass their values to `find_target`."""
-    return click.argument("target")(config_option(library_option(command)))
+target_options = combined(click.argument("target"), config_option, library_option)
+"""Adds the values that a command passes to `find_target`."""
 
 
 def _assignments(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[str, ...]:
@@ -57,16 +66,14 @@ def _assignments(_context: click.Context, _option: click.Parameter, given: Seque
     return tuple(given)
 
 
-def constant_option(command: click.decorators.FC) -> click.decorators.FC:
-    """Add `--constant` to a command."""
-    return click.option(
-        "--constant",
-        "constants",
-        multiple=True,
-        callback=_assignments,
-        metavar="NAME=VALUE",
-        help="Give a constant another value than the configuration does. May be repeated.",
-    )(command)
+constant_option = click.option(
+    "--constant",
+    "constants",
+    multiple=True,
+    callback=_assignments,
+    metavar="NAME=VALUE",
+    help="Give a constant another value than the configuration does. May be repeated.",
+)
 
 
 def only_once(_context: click.Context, _option: click.Parameter, given: Sequence[object]) -> object:
@@ -76,15 +83,13 @@ def only_once(_context: click.Context, _option: click.Parameter, given: Sequence
     return given[0] if given else None
 
 
-def cinit_option(command: click.decorators.FC) -> click.decorators.FC:
-    """Add `--cinit` to a command."""
-    return click.option(
-        "--cinit",
-        multiple=True,
-        callback=only_once,
-        metavar="NAME",
-        help="In a symbolic check, let the unassigned constants have any values that satisfy the predicate NAME.",
-    )(command)
+cinit_option = click.option(
+    "--cinit",
+    multiple=True,
+    callback=only_once,
+    metavar="NAME",
+    help="In a symbolic check, let the unassigned constants have any values that satisfy the predicate NAME.",
+)
 
 
 invariant_option = click.option(
@@ -96,9 +101,10 @@ retranslate_option = click.option(
 )
 
 
-def settings_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Add `--constant`, `--invariant` and `--property` to a command."""
-    property_option = click.option(
+settings_options = combined(
+    constant_option,
+    invariant_option,
+    click.option(
         "--property", "properties", multiple=True, metavar="EXPR", help="Check this property too. May be repeated."
-    )
-    return constant_option(invariant_option(property_option(command)))
+    ),
+)

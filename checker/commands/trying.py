@@ -16,13 +16,12 @@ from ..interactive.session import Session
 from ..targets.catalog import Settings, find_target
 from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_report, write_json
-from .target_options import config_option, constant_option, library_option
+from .target_options import combined, config_option, constant_option, library_option
 
 Folders = tuple[Path, ...]
 
 
-def _model_options(command: click.decorators.FC) -> click.decorators.FC:
-    return config_option(library_option(constant_option(command)))
+model_options = combined(config_option, library_option, constant_option)
 
 
 def _open(spec: str | None, config: Path | None, library: Folders, constants: tuple[str, ...]) -> Session:
@@ -39,7 +38,7 @@ def _open(spec: str | None, config: Path | None, library: Folders, constants: tu
 @click.command(name="eval", short_help="Evaluate an expression.", context_settings={"ignore_unknown_options": True})
 @click.argument("expression")
 @click.option("--spec", metavar="TARGET", help="Use the definitions and constants of this model.")
-@_model_options
+@model_options
 @json_option
 def evaluate(
     expression: str,
@@ -62,7 +61,7 @@ def evaluate(
 
 @click.command(short_help="Evaluate expressions and take steps interactively.")
 @click.argument("target", required=False)
-@_model_options
+@model_options
 def repl(target: str | None, config: Path | None, library: Folders, constants: tuple[str, ...]) -> None:
     """Read expressions, definitions and commands, and answer each in the model TARGET. `:help` lists the commands.
 

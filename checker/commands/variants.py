@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 import click
@@ -13,7 +13,7 @@ from ..api import ENGINES, Request
 from ..engine.interface import Limits, Options
 from ..targets.catalog import CONSTANT, Settings, assignment
 from .check_options import SCALING, Amount, parse_simulation, parse_spill, require_compatible, simulation_options
-from .target_options import deadlock_option, retranslate_option
+from .target_options import combined, deadlock_option, retranslate_option
 from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
@@ -70,31 +70,24 @@ def table_line(cells: Sequence[str], widths: Sequence[int]) -> str:
     return "  ".join(f"{cell:{width}}" for cell, width in zip(cells, widths, strict=True)).rstrip()
 
 
-def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the options that `parse_request` reads to a command."""
-    for option in reversed(
-        (
-            click.option(
-                "--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine to use."
-            ),
-            workers_option,
-            *SCALING,
-            click.option(
-                "--max-states", type=click.IntRange(min=1), metavar="N", help="Stop each check after N distinct states."
-            ),
-            click.option(
-                "--stop-after",
-                type=Amount(min=0, min_open=True),
-                metavar="SECONDS",
-                help="Stop each check after this time.",
-            ),
-            retranslate_option,
-            deadlock_option,
-            simulation_options,
-        )
-    ):
-        command = option(command)
-    return command
+request_options = combined(
+    click.option("--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine to use."),
+    workers_option,
+    *SCALING,
+    click.option(
+        "--max-states", type=click.IntRange(min=1), metavar="N", help="Stop each check after N distinct states."
+    ),
+    click.option(
+        "--stop-after",
+        type=Amount(min=0, min_open=True),
+        metavar="SECONDS",
+        help="Stop each check after this time.",
+    ),
+    retranslate_option,
+    deadlock_option,
+    simulation_options,
+)
+"""Adds the options that `parse_request` reads."""
 
 
 def parse_request(given: dict[str, Any], *, vacuity: bool = False) -> Request:

@@ -18,6 +18,7 @@ from ...codegen.tree import (
     Return,
     Set,
     Statement,
+    When,
     prim,
     printed,
     statements_in,
@@ -52,24 +53,6 @@ class Group(Statement):
     @property
     def body(self) -> Sequence[Statement]:
         return self.statements
-
-
-class When(Statement):
-    """An `if` with one short statement, printed on one line."""
-
-    __slots__ = ("condition", "statement")
-
-    def __init__(self, condition: Expr, statement: Statement) -> None:
-        self.condition = condition
-        self.statement = statement
-
-    @property
-    def reads(self) -> Sequence[Expr]:
-        return (self.condition,)
-
-    @property
-    def body(self) -> Sequence[Statement]:
-        return (self.statement,)
 
 
 class Path(Block):

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ....model.semantics import ir
 from ...codegen.context import Binding, Context
-from ...codegen.tree import Do, Expr, Name, Set, call, prim
+from ...codegen.tree import Do, Expr, Name, Set, When, call, prim
 from ..optimise.expression_layouts import layout_of
 from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import BitSet, Layout
@@ -17,7 +17,7 @@ from .domains import element_loop, explicit_filter
 from .emitter import Emitter, emits_test, emits_value
 from .memo import memoised_search
 from .packed import encoded
-from .printer import BREAK, CONTINUE, Group, When
+from .printer import BREAK, CONTINUE, Group
 from .rounds import guard_round, value_of_round
 
 NOT_CHOSEN = prim("~{}", call("u64", 0))

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import AbstractContextManager
 
-from ...codegen.tree import Expr, Func, Loop, Name, Statement, join, prim
+from ...codegen.tree import Expr, Func, Loop, Name, join, prim
 from ...codegen.writer import BaseWriter
-from .printer import Closure, Construct, LetArray, Path, Tentative, When
+from .printer import Closure, Construct, LetArray, Path, Tentative
 
 
 class Writer(BaseWriter):
@@ -27,10 +27,6 @@ class Writer(BaseWriter):
         """Suppress the compiler's warnings about unused parameters."""
         for name in names:
             self.do(prim("(void){}", name))
-
-    def when(self, condition: Expr, statement: Statement) -> None:
-        """Write `if (condition) statement` on one line."""
-        self.add(When(condition, statement))
 
     def loop(self, header: Expr, *names: Name) -> AbstractContextManager[None]:
         """Open `for (header)`. The header declares `names`."""

@@ -8,7 +8,7 @@ from types import CodeType
 
 from ....model.semantics import ir
 from ....model.source import Span
-from ...codegen.tree import Block, Do, Expr, Func, If, Let, Loop, Return, Set, Statement, printed
+from ...codegen.tree import Block, Do, Expr, Func, If, Let, Loop, Return, Set, Statement, When, printed
 
 INDENT = " "
 STEP = "if next(DUE): poll()"
@@ -33,24 +33,6 @@ class Once(Loop):
     """A loop of one round, which `continue` can leave. It is no step, because it cannot make an evaluation long."""
 
     __slots__ = ()
-
-
-class When(Statement):
-    """An `if` with one short statement, printed on one line."""
-
-    __slots__ = ("condition", "statement")
-
-    def __init__(self, condition: Expr, statement: Statement) -> None:
-        self.condition = condition
-        self.statement = statement
-
-    @property
-    def reads(self) -> Sequence[Expr]:
-        return (self.condition,)
-
-    @property
-    def body(self) -> Sequence[Statement]:
-        return (self.statement,)
 
 
 def has_many_brackets(expression: Expr) -> bool:

@@ -9,7 +9,7 @@ from ....model.semantics import ir
 from ....model.source import Span
 from ...codegen.tree import Block, Do, Expr, Func, Loop, Name, Role, Statement, call, has_role, join, prim
 from ...codegen.writer import BaseWriter
-from .printer import Once, When
+from .printer import Once
 
 BREAK = prim("break")
 CONTINUE = prim("continue")
@@ -31,10 +31,6 @@ class Writer(BaseWriter):
         statement.place = self.span, self.calls
         self.statements.append(statement)
         self.written += 1
-
-    def when(self, condition: Expr, statement: Statement) -> None:
-        """Write `if condition: statement` on one line."""
-        self.add(When(condition, statement))
 
     def break_(self) -> None:
         self.add(Do(BREAK))
