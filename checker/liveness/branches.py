@@ -4,6 +4,9 @@ Let p and q be step predicates. Conjuncts of the forms `[]<>p`, `<>[]p` and `<>[
 that a behaviour takes infinitely often. They become the acceptance conditions of a branch, and the tableau handles the
 other conjuncts. If `[]<>p` is nested in another formula, the branch is split in two: one assumes that `[]<>p` holds,
 and the other that it does not.
+
+A formula is *immediate* if it has no temporal operator, like p. It is *suspendable* if it is a Boolean combination of
+the forms `[]<>p` and `<>[]p`, so that no finite prefix of a behaviour affects it.
 """
 
 from __future__ import annotations
@@ -65,6 +68,7 @@ def branches(formula: Formula) -> Iterator[Branch]:
 
 
 def _branches(formula: Formula, limit: int) -> Iterator[Branch]:
+    """Yield a branch for each disjunct. As far as `limit` allows, a nested `[]<>p` splits it further."""
     alternatives = _conjunctions(formula, limit)
     for parts in alternatives:
         branch = Branch()
@@ -72,12 +76,13 @@ def _branches(formula: Formula, limit: int) -> Iterator[Branch]:
         branch.rest = f.conjunction(rest)
         condition = _suspendable_within(branch.rest)
         if condition is not None and 2 * len(alternatives) <= limit:
+            share = limit // (2 * len(alternatives))  # of the limit, for each of the two cases of each alternative
             conditions = [part for part in parts if part not in rest]
             for literal, value in ((condition, f.TRUE), (f.negation(condition), f.FALSE)):
                 decided = f.conjunction([*conditions, literal, *(_replaced(part, condition, value) for part in rest)])
-                yield from _branches(decided, limit // (2 * len(alternatives)))
+                yield from _branches(decided, share)
         elif branch.rest != f.FALSE:
-            if isinstance(branch.rest, Eventually):
+            if isinstance(branch.rest, Eventually):  # `<>F` is F on some suffix, which needs a smaller tableau
                 branch.rest = branch.rest.body
             else:
                 branch.is_anywhere = branch.rest == f.TRUE

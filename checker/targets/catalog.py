@@ -37,7 +37,7 @@ TOOLBOX_SUFFIX = ".launch"
 class Settings(Struct, eq=True):
     """Changes to a model's configuration: new values for constants, and further invariants and properties to check.
 
-    The module `checker.settings` applies them.
+    The module `settings` applies them.
     """
 
     constants: tuple[str, ...] = ()

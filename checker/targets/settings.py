@@ -1,4 +1,9 @@
-"""Applies `--constant`, `--invariant` and `--property` to a configuration."""
+"""Applies `--constant`, `--invariant` and `--property` to a configuration.
+
+The options edit the text of the .cfg file (`configured`), so that they mean exactly what the same words would mean in
+the file. But that text exists nowhere, and a message must point to something that the user wrote. So `with_true_places`
+then replaces each parsed part by its original, from the file or from an option.
+"""
 
 from __future__ import annotations
 
@@ -150,10 +155,10 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
     invariants = [option_name("--invariant", name) for name in settings.invariants]
     properties = [option_name("--property", name) for name in settings.properties]
     placed = {
-        "assignments": _twins(config.assignments, written.assignments, assignments),
-        "replacements": _twins(config.replacements, written.replacements, replacements),
-        "invariants": _twins(config.invariants, written.invariants, invariants),
-        "properties": _twins(config.properties, written.properties, properties),
+        "assignments": _originals(config.assignments, written.assignments, assignments),
+        "replacements": _originals(config.replacements, written.replacements, replacements),
+        "invariants": _originals(config.invariants, written.invariants, invariants),
+        "properties": _originals(config.properties, written.properties, properties),
         "warnings": [
             *written.warnings,
             *(warning for option in options for warning in option.warnings),
@@ -161,7 +166,7 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
         "end": written.end,
     }
     for attribute in {*LIST_STATEMENTS.values()} - placed.keys():
-        placed[attribute] = _twins(getattr(config, attribute), getattr(written, attribute), [])
+        placed[attribute] = _originals(getattr(config, attribute), getattr(written, attribute), [])
     for attribute in SINGLE_STATEMENTS.values():
         placed[attribute] = getattr(written, attribute) or getattr(config, attribute)
     return replace(config, **placed)
@@ -218,7 +223,7 @@ def option_name(option: str, name: str) -> ConfigName:
     return ConfigName(name, Span(Source(option, name), 1, 1, 1, len(name)))
 
 
-def _twins(parts: Sequence[Part], written: Sequence[Part], options: Sequence[Part]) -> list[Part]:
+def _originals(parts: Sequence[Part], written: Sequence[Part], options: Sequence[Part]) -> list[Part]:
     """Replace each part of an edited configuration by the same part of an option, or else of the original file."""
 
     def key(part: Part) -> tuple[str, str | None]:
@@ -228,8 +233,12 @@ def _twins(parts: Sequence[Part], written: Sequence[Part], options: Sequence[Par
     pools: dict[tuple[str, str | None], list[Part]] = {}
     for part in (*options, *(one for one in written if key(one) not in overridden)):
         pools.setdefault(key(part), []).append(part)
-    found = [(pools.get(key(part)) or [part]) for part in parts]
-    return [pool.pop(0) if len(pool) > 1 else pool[0] for pool in found]
+    found: list[Part] = []
+    for part in parts:
+        pool = pools.get(key(part), [part])
+        # A name may occur several times. Its originals are used in order, and the last one serves for any further.
+        found.append(pool.pop(0) if len(pool) > 1 else pool[0])
+    return found
 
 
 def add_checks(problem: Problem, settings: Settings) -> None:

@@ -20,13 +20,25 @@ from .callbacks import HostCallbacks
 def compiled_value(
     program: Program, expr: ir.Expr, *, may_create_strings: bool, needed_later: Collection[object] = ()
 ) -> Value | None:
-    """Return the value of `expr`, or None after any failure, which the interpreter must then explain or overcome."""
+    """Return the value of `expr`, or None after any failure, which the interpreter must then explain or overcome.
+
+    `needed_later` has the definitions that the search will need too. The interpreter evaluates those, so that their
+    values are computed only once.
+    """
     unit = ConstantUnit(program, expr, needed_later, may_create_strings=may_create_strings)
     try:
         executable = build.build(unit.translation())
-        callbacks = HostCallbacks(program, unit, ())
+        callbacks = HostCallbacks(program, unit, labels=())
         program.registers.begin_attempt()
-        answer = process.run(executable, 1, Limits(), False, lambda *_: None, answering=callbacks.answer)
+        # The program is a search without states. Its Init reports the value, through a callback.
+        answer = process.run(
+            executable,
+            workers=1,
+            limits=Limits(),
+            check_deadlock=False,
+            progress=lambda *_: None,
+            answering=callbacks.answer,
+        )
     except (build.CompilationFailed, OSError) as failure:
         warn(build.fallback_warning(failure))
         return None
@@ -34,6 +46,6 @@ def compiled_value(
         return None
     if answer.verdict != "pass":
         return None
-    if program.coverage is not None:
+    if program.coverage is not None:  # even without `--coverage`, some counters feed the warnings about vacuity
         unit.add_hits(program.coverage.hits, answer.hits)
     return callbacks.constant

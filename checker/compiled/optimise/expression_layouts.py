@@ -2,6 +2,8 @@
 
 The generator must choose between packed and boxed operations before it emits their operands, so it needs the layouts in
 advance.
+
+An `Enumeration` is the layout for a fixed list of values. `ir.SetEnumeration` is unrelated: it is the syntax `{a, b}`.
 """
 
 from __future__ import annotations
@@ -133,10 +135,10 @@ def layout_of_set_operation(emitter: Emitter, node: ir.Builtin, context: Context
         return _layout_of_constant_difference(emitter, node, context)
     if not known.is_comparable:
         return None
-    # An operand must fit the layout whole if all its elements can reach the result.
+    # The layout needs a bit for each element that can reach the result: all of a union, and the left of a difference.
     name = node.operator.name
-    must_be_whole = (name != INTERSECTION, name == UNION)
-    for arg, layout, is_whole in zip(node.args, (left, right), must_be_whole, strict=True):
+    is_left_whole, is_right_whole = name in (UNION, DIFFERENCE), name == UNION
+    for arg, layout, is_whole in zip(node.args, (left, right), (is_left_whole, is_right_whole), strict=True):
         if layout is not known and not is_bit_set(emitter, arg, known, context, is_whole=is_whole):
             return None
     return known
@@ -186,6 +188,7 @@ def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Con
     if value is not None:
         return is_comparable_with(layout.element, value) and (not is_whole or layout.encode(value) is not None)
     if isinstance(node, ir.SetMap) and is_whole:
+        # No loop is being written, so a placeholder stands for the values of the bound variables.
         inner = context.bind({local: INNER for bound in node.bounds for local in bound.locals})
         return constructor_of(emitter, node.element, layout.element, inner) is not None
     if not isinstance(node, ir.SetEnumeration):
@@ -239,8 +242,9 @@ class Constructor(Struct):
 
 
 def field_of(record: Value, key: Value) -> Value:
-    """Return a field of a record or tuple. Its first item is its domain, which maps each key to a position."""
-    return record[record[0][key]]
+    """Return a field of a record or tuple."""
+    position_of = record[0]  # a function is a Python tuple: its domain, which maps keys to indices, and its values
+    return record[position_of[key]]
 
 
 def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Constructor | None:

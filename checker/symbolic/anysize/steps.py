@@ -1,7 +1,9 @@
 r"""Translates Init and actions to the ways in which they can give every variable a value.
 
 As in the interpreter, `x' = e` assigns. A successor is therefore described by terms over the current state, and needs
-no type of its own. The variables of `\E` and of `x' \in S` become parameters.
+no type of its own. The variables of `\E` and of `x' \in S` become parameters: free variables, for which a proof must
+hold whatever their values. `\E n \in Node : x' = n \/ UNCHANGED x` has two cases, and in the first one x' is the
+parameter n.
 """
 
 from __future__ import annotations
@@ -42,16 +44,17 @@ class Steps:
     def cases(self, expr: ir.Expr, context: Context) -> Iterator[Context]:
         """Yield the cases of `context` in which `expr` holds. A formula that assigns nothing only adds to the guard."""
         self._translator.count_step(expr.span)
-        is_open = len(self.assigned(context)) < len(self._variables)
-        found = self._split(expr, context) if is_open and self._may_assign(expr, context) else None
+        has_unassigned = len(self.assigned(context)) < len(self._variables)
+        found = self._split(expr, context) if has_unassigned and self._may_assign(expr, context) else None
         if found is None:
-            found = [context.assuming(self._translator.formula(expr, context, branches=is_open))]
+            found = [context.assuming(self._translator.formula(expr, context, branches=has_unassigned))]
         for case in found:
             if case.path is not FALSE:
                 yield replace(case, names=context.names)  # the names that `expr` has bound go out of scope
 
     def choices(self, bounds: Sequence[ir.Bound], context: Context) -> list[Context]:
         r"""List the ways to give values to the variables of an `\E`, in terms of new parameters."""
+        # Each row has fresh variables that describe an element, and the context in which the bound names stand for it.
         rows = list(self._translator.rows(bounds, context))
         self._translator.parameters.update(x for row, _ in rows for x in row.variables)
         return [inner for _, inner in rows]
@@ -76,6 +79,7 @@ class Steps:
         """Return the cases of an expression that may assign."""
         translator = self._translator
         if isinstance(expr, ir.Call) and (definition := called(translator.problem, expr)) is not None:
+            # Record the call, so that a statement about this action can find the case and its arguments.
             taken = Taken(definition, tuple(Argument(arg, context.names) for arg in expr.args))
             context = replace(context, calls=(*context.calls, taken))
         if (inlined := translator.inlined(expr, context)) is not None:
@@ -114,13 +118,13 @@ class Steps:
         left, right = expr.args
         assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)
         # Look through definitions and parameters for a variable without a value. In an action it must be primed.
-        is_target, inner = self._is_initial, context
+        needs_prime, inner = not self._is_initial, context
         while True:
             if (inlined := self._translator.inlined(left, inner)) is not None:
                 left, inner = inlined
-            elif isinstance(left, ir.Prime) and not is_target:
-                left, is_target = left.expr, True
-            elif is_target and isinstance(left, ir.VariableRef) and left.variable not in self.assigned(context):
+            elif isinstance(left, ir.Prime) and needs_prime:
+                left, needs_prime = left.expr, False
+            elif not needs_prime and isinstance(left, ir.VariableRef) and left.variable not in self.assigned(context):
                 return left.variable, expr.operator.name, right
             else:
                 return None
@@ -132,7 +136,7 @@ class Steps:
         if operator == "=":
             return [self._with(context, variable, self._translator.value(right, context))]
         bound = self._translator.set(right, context)
-        # `x' \in S` has a case for each branch of S, whose variables become parameters of the step.
+        # `x' \in S` has a case for each branch of S. `opened` gives it fresh variables, which become parameters.
         branches = [*map(Branch.opened, (bound if operator == r"\in" else sets.powerset(bound)).branches)]
         self._translator.parameters.update(x for branch in branches for x in branch.variables)
         return [self._with(context.assuming(branch.guard), variable, branch.element) for branch in branches]

@@ -23,6 +23,7 @@ _DELIMITERS = ",;\t|"
 _EMPTY = ("", "-", "–", "—", "n/a", "na", "#n/a")
 _NUMBER = re.compile(r"\+?([0-9]+[.,]?[0-9]*|[.,][0-9]+)(e[+-]?[0-9]+)?")
 _GROUPED = re.compile(r"[1-9][0-9]{0,2}(?P<separator>[., '’])[0-9]{3}(?P<fraction>(?!(?P=separator))[.,][0-9]+)?")
+"""Matches a number that may have a thousands separator, such as `1 234`, `1,234.5` or `1.234`."""
 
 
 class MatrixError(ValueError):
@@ -122,7 +123,8 @@ class _Parser:
             if column and _find(names, cell) is not None and cell
         ]
         self._sites = [self._header.cells[column] for column in self._columns]
-        # The decimal marks of the numbers that cannot be read in two ways.
+        # `1,234` is a thousand or about one, depending on the locale. The other numbers tell: beside `12,5` the comma
+        # is a decimal mark, and beside `12.5` it is not. `_marks` has the marks of such unambiguous numbers.
         numbers = [_without_unit(cell) for row in self._rows for cell in row.cells[1:]]
         plain = [number for number in numbers if _NUMBER.fullmatch(number) and not _GROUPED.fullmatch(number)]
         self._marks = {mark for number in plain for mark in ".," if mark in number}

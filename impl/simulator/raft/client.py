@@ -12,7 +12,7 @@ from ..clock import Clock
 from ..faults import AnyNode
 from ..scenarios import Range
 
-# How long a client takes to turn to another server, and how often it does for one attempt.
+# The delay before a client follows a redirection, and the most redirections that it follows in one attempt.
 _REDIRECTION_MS = 5
 _MAX_REDIRECTIONS = 2
 
@@ -31,7 +31,7 @@ class Client:
         self._random = random
         self._interval_ms = interval_ms
         self._commands: deque[bytes] = deque()
-        # What each server has taken and not yet answered: the term in which, by index.
+        # For each server, the proposals that it has accepted but not yet answered. Each maps its log index to its term.
         self._pending: dict[str, dict[int, int]] = {node_id: {} for node_id in nodes}
         self._propose_later()
 
@@ -40,11 +40,14 @@ class Client:
         self._commands = deque(commands)
 
     def server_crashed(self, node_id: str) -> None:
-        """The connection is lost, and with it the answer to what the server had taken."""
+        """Forget a server's pending proposals. The connection is lost, so their answers will never come."""
         self._pending[node_id].clear()
 
     def server_applied(self, node_id: str, committed: CommittedEntry) -> bool:
-        """A server has applied an entry; whether that acknowledges a command to this client."""
+        """Return True if an entry that a server has applied acknowledges one of this client's commands.
+
+        The term must match too, because another leader may have put a different entry at that index.
+        """
         term = self._pending[node_id].pop(committed.index, None)
         if term != committed.entry.term or not isinstance(committed.entry.value, bytes):
             return False

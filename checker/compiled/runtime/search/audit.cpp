@@ -81,7 +81,7 @@ private:
         }
         is_checking_successor = false;
         confirm(!has_child());
-        if (is_recorded && before != nullptr) confirm(matches_steps(parent, targets, labels, is_full));
+        if (is_recorded && before != nullptr) confirm(audit_steps(parent, targets, labels, is_full));
         settle_violations(~u64(0), level_of_state, 0);
     }
 

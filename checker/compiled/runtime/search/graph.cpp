@@ -3,14 +3,30 @@
 // Edges are stored in one array, sorted by source. A worker cannot write there while it explores: it knows neither how
 // many edges the earlier states have, nor the final numbers of the targets. So a level is recorded in three steps:
 //
-//   record_steps  Each worker appends the steps of its states to a log of its own. An entry ("cell") has a target's id
-//                 and an action label. The cell END_OF_STEPS ends a state, and NO_ID is a step that violates a
-//                 constraint.
+//   record_steps  Each worker appends the steps of its states to a *log* of its own. A *cell* of the log has a step's
+//                 target and action label. A *segment* is the part of a log that belongs to some consecutive states.
 //   plan_edges    After the level, worker 0 sorts the segments of all logs, and gives each its range of edges.
 //   add_level     The workers translate the segments into edges, in parallel.
 //
-// A step that violates a constraint gets no edge. But it shows that its action is enabled, which fairness must know, so
-// its label is kept in `lost`.
+// For example, a worker that has expanded two states may have this log. The cell END_OF_STEPS ends a state, and becomes
+// its stuttering edge:
+//
+//   targets   id 7   id 9   END_OF_STEPS   NO_ID   id 7   END_OF_STEPS
+//   labels    Send   Recv   none           Send    Recv   none
+//
+// NO_ID is a step that violates a constraint, and gets no edge. But it shows that its action is enabled, which fairness
+// must know, so its label is kept in `lost`.
+//
+// Most values here are plain integers, and the name of a variable says which kind it holds:
+//
+//   id        a state's temporary id, which it gets from whichever worker finds it first
+//   position  a state's place in its level
+//   state     a state's final number, which counts through all levels: `level_start + position`
+//   rank      a step's place in the search order of a level: its source's position, and its place among the successors
+//   cell      an index into a worker's log
+//   edge      an index into `edges`
+//
+// The last two sections export the finished graph, and save it in a checkpoint.
 #include "graph.hpp"
 
 #include <algorithm>
@@ -19,6 +35,7 @@
 
 #include "run.hpp"
 
+// The options and the result, which graph.hpp describes.
 bool is_recorded, keeps_images, keeps_all_steps;
 Edges edges;
 u64 state_count;
@@ -73,14 +90,12 @@ void complete_edges() {
 
 // --- while a level is explored ---------------------------------------------------------------------------------------
 
-// A marker that ends one state's steps in a worker's list of steps. The marker later becomes that state's stuttering
-// edge.
 constexpr StateId END_OF_STEPS = RESERVED_ID;
 constexpr u64 SEGMENT_CELLS = 1 << 12;  // segments are kept short, so that the workers can share them evenly
 
 struct StepLog;
 
-// The steps from a run of consecutive states, as a range of entries in one worker's list of steps.
+// The cells of one log that hold the steps of some consecutive states.
 struct StepSegment {
     StepLog* log;
     u64 position;     // the position in the level of the first source state
@@ -93,29 +108,29 @@ struct StepSegment {
 };
 
 // A small cache that detects most duplicate steps. A duplicate has the same source, target and action label as an
-// earlier step. To fit a step into one word, each source state is given a number `base`, and the source and label are
-// stored together as `base + label`.
+// earlier step. To fit all three into one word, each source state gets a number `base`. The bases are as far apart as
+// there are labels, so `base + label` identifies both source and label, and the cache need not be cleared for a state.
 class RecentSteps {
 public:
-    // Begin the steps of a new source state, and return a fresh number `base` for it. The cache then identifies a
-    // step's source and action label by the single number `base + label`.
-    u32 next_origin() {
-        if (UNLIKELY(taken > ~u32(0) - SPECIFICATION.labels)) *this = RecentSteps{};
-        return std::exchange(taken, taken + SPECIFICATION.labels);
+    // Return the base for the next source state.
+    u32 new_base() {
+        if (UNLIKELY(next_base > ~u32(0) - SPECIFICATION.labels)) *this = RecentSteps{};  // it would wrap around
+        return std::exchange(next_base, next_base + SPECIFICATION.labels);
     }
 
-    bool repeats(u32 origin, StateId target, u32 label) {
-        u64 step = u64(target) << 32 | (origin + label);
+    // Remember a step, and return true if it was already in the cache.
+    bool repeats(u32 base, StateId target, u32 label) {
+        u64 step = u64(target) << 32 | (base + label);
         return std::exchange(steps[(target + label * 7) % SIZE], step) == step;
     }
 
 private:
     static constexpr u32 SIZE = 64;
     u64 steps[SIZE]{};
-    u32 taken = 1;
+    u32 next_base = 1;  // not 0, so that no step equals an empty entry
 };
 
-// The steps that one worker has found in this level.
+// The log of one worker: the steps that it has found in this level. `targets` and `labels` are indexed by cell.
 struct alignas(64) StepLog {
     Rows<StateId> targets{};
     Labels labels;
@@ -155,11 +170,11 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
     const Labels::Cursor to_labels = log.labels.from(segment.end);
     const StateId source = level_ids[position];
     const bool keeps_all = keeps_all_steps;
-    const u32 origin = log.recent.next_origin();
+    const u32 base = log.recent.new_base();
     u64 size = 0, first_loop = count;
     for (u64 i = 0; i < count; i++) {
         const u32 target = targets[i], label = labels[i];
-        const bool is_loop = target == source, is_repeated = log.recent.repeats(origin, target, label);
+        const bool is_loop = target == source, is_repeated = log.recent.repeats(base, target, label);
         first_loop = std::min(first_loop, is_loop ? i : count);
         // Write each step, and let the next one overwrite it if it is not needed. A branch would be unpredictable.
         to[size] = target;
@@ -180,12 +195,12 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-// The ranges of steps that workers recorded in the last level, in search order.
-static std::vector<StepSegment> segments;
+// What `plan_edges` prepares for the workers of `add_level`.
+static std::vector<StepSegment> segments;  // those of all logs, in search order
 // The real successor of each step of the level just explored. Under SYMMETRY or VIEW, it may differ from the
 // representative state that the graph stores.
 static std::vector<const V*> level_images;
-static u64 next_segment;
+static u64 next_segment;     // the first one that no worker has taken
 static bool has_lost_steps;  // true if a step of the level just explored violates a constraint
 
 void expect_states(u64 count) {
@@ -200,8 +215,7 @@ void record_state(u64 position, const Origin& origin) {
     parent_labels.set(state_count + position, origin.label);
 }
 
-// Truncate a run of recorded steps, so that it ends with the state at `position` in the level. Keep only the first
-// `steps` steps of that state.
+// Cut a segment off after the first `steps` steps of the state at `position`.
 static void shorten(StepSegment& segment, u64 position, u64 steps) {
     StateId* cells = segment.log->targets.data();
     u64 end = segment.start;
@@ -225,17 +239,20 @@ static void plan_lost_labels(u64 end) {
     std::fill(lost.data() + known, lost.data() + level_start, 0);
 }
 
-// Return the index of an edge among the steps of this level. Each earlier state has one edge that is no step, and each
-// step of an earlier level has an image.
-static u64 step_in_level(u64 state, u64 edge) { return edge - state - images.size(); }
+// Return the index in `level_images` for an edge of `state`. Only steps have images, so stuttering edges do not count.
+static u64 image_in_level(u64 state, u64 edge) {
+    const u64 earlier_stuttering_edges = state;         // each earlier state has one
+    const u64 steps_of_earlier_levels = images.size();  // their images are already stored
+    return edge - earlier_stuttering_edges - steps_of_earlier_levels;
+}
 
-// Sort the recorded steps that come before `rank` in the search order, and allocate graph edges for them.
+// Sort the segments whose steps come before `rank` in the search order, and allocate graph edges for them.
 //
 // A violation or an error may end the search while a state is only partly expanded. That state counts as unexpanded. If
 // duplicate steps were dropped during recording, it is unknown which of that state's steps come before `rank`, so none
 // of them is kept.
 static void plan_edges(u64 rank) {
-    const u64 cut = parent_of_rank(rank);
+    const u64 cut = parent_of_rank(rank);  // the position of the first state that is not expanded completely
     segments.clear();
     for (const StepLog* log : step_logs)
         if (log != nullptr)
@@ -257,9 +274,10 @@ static void plan_edges(u64 rank) {
     expanded_count = level_start + std::min(position, cut);
     resize_edges(level_start + position, edge);
     plan_lost_labels(level_start + position);
-    if (keeps_images) level_images.resize(step_in_level(level_start + position, edge));
+    if (keeps_images) level_images.resize(image_in_level(level_start + position, edge));
 }
 
+// Turn a segment's cells into edges. Targets now get their final numbers.
 static void add_edges(const StepSegment& segment) {
     const StateId* cells = segment.log->targets.data();
     const Labels::Cursor from_labels = segment.log->labels.from(0), labels = edges.labels.from(0);
@@ -287,7 +305,7 @@ static void add_lost_labels(const StepSegment& segment) {
 
 // Put pointers to a segment's images at their places in `level_images`.
 static void list_images(const StepSegment& segment) {
-    const V** to = level_images.data() + step_in_level(level_start + segment.position, segment.first_edge);
+    const V** to = level_images.data() + image_in_level(level_start + segment.position, segment.first_edge);
     const V* image = segment.log->images.data() + segment.first_image;
     for (u64 i = 0; i < segment.edge_count - segment.states; i++) to[i] = image + i * SPECIFICATION.words;
 }
@@ -302,7 +320,7 @@ static void add_level(u32) {
     recorded_states.fill(state_at);
 }
 
-// Empty a worker's list of steps. Free its memory if the next level is much smaller, so that other tables can use it.
+// Empty a log. Free its memory if the next level is much smaller, so that other tables can use it.
 static void clear(StepLog& log, bool is_too_large) {
     log.targets.resize(0);
     log.segments.clear();
@@ -372,8 +390,10 @@ Components::Components(u32 first_word, u32 words) : values(words) {
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-// Ids are not saved. Each state's key is, so that `restore_ids` can find the state in the seen set and give it a new
-// id. The states are saved word by word, as a list of that word's distinct values and an index into it for each state.
+// A resumed search gives out other ids, so they are not saved. Instead the file has each state's key in the seen set,
+// with which `restore_ids` finds the state there and gives it a new id.
+//
+// The states are saved word by word: a list of the word's distinct values, and for each state an index into that list.
 void save_graph(Saver& saver) {
     saver.put(level_start);
     saver.put(state_count);
@@ -474,7 +494,9 @@ void restore_graph(Loader& loader) {
     for (u64 state = 0; state < labels.size(); state++) parent_labels.set(state, labels[state]);
 }
 
-bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels) {
+// A resumed search may generate the steps of the restored states again, and compare them here. The labels of an old
+// checkpoint may mean other actions, so with `relabels` they are replaced instead of compared.
+bool audit_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels) {
     const u64 first = edges.starts[state];
     if (edges.stuttering(state) - first != targets.size()) return false;
     // Go backwards, so that the stuttering edge ends up with the label of the first self-loop.

@@ -67,7 +67,7 @@ void save_graph(Saver& saver);
 void restore_graph(Loader& loader);
 // Return true if `targets` and `labels` match the steps of `state` that were restored from a checkpoint. A target of
 // NO_ID means a self-loop. With `relabels`, overwrite the restored labels instead of comparing them.
-bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels);
+bool audit_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels);
 
 // --- the recorded graph ----------------------------------------------------------------------------------------------
 

@@ -17,7 +17,7 @@ constexpr u32 MAX_MEMO_DOUBLINGS = 3;
 
 COLD static void grow(Memo& memo, u32 width) {
     u64 size = memo.rows == nullptr ? FIRST_ROWS : (memo.mask + 1) * 4;
-    memo.misses = 0;
+    memo.pressure = 0;
     if (size > MAX_ROWS) return;
     memo.rows = static_cast<V*>(new_rows(memo.rows, size, width * sizeof(V)));
     memo.mask = u32(size - 1);
@@ -26,7 +26,7 @@ COLD static void grow(Memo& memo, u32 width) {
 // Return the memo table row for a key. A row has `head` words for the result, followed by the key.
 template <class Key>
 INLINED static V* row_of(Memo& memo, u32 head, u32 size, Key key) {
-    if (UNLIKELY(memo.misses >= memo.mask)) grow(memo, head + size);
+    if (UNLIKELY(memo.pressure >= memo.mask)) grow(memo, head + size);
     u64 hash = 0;
     for (u32 i = 0; i < size; i++) hash = (hash ^ u64(key(i))) * SET_SALT;
     const u64 top_bits = hash / (~u64(0) / MAX_ROWS + 1);  // the best bits of a product
@@ -48,11 +48,11 @@ static bool is_bypassed(Memo& memo) {
 
 // Count a miss. After every TRIAL_LENGTH misses, start bypassing the table if it had fewer than `least_hits` hits.
 static void count_miss(Memo& memo, u32 least_hits) {
-    if (LIKELY(++memo.missed < TRIAL_LENGTH)) return;
+    if (LIKELY(++memo.misses < TRIAL_LENGTH)) return;
     bool is_useful = memo.hits >= least_hits;
     if (!is_useful) memo.bypass_left = BYPASS_LOOKUPS << memo.failed_trials;
     memo.failed_trials = memo.hits >= least_hits / 4 ? 0 : std::min(memo.failed_trials + 1, MAX_MEMO_DOUBLINGS);
-    memo.hits = memo.missed = 0;
+    memo.hits = memo.misses = 0;
 }
 
 // Call `body` with the key size, as a constant if it is small, so that the loops over the key are unrolled.
@@ -82,9 +82,9 @@ void definition_store(Memo& memo, const V* key, u32 size, V value) {
     // at least a quarter of the overwritten rows were still valid.
     bool is_valid = u64(row[0]) == FOREVER || u64(row[0]) == epoch;
     if (is_valid)
-        memo.misses += 3;
-    else if (memo.misses != 0)
-        memo.misses--;
+        memo.pressure += 3;
+    else if (memo.pressure != 0)
+        memo.pressure--;
     row[0] = V{is_long_lived(value) && std::all_of(key, key + size, is_long_lived) ? FOREVER : epoch};
     row[1] = value;
     copy_values(row + 2, key, size);
@@ -101,7 +101,7 @@ INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
         memo.hits++;
     } else {
         bool is_true = test(), are_words = true;
-        memo.misses++;
+        memo.pressure++;
         count_miss(memo, TRIAL_LENGTH / 2);
         for (u32 i = 0; i < size; i++) are_words &= is_canonical(key(i));
         // Do not memoise the result if the key contains a value that is not interned. Keys are compared by address, and

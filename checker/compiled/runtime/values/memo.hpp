@@ -2,15 +2,19 @@
 //
 // An entry stays valid for ever if its key and value consist of scalars and objects that are never freed. Any other
 // entry expires when the scratch arena is reset for the next state.
+//
+// There are two kinds of table. A `Memo` belongs to a definition or predicate. Its keys may be long, and it also keeps
+// entries that expire. A `MemoSite` belongs to one expression. Its keys have at most four words, and it keeps no entry
+// that expires, so a lookup only compares the key.
 #pragma once
 
 #include "functions.hpp"
 #include "sets.hpp"
 
-// Check a memo table's hit rate after this many misses (one "trial"). If it is too low, bypass the table for a while.
 #ifndef TRIAL_MISSES
-#define TRIAL_MISSES 1024  // tests define a smaller number of misses
+#define TRIAL_MISSES 1024  // a macro, so that tests can set a smaller number on the compiler's command line
 #endif
+// Check a memo table's hit rate after this many misses (one "trial"). If it is too low, bypass the table for a while.
 constexpr u32 TRIAL_LENGTH = TRIAL_MISSES, BYPASS_LOOKUPS = 32 * TRIAL_LENGTH;
 // A memo table with a very low hit rate is bypassed for a while. That period doubles each time the rate is still very
 // low, at most this many times.
@@ -25,8 +29,9 @@ inline bool is_long_lived(V v) { return !is_pointer(v) || (object_of(v)->flags &
 // hits.
 struct Memo {
     V* rows;
-    u32 mask, misses;   // the number of rows minus one; and the number of cache misses since the memo table last grew
-    u32 hits, missed;   // the hits and misses since the hit rate was last checked
+    u32 mask;           // the number of rows minus one
+    u32 pressure;       // rises with the misses that more rows might avoid; the table grows when it reaches `mask`
+    u32 hits, misses;   // the hits and misses since the hit rate was last checked
     u32 bypass_left;    // the number of lookups that still bypass the table
     u32 failed_trials;  // how many hit rate checks in a row found a very low rate
 };
