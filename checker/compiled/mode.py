@@ -47,6 +47,7 @@ class Feature(Enum):
     COMPILING = auto()
     ANY_ORDER = auto()  # use several workers, and evaluate in another order than the interpreter
     SKIPPING = auto()  # skip or repeat evaluations
+    SHORTCUTS = auto()  # use the optimisations that `Optimisations.keeping_all_evaluations` lists
     PACKING = auto()  # pack variables of finite type into bits
     FAIRNESS_LABELS = auto()  # mark the steps of fair actions, instead of evaluating those actions again
     RECOMPUTING = auto()  # generate a step again when it is needed, instead of storing it
@@ -78,6 +79,7 @@ RULES: tuple[Rule, ...] = (
     ),
     (Feature.ANY_ORDER, ORDERED, "the results depend on evaluation order"),
     (Feature.SKIPPING, (*ORDERED, Cause.COVERAGE), "effects or coverage counts would show it"),
+    (Feature.SHORTCUTS, (Cause.COVERAGE,), "they change how often an expression is evaluated"),
     (Feature.PACKING, (*ORDERED, Cause.COVERAGE), "the code for packed values evaluates other expressions"),
     (Feature.PACKING, (Cause.SYMMETRY,), "only unpacked values can be permuted"),
     (Feature.FAIRNESS_LABELS, IMPURE, "a fair action may have another result in the temporal check"),
@@ -139,6 +141,6 @@ class Mode(Struct, eq=True):
         """Return those of the optimisations that are sound in this mode."""
         if not self.allows(Feature.FAIRNESS_LABELS):
             optimisations = optimisations.without("fairness_labels")
-        if Cause.COVERAGE in self.causes:
+        if not self.allows(Feature.SHORTCUTS):
             optimisations = optimisations.keeping_all_evaluations()
         return optimisations if self.allows(Feature.ANY_ORDER) else optimisations.keeping_order()

@@ -383,7 +383,9 @@ _judge: Judge | None = None
 
 def _start(judge: Judge) -> None:
     global _judge
-    signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker without a traceback.
+    # Unlike other children, a worker ends on a signal, because the pool itself stops its workers that way. The parent
+    # still decides: unless it is stopped too, it validates the lost trace again.
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C then ends a worker without a traceback.
     _judge = judge
 
 
