@@ -1,4 +1,4 @@
-"""A disk on which each write takes time and is wholly durable or, if a crash comes first, did not happen."""
+"""A simulated disk. Each write takes time, and is atomic: a crash before its end loses all of it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .scenarios import Range
 
 
 class Durable(Protocol):
-    """What is on a disk: the state that a core starts from, and that state once something more is durable."""
+    """The state on a disk, from which a core starts. `after` returns that state with one more write applied."""
 
     def after(self, persist: Any, /) -> Any: ...
 
@@ -20,7 +20,7 @@ DurableState = TypeVar("DurableState", bound=Durable)
 
 
 class Disk(Generic[DurableState]):
-    """The durable state of one server, at first `durable`; survives its crashes."""
+    """Holds the durable state of one server, which survives its crashes. `durable` is the initial state."""
 
     def __init__(self, clock: Clock, random: random.Random, write_ms: Range, durable: DurableState) -> None:
         self.durable = durable
@@ -43,7 +43,7 @@ class Disk(Generic[DurableState]):
         self._written = persist
 
         def complete() -> None:
-            # A crash has forgotten the write, even if another has begun since.
+            # If the number differs, a crash has cancelled this write, and another may have begun since.
             if self._write_under_way == number:
                 self._write_under_way = None
                 self.durable = self.durable.after(persist)
@@ -52,7 +52,7 @@ class Disk(Generic[DurableState]):
         self._clock.after(self._random.randint(*self._write_ms), complete)
 
     def crash(self, left_by: Callable[[DurableState, Any], DurableState] | None = None) -> None:
-        """End the write under way, if any. It is lost, unless `left_by` says what it has made of the durable state."""
+        """Cancel the current write, if any. It is lost, unless `left_by` computes what a torn write leaves."""
         if self.is_writing and left_by is not None:
             self.durable = left_by(self.durable, self._written)
         self._write_under_way = None

@@ -1,7 +1,7 @@
 """Network faults by round (after ByzzFuzz): in each view, some replicas do not hear one kind of vote at all.
 
 So a request may prepare at one replica and nowhere else, or prepare everywhere and be committed nowhere, view after
-view, which independent losses hardly ever bring about.
+view, which independent losses would hardly ever cause.
 """
 
 from __future__ import annotations
@@ -14,10 +14,10 @@ from ..signing import Signed
 
 
 class RoundFaults:
-    """What is not heard in which view, drawn when the view is first spoken of.
+    """Decides which replicas miss which kinds of message in each view. Each choice is drawn when it is first needed.
 
-    `deaf_shares` has the kinds of votes, or of other messages, and how often each is not heard, `view_of` the view of
-    such a vote.
+    `deaf_shares` maps a type of message to the probability that a replica misses all of them in a view. `view_of`
+    returns the view of such a message.
     """
 
     def __init__(
@@ -29,7 +29,7 @@ class RoundFaults:
         self._is_deaf: dict[tuple[type, Hashable, str], bool] = {}
 
     def passes(self, dest: str, message: object) -> bool:
-        """Whether `dest` hears `message`."""
+        """Return True if `message` reaches the replica `dest`."""
         content = message.content if isinstance(message, Signed) else message
         kind = type(content)
         if kind not in self._deaf_shares:

@@ -1,4 +1,4 @@
-"""What an oracle finds, and the error that ends a run because of it."""
+"""A violation that an oracle finds, and the error with which it ends a run."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..trace import write_lines
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """Which oracle objects to a step, and why."""
+    """The oracle that objects to a step, and its reason."""
 
     oracle: str
     detail: str

@@ -50,7 +50,7 @@ Input: TypeAlias = Tick | Wish | Receipt
 
 
 class CoreFactory(Protocol):
-    """What makes a core: `PaxosCore` itself, or a variant of it."""
+    """Creates a core: `PaxosCore` itself, or a variant of it."""
 
     def __call__(
         self, node_id: str, peers: tuple[str, ...], draw_timeout_ticks: Callable[[], int], durable: DurableState

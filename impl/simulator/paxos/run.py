@@ -41,7 +41,7 @@ SCENARIOS: dict[str, PaxosScenario] = {
 
 @dataclass(frozen=True)
 class Run(simulation.Run):
-    """What a run left behind, the value that was chosen, and the highest ballot."""
+    """A finished run, with the chosen value and the highest ballot."""
 
     chosen: bytes | None
     ballots: int
@@ -55,7 +55,7 @@ class Run(simulation.Run):
 def simulate(
     seed: int, scenario: PaxosScenario | str = "default", *, make_core: CoreFactory = PaxosCore, judge: bool = True
 ) -> Run:
-    """Run a cluster of `make_core` through `scenario` (or the one of that name), all chance coming from `seed`.
+    """Run a cluster of `make_core` through `scenario` (or the one of that name), with all random choices from `seed`.
 
     Raises OracleViolation as soon as a guarantee is broken, unless `judge` is false: then the run goes on to its end,
     for the sake of its trace. Raises KeyError if there is no scenario of the name.
@@ -106,7 +106,7 @@ class _PaxosSimulation(Simulation[Message]):
         )
 
     def _wish(self, node_id: str) -> None:
-        """A client asks for its value now and then, for a server that crashes forgets it."""
+        """Repeat a client's request now and then, because a server that crashes forgets it."""
         self._nodes[node_id].take(Wish(self._values[node_id]))
         self.clock.after(self._wishes.randint(*self._scenario.wish_interval_ms), lambda: self._wish(node_id))
 
@@ -128,7 +128,7 @@ class _PaxosSimulation(Simulation[Message]):
         self._chosen = self._chosen or effects.chosen
 
     def applied(self, node: str, effects: Effects, after: Snapshot) -> None:
-        """Nothing is applied: a value is all there is."""
+        """Do nothing: Paxos chooses one value, and has no log to apply."""
 
     def crashed(self, node: str) -> None:
         self._faults.restart_later(self._nodes[node])

@@ -15,7 +15,7 @@ from .scenarios import RaftScenario
 
 
 class CoreFactory(Protocol):
-    """What makes a core: `RaftCore` itself, or a variant of it."""
+    """Creates a core: `RaftCore` itself, or a variant of it."""
 
     def __call__(
         self,

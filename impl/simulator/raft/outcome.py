@@ -1,4 +1,4 @@
-"""What every run of a Raft cluster leaves behind."""
+"""The result of a simulated run of a Raft cluster."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ LAST_COMMANDS = 5
 
 @dataclass(frozen=True)
 class Run(simulation.Run):
-    """What a run left behind, and how much of what there was at its end."""
+    """A finished run, with its numbers of terms, committed entries and acknowledged commands."""
 
     terms: int
     committed: int

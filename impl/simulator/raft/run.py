@@ -23,7 +23,7 @@ def simulate(
     make_core: CoreFactory = RaftCore,
     judge: bool = True,
 ) -> Run:
-    """Run a cluster of `make_core` through `scenario` (or the one of that name), all chance coming from `seed`.
+    """Run a cluster of `make_core` through `scenario` (or the one of that name), with all random choices from `seed`.
 
     Raises OracleViolation as soon as a guarantee is broken, unless `judge` is false: then the run goes on to its end,
     for the sake of its trace. Raises KeyError if there is no scenario of the name.
@@ -102,7 +102,7 @@ class _RaftSimulation(Simulation[Message]):
             self.report_finding(self._oracles.finished(node_id, node.core.snapshot()))
 
     def _has_converged(self) -> bool:
-        """One leader of the latest term, who has served a client since faults ceased, and whom all have caught up."""
+        """Test for a leader of the latest term that has served a client since the faults ended, with all caught up."""
         if not self._has_served():
             return False
         cores = [node.core for node in self._nodes.values() if node.core is not None]
