@@ -407,8 +407,10 @@ class Client:
         deadline = self._members_due_at = time.monotonic() + MEMBERS_SECONDS
         reply = caller.call(Kind.LEADER_STATUS, b"", deadline, deadline)
         reply.add_done_callback(learn)
-        # A connection whose calls have overlapped favours throughput over latency from then on.
-        await asyncio.wait([reply], timeout=PAUSE_SECONDS)
+        # A connection whose calls have overlapped favours throughput over latency from then on, so a lone caller waits.
+        # One of many must not: it would fall out of step with the others, and cost the members a round of its own.
+        if not caller.calls.have_overlapped:
+            await asyncio.wait([reply], timeout=PAUSE_SECONDS)
 
 
 def client_identity(cluster: str, tls: Tls | None) -> Identity:

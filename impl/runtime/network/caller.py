@@ -122,7 +122,7 @@ class Caller(Dialled):
     def __init__(self, identity: Identity, dest: str) -> None:
         super().__init__(identity, dest, MAX_ANSWER_BYTES)
         self.takes_waits = True
-        self._calls = _Calls()
+        self.calls = _Calls()
         self._tolerant_callers = 0
 
     def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
@@ -131,13 +131,13 @@ class Caller(Dialled):
         The future raises ConnectionError if the connection ends, Overdue at `limit`, and TimeoutError at `deadline`.
         Both are times of `time.monotonic`.
         """
-        number, reply = self._calls.add(limit, deadline)
-        if self._calls.have_overlapped:
+        number, reply = self.calls.add(limit, deadline)
+        if self.calls.have_overlapped:
             self.send(pack_head(number, kind), body)
         else:  # No further call is expected that could share the write.
             self.send_now(pack_head(number, kind) + body)
         if not self.is_open:
-            self._calls.fail(reason_of(self.failure))
+            self.calls.fail(reason_of(self.failure))
         return reply
 
     async def request(self, kind: Kind, body: bytes, deadline: float) -> Reply:
@@ -149,7 +149,7 @@ class Caller(Dialled):
     def is_working_on(self, reply: asyncio.Future[Reply]) -> bool:
         """Return True if the member has started on a call or is getting to it, or a large frame is in transit."""
         is_crossing = time.monotonic() < self.large_frame_at + LARGE_FRAME_SECONDS
-        return is_crossing or self._calls.is_advancing or reply in self._calls.started
+        return is_crossing or self.calls.is_advancing or reply in self.calls.started
 
     @contextmanager
     def tolerating_silence(self) -> Generator[None]:
@@ -161,7 +161,7 @@ class Caller(Dialled):
             self._tolerant_callers -= 1
 
     def _give_up(self) -> None:
-        if not self._tolerant_callers and all(reply.done() for reply in self._calls.started):
+        if not self._tolerant_callers and all(reply.done() for reply in self.calls.started):
             super()._give_up()
 
     def tell(self, kind: Kind, body: bytes) -> None:
@@ -174,15 +174,15 @@ class Caller(Dialled):
     def message_received(self, frame: bytes) -> None:
         number, status, body = unpack(frame, STATUSES)
         if number:
-            self._calls.answer(number, status, body)
+            self.calls.answer(number, status, body)
         elif status is Status.BUSY:
-            self._calls.start(int.from_bytes(body))
+            self.calls.start(int.from_bytes(body))
         else:
             self.told(status, body)
 
     def closed(self, error: Exception | None) -> None:
         super().closed(error)
-        self._calls.fail(reason_of(self.failure))
+        self.calls.fail(reason_of(self.failure))
 
 
 class LocalCaller:
@@ -192,18 +192,18 @@ class LocalCaller:
         self.dest, self._request = local
         self.takes_waits = True
         self._client = client
-        self._calls = _Calls()
+        self.calls = _Calls()
 
     def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
-        number, reply = self._calls.add(limit, deadline)
+        number, reply = self.calls.add(limit, deadline)
         self._request(self._client, kind, body, partial(self._answer, number))
         return reply
 
     def is_working_on(self, reply: asyncio.Future[Reply]) -> bool:
-        return self._calls.is_advancing or reply in self._calls.started
+        return self.calls.is_advancing or reply in self.calls.started
 
     def _answer(self, number: int, status: Status, body: bytes) -> None:
         if status is Status.STARTED:
-            self._calls.start(number)
+            self.calls.start(number)
         else:
-            self._calls.answer(number, status, body)
+            self.calls.answer(number, status, body)

@@ -352,18 +352,23 @@ class _OrderlessFlattener(_Flattener):
             # A query that looks a key up adds it, but only on the member that answers.
             value = {key: item for key, item in value.items() if type(item) is not factory or item}
         mentions = self._mentions
-        pairs = sorted(zip(self._items(value), value.values(), strict=True), key=lambda pair: _order_of(pair[0]))
-        self.is_canonical &= len(pairs) <= 1 or self._mentions == mentions
-        return [key for key, _ in pairs] + self._items([item for _, item in pairs])
+        keys, values = self._items(value), list(value.values())
+        self.is_canonical &= len(keys) <= 1 or self._mentions == mentions
+        order = _order_of(keys)
+        return [keys[at] for at in order] + self._items([values[at] for at in order])
 
     def _sort(self, items: list[Any], mentions: int) -> None:
-        items.sort(key=_order_of)
+        items[:] = [items[at] for at in _order_of(items)]
         self.is_canonical &= len(items) <= 1 or self._mentions == mentions
 
 
-def _order_of(item: Any) -> bytes:
-    """Return a key for sorting that, unlike `repr`, does not depend on the version of Python."""
-    return _encode([item])
+def _order_of(items: list[Any]) -> list[int]:
+    """Return the indexes of `items` in an order that, unlike that of `repr`, is the same in all versions of Python."""
+    try:
+        encoded = list(map(msgspec.msgpack.encode, items))
+    except (OverflowError, UnicodeEncodeError):
+        encoded = [_encode([item]) for item in items]
+    return sorted(range(len(items)), key=encoded.__getitem__)
 
 
 def _all_attributes(split: Callable[[Any], Any], fields: list[str], record: Any) -> list[Any]:
