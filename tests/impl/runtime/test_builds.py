@@ -233,6 +233,7 @@ def test_a_member_with_another_state_stops_but_not_for_the_order_of_keys(tmp_pat
                 ("eve", 1),
             ):
                 # A member skips a pass while its last one is under way.
+                await until(lambda: len({len(one.machine.amounts) for one in cluster.replicas.values()}) == 1)
                 await until(lambda: not any(one._digests._child for one in cluster.replicas.values()))
                 await deposit(cluster, amount, name)
             await cluster.stops("n3", Diverged, "the attribute amounts after call .* differs from that of n1, n2")
