@@ -34,6 +34,15 @@ CONFORMING = {
         ("c", {"log": [X]}),
         ("a", {"commit": 1}),
     ],
+    "a leader's entry that only its disk had": [*COMMITTED, ("a", {"role": "follower", "log": [X, Y], **RESTART})],
+    "an election that only the disk had": [
+        *ELECTED[:2],
+        ("a", {"role": "follower", "log": [X], **RESTART}),
+        ("a", {"term": 2, "role": "candidate"}),
+        ("b", {"term": 2}),
+        *((node, {"log": [X, (2, "")], "role": role}) for node, role in (("a", "leader"), ("b", "follower"))),
+        ("a", {"commit": 2}),
+    ],
     "a state machine on disk": [*TWO, *THIRD, ("a", {**OLD_POSITION, "durable_machine": True}), ("a", {"applied": 3})],
     "a snapshot that goes back with its entries": [
         *TWO,
@@ -62,7 +71,17 @@ CONFORMING = {
     ],
 }
 REFUSED = {
-    "no replay": ([*TWO, *THIRD, ("a", OLD_POSITION), ("a", {"applied": 3})], "applied by a"),
+    "no replay": ([*TWO, *THIRD, ("a", OLD_POSITION)], "applied by a"),
+    "a follower's invented entry": ([*COMMITTED, ("b", {"log": [X, Y], **RESTART})], "restarted by b"),
+    "a commit before the own vote is saved": (
+        [
+            (ELECTED[0][0], {**ELECTED[0][1], "durable": (0, None, 0)}),
+            *ELECTED[1:],
+            *((node, {"log": [X]}) for node in "bc"),
+            ("a", {"commit": 1}),
+        ],
+        "saved by a",
+    ),
     "a snapshot beyond `applied`": ([*TWO, *THIRD, ("a", {"snapshot": (3, 1), "log": []})], "snapshot by a"),
     "a snapshot that vanishes": (
         [*TWO, ("a", {"snapshot": (2, 1), "log": []}), ("a", {"snapshot": (0, 0)})],
@@ -254,6 +273,7 @@ def test_each_node_may_write_its_own_file(tmp_path):
         ({"first": 5, "entries": []}, "entries are missing"),
         ({"restarted": True, "first": 2, "entries": []}, "a restart gives the whole log"),
         ({"entries": [{"term": 1, "value": "x", "voters": ["a"]}]}, "both a `value` and `voters`"),
+        ({"durable": {"term": 1, "index": 1}}, "beyond its end"),
         ({"vote": ""}, "is no node of this run"),
         ({"voters": ["a", "b"]}, "the voters change"),
         ({"node": None}, "the state has no node"),

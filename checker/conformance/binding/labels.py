@@ -45,22 +45,45 @@ def read_labels(module: ResolvedModule) -> Labels:
 
 
 def _labels(source: Source, bodies: dict[str, ir.Expr], module: ResolvedModule) -> Iterator[tuple[Span, Label]]:
+    named: dict[Span, str] = {}
     for name, table in parse_toml(source, MappingError).items():
-        is_table = isinstance(table, dict) and all(isinstance(text, str) and text.strip() for text in table.values())
-        if not is_table or SENTENCE not in table or len(table) < 2:
-            expected = f"`{SENTENCE} = \"a sentence\"`, and `Definition = 'the start of a guard in it'`"
-            raise MappingError(f"the rule `{name}` is malformed", _place(source, name), expected=expected)
-        sentence = table.pop(SENTENCE)
-        for within, text in table.items():
+        place = _place(source, name)
+        sentence, quotes = _parsed(name, table, place)
+        if name in bodies:
+            raise MappingError(f"the rule `{name}` has the name of a definition", place)
+        for within, text in quotes:
             if within not in bodies:
-                message, hint = f"`{within}` is not defined in this module", did_you_mean(within, bodies)
-                raise MappingError(message, _place(source, name), hint=hint)
-            guards = _starting_with(bodies[within], " ".join(text.split()))
-            if not guards:
-                raise MappingError(f"no guard in `{within}` starts with this text", _place(source, name), got=text)
-            for guard in (part for one in guards for part in _with_conjuncts(one)):
-                is_predicate = isinstance(guard, ir.Expr) and module.levels.level_of(guard) <= ir.Level.STATE
-                yield guard.span, Label(name, sentence, is_predicate)
+                raise MappingError(
+                    f"`{within}` is not defined in this module", place, hint=did_you_mean(within, bodies)
+                )
+            guards = _starting_with(bodies[within], text)
+            if len(texts := {_text(one) for one in guards}) != 1:
+                problem = (
+                    f"{len(texts)} different guards in `{within}` start" if texts else f"no guard in `{within}` starts"
+                )
+                raise MappingError(f"{problem} with this text", place, got=text)
+            for guard in guards:
+                if named.setdefault(guard.span, name) != name:
+                    raise MappingError(f"`{named[guard.span]}` already names this guard", place, got=text)
+                for part in _with_conjuncts(guard):
+                    is_predicate = isinstance(part, ir.Expr) and module.levels.level_of(part) <= ir.Level.STATE
+                    if part is guard or part.span not in named:
+                        yield part.span, Label(name, sentence, is_predicate)
+
+
+def _parsed(name: str, table: object, place: Span) -> tuple[str, list[tuple[str, str]]]:
+    """Return the sentence of a rule, and each definition with the start of a guard in it."""
+    fields = dict(table) if isinstance(table, dict) else {}
+    sentence = fields.pop(SENTENCE, None)
+    quotes = [(key, one) for key, value in fields.items() for one in (value if isinstance(value, list) else [value])]
+    if not quotes or not all(isinstance(one, str) and one.strip() for one in (sentence, *(one for _, one in quotes))):
+        expected = f"`{SENTENCE} = \"a sentence\"`, and `Definition = 'the start of a guard in it'`"
+        raise MappingError(f"the rule `{name}` is malformed", place, expected=expected)
+    return sentence, [(within, " ".join(text.split())) for within, text in quotes]
+
+
+def _text(node: ir.Node) -> str:
+    return " ".join(node.span.text.split())
 
 
 def _starting_with(node: ir.Node, text: str) -> list[ir.Node]:
@@ -69,7 +92,7 @@ def _starting_with(node: ir.Node, text: str) -> list[ir.Node]:
     found = [one for part in _guards_of(node) for one in _starting_with(part, text)]
     if found or not span.source.line(span.line).startswith(text[0], span.column - 1):
         return found
-    return [node] if " ".join(span.text.split()).startswith(text) else []
+    return [node] if _text(node).startswith(text) else []
 
 
 def _guards_of(node: ir.Node) -> Sequence[ir.Node]:

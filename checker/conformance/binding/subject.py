@@ -292,6 +292,9 @@ class Subject(OpenModel):
         for name in sorted(self.waived.intersection(mapping.unwaivable)):
             reason = "without it, the specification's state would differ from the system's"
             raise MappingError(f"`{name}` cannot be waived: {reason}", mapping.place(name))
+        for name in sorted(self.waived.intersection(one.name for one in self.labels.values()).difference(rules)):
+            reason = "it is the set from which the step chooses, or a formula with primes"
+            raise MappingError(f"`{name}` cannot be waived: {reason}", mapping.place(name))
         for name in sorted(self.waived.intersection(mapping.properties).difference(rules)):
             raise MappingError(f"`{name}` cannot be waived: properties are always checked")
         for name in sorted(self.waived.union(mapping.unwaivable).difference(rules, mapping.invariants)):

@@ -219,12 +219,15 @@ class RaftStates:
         found = list(self._bootstrap(node, new, fields)) if is_founder else []
         new = self._with_plain_start(new)
         if is_restart:
-            found += self._restart(node, new, fields)
+            found += [*self._before_crash(node, new, fields), *self._restart(node, new, fields)]
         old, node.state = node.state, new
         changes = [*self._election(node, old), *self._replication(node, old, fields)]
         if new.term < old.term or (new.term > old.term and all(one.fields["term"] < new.term for one in changes)):
             changes.insert(0 if new.term < old.term else len(changes), node.event("entered_term"))
         found += [*changes, *self._disk(node, old)]
+        if (new.saved_index or 0) > node.last:
+            message = f"the disk cannot have this log beyond its end, at index {node.last}"
+            raise fields.error(("durable", "index"), message, f"{node.last} or less, also after a truncation")
         voters = fields.nodes("voters")
         node.voters = node.voters or voters
         if voters not in (None, node.voters) and not (new.snapshot[0] or any(one.voters for one in node.log)):
@@ -258,18 +261,39 @@ class RaftStates:
         return state._replace(entries=start + state.entries[len(start) :])
 
     def _disk(self, node: _Node, old: _State) -> Iterator[Line]:
-        """Report an asynchronous disk that has less than before. It may lose only what the node has not promised."""
+        """Report an asynchronous disk that may lack a promise: one that goes back, or a leader's without its vote."""
         new = node.state
         if old.saved_index is None or new.saved_index is None:
             return
         earlier = old.saved_term, old.saved_vote is not None
-        if (new.saved_term, new.saved_vote is not None) < earlier or new.saved_index < old.saved_index:
-            index = min(max(new.saved_index, new.snapshot[0]), node.last)
+        goes_back = (new.saved_term, new.saved_vote is not None) < earlier or new.saved_index < old.saved_index
+        # A new leader may hold back its messages until its own vote is saved, but a commit shows that it has not.
+        commits = new.role == LEADER and new.commit > old.commit
+        if goes_back or (commits and (new.saved_term, str(new.saved_vote)) != (new.term, node.name)):
+            index = max(new.saved_index, new.snapshot[0])
             vote = self._no_vote if new.saved_vote is None else new.saved_vote
             yield node.event("saved", new.saved_term, vote=vote, index=index)
 
+    def _before_crash(self, node: _Node, new: _State, fields: _Fields) -> Iterator[Line]:
+        """Derive the entries that a leader has created and saved after its last line, and perhaps its election."""
+        old, known = node.state, node.last + 1 - new.first
+        added = (new.entries or [])[known:] if known >= 0 else []
+        if not added or any(one.term != added[0].term for one in added):
+            return
+        term = added[0].term
+        has_won = (
+            self._is_ordered and term not in self._leaders and (term, node.name) == (new.term, str(new.saved_vote))
+        )
+        if (old.role, old.term) == (LEADER, term) or (has_won and term >= old.term):
+            node.state = old._replace(term=term, role=LEADER, first=node.last + 1, entries=added)
+            yield from self._election(node, old)
+            yield from self._replication(node, old, fields)
+
     def _restart(self, node: _Node, new: _State, fields: _Fields) -> Iterator[Line]:
-        applied, entries = min(node.applied, new.applied or 0), list(enumerate(new.entries or (), new.first))
+        is_durable = fields.get(bool, "durable_machine", default=False)
+        # A state machine in memory has to apply its last command again, which shows whether it has skipped others.
+        applied = min(node.applied, (new.applied or 0) - (not is_durable))
+        entries = list(enumerate(new.entries or (), new.first))
         # The specification knows a log by its last entry. That is enough only if the node had all these entries before.
         is_known = all(node.entry(index) == entry for index, entry in entries)
         node.load(new.snapshot)
@@ -279,7 +303,7 @@ class RaftStates:
         node.state = new._replace(role=FOLLOWER, commit=0, applied=None, **vote)
         node.acknowledged, node.applied = (0, 0), max(applied, node.applied)
         yield node.event("restarted", **node.end())
-        if not fields.get(bool, "durable_machine", default=False):
+        if not is_durable:
             yield node.event("machine_lost")
         yield from (node.loaded(index, entry) for index, entry in entries if not is_known)
         if new.snapshot[0]:

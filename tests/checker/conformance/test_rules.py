@@ -241,12 +241,15 @@ def test_a_file_beside_the_module_can_name_a_guard():
         ("Pay = 'HasAccount('", "the rule `R` is malformed"),
         ("says = 'S.'\nPai = 'HasAccount('", "`Pai` is not defined"),
         ("says = 'S.'\nClose = 'NoOverdraft('", "no guard in `Close` starts with this text"),
+        ("says = 'S.'\nTwo = 'a #'", "2 different guards in `Two` start"),
+        ("says = 'S.'\nTwo = 'a # 1'\n[Q]\nsays = 'S.'\nTwo = ['a # 1']", "`R` already names this guard"),
     ],
 )
 def test_a_name_that_fits_no_guard_is_an_error(table, message):
+    Path("Bank.tla").write_text(BANK.replace("====", "Two(a) == a # 1 /\\ a # 2\n===="))
     Path("Bank.rules.toml").write_text(f"[R]\n{table}\n")
     result = judged("ann open")
-    assert result.exit_code == 2 and message in result.text and "Bank.rules.toml:1:2" in result.text, result.text
+    assert result.exit_code == 2 and message in result.text and "Bank.rules.toml:" in result.text, result.text
 
 
 @pytest.mark.parametrize(("local", "rule"), [("", "BeCustomer"), ("LOCAL", "HasAccount")])
