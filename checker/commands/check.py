@@ -108,8 +108,6 @@ def _check(target: str, find: Callable[[], Target], parsed: CheckOptions, page: 
     with STOP_REQUESTS.stopping(parsed.interruption, parsed.seconds):
         result, name = _run(target, find, parsed.request, page)
         STOP_REQUESTS.report()
-        if result.checked is not None and target.endswith(TOOLBOX_SUFFIX):  # its generated files are temporary
-            result = replace(result, checked=replace(result.checked, module=target, config=target))
         _report(result, name, parsed)
         if page is not None:
             page.write(result, name)

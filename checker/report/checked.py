@@ -30,8 +30,8 @@ def checked_by(result: CheckResult, problem: Problem, target: Target) -> Checked
     changed = [match[1] for match in map(CONSTANT.match, reversed(target.settings.constants)) if match]
     skips_deadlock = problem.next is None or any("deadlock" in bound for bound in result.bounds)
     return Checked(
-        module=str(target.module),
-        config=str(target.config) if is_file(target.config) else None,
+        module=str(target.generated_from or target.module),
+        config=str(target.generated_from or target.config) if is_file(target.config) else None,
         constants={name: problem.assigned[name] for name in (*changed, *problem.assigned) if name in problem.assigned},
         invariants=names(problem.invariants, properties),
         properties=tuple(name for name in properties if name not in skipped),

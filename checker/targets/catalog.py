@@ -251,6 +251,8 @@ class Target(Struct, eq=True):
     proof: CatalogProof | None = None
     data_folder: Path | None = None
     """The folder of the data files, if `module` was generated somewhere else."""
+    generated_from: Path | None = None
+    """The file that the user has named, if `module` and `config` are temporary files that were made from it."""
     jars: tuple[Path, ...] = ()
     """The entries of Java's class path that are no folders, apart from those in `$CLASSPATH`."""
 
@@ -472,7 +474,8 @@ def _toolbox_target(path: Path, library: tuple[Path, ...], settings: Settings, s
     # As settings, the formulas keep their own text as their names in the report.
     settings = Settings(invariants=model.invariants, properties=model.properties).combined_with(settings)
     folders = (model.home, *library)
-    return Target(path.stem, model.module, model.config, library=folders, settings=settings, data_folder=model.home)
+    target = Target(path.stem, model.module, model.config, library=folders, settings=settings)
+    return replace(target, data_folder=model.home, generated_from=path)
 
 
 def _config_of(module: Path) -> Path:

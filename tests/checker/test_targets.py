@@ -52,6 +52,7 @@ def run(line, **environment):
     ("command", "shown"),
     [
         ("types", "x"),
+        ("sweep", "Books___One.launch"),
         ("export --out out", "out"),
         ("eval Balanced(1) --spec", "TRUE"),
         ("mutate --workers 1", "1 killed"),
