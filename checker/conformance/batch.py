@@ -10,11 +10,12 @@ import os
 import signal
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import filterfalse
 from pathlib import Path
+from threading import Thread
 from typing import TYPE_CHECKING, Any
 
 from ...model import exit_codes
@@ -381,12 +382,18 @@ _judge: Judge | None = None
 """The trace validator of this worker process. It is reused for every trace that the worker receives."""
 
 
-def _start(judge: Judge) -> None:
+def _start(judge: Judge, lifeline: Connection) -> None:
     global _judge
     # Unlike other children, a worker ends on a signal, because the pool itself stops its workers that way. The parent
     # still decides: unless it is stopped too, it validates the lost trace again.
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C then ends a worker without a traceback.
     _judge = judge
+
+    def end_with_lifeline() -> None:
+        lifeline.poll(None)  # nothing is ever sent, so this returns when the parent closes the pipe or dies
+        os._exit(1)
+
+    Thread(target=end_with_lifeline, daemon=True).start()
 
 
 def _judged(path: Path) -> Judgement:
@@ -402,21 +409,27 @@ def judgements(
     if workers < 2:
         yield from (judge(path, announce) for path in paths)
         return
-    pool = _pool(judge, workers)
-    try:
+    with _pool(judge, workers) as pool:
         futures = [pool.submit(_judged, path) for path in paths]
         for path, future in zip(paths, futures, strict=True):
             yield _result(future) or _retry_alone(judge, path)
-    finally:
-        pool.shutdown(cancel_futures=True)
 
 
-def _pool(judge: Judge, workers: int) -> ProcessPoolExecutor:
+@contextmanager
+def _pool(judge: Judge, workers: int) -> Iterator[ProcessPoolExecutor]:
+    """Provide worker processes. After an interrupt they end at once, whereas a pool would wait for their traces."""
     # Imported here to save start-up time: most runs have one trace and need no pool.
     from concurrent.futures import ProcessPoolExecutor
     from multiprocessing import get_context
 
-    return ProcessPoolExecutor(workers, get_context("spawn"), _start, (judge,))
+    context = get_context("spawn")
+    lifeline, own_end = context.Pipe(duplex=False)
+    with lifeline, own_end, ProcessPoolExecutor(workers, context, _start, (judge, lifeline)) as pool:
+        try:
+            yield pool
+        except BaseException:
+            own_end.close()
+            raise
 
 
 def _follow(judge: Judge, path: Path, answer: Connection, parent: int) -> None:

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 import time
+from contextlib import suppress
 
 import comitia
 import psutil
@@ -153,26 +154,52 @@ EXTENDS Naturals
 VARIABLE x
 Init == x = 0
 Next == x' = x + 1
+Slow == \A i \in 1..1000000000 : x = 0 \/ i > 0
 ====
 """
 
 
-@pytest.mark.slow
-def test_a_suite_is_reported_as_stopped_if_its_children_are_signalled_first(tmp_path):
-    (tmp_path / "M.tla").write_text(ENDLESS)
-    (tmp_path / "M.cfg").write_text("INIT Init NEXT Next")
-    command = [sys.executable, "-m", "comitia", "test", "--engine", "interpreted", "--json", "out.json"]
-    with subprocess.Popen(command, cwd=tmp_path) as job:
+def stopped(folder, line, number, *, children_too=True):
+    """Signal a command once a child of it is busy: first the children, then the command. Return its report."""
+
+    def is_busy(child):
+        with suppress(psutil.Error):
+            return child.name() not in ("cc1plus", "clang") and child.cpu_times().user > 0.6
+
+    (folder / "M.tla").write_text(ENDLESS)
+    (folder / "M.cfg").write_text("INIT Init NEXT Next")
+    with subprocess.Popen([sys.executable, "-m", "comitia", *line.split(), "--json", "out.json"], cwd=folder) as job:
         try:
-            while not any(one.cpu_times().user > 0.1 for one in psutil.Process(job.pid).children()):
+            while not any(map(is_busy, children := psutil.Process(job.pid).children())):
                 assert job.poll() is None
                 time.sleep(0.05)
-            children = psutil.Process(job.pid).children()
-            for child in children:
-                child.terminate()
-            psutil.wait_procs(children, timeout=0.5)
+            for child in filter(is_busy, children if children_too else ()):
+                child.send_signal(number)
+            psutil.wait_procs(children, timeout=0.3)
+            job.send_signal(number)
+            assert job.wait(120) == 128 + number
         finally:
-            job.terminate()
-    report = json.loads((tmp_path / "out.json").read_text())
-    assert (job.returncode, [one["verdict"] for one in report["tests"]]) == (143, ["not finished"])
-    assert not any(child.is_running() for child in children)
+            job.kill()
+    assert not any(map(is_busy, children))
+    return json.loads((folder / "out.json").read_text())
+
+
+@pytest.mark.slow
+def test_a_suite_is_reported_as_stopped_if_its_children_are_signalled_first(tmp_path):
+    report = stopped(tmp_path, "test --engine interpreted", signal.SIGTERM)
+    assert [one["verdict"] for one in report["tests"]] == ["not finished"]
+
+
+@pytest.mark.full
+def test_a_compiled_search_leaves_ctrl_c_to_its_parent(tmp_path):
+    assert stopped(tmp_path, "check M.tla --engine compiled --workers 1", signal.SIGINT)["verdict"] == "incomplete"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("children_too", [False, pytest.param(True, marks=pytest.mark.full)])
+def test_a_validation_does_not_wait_for_the_traces_of_its_workers(tmp_path, children_too):
+    (tmp_path / "M.trace.toml").write_text('invariants = ["Slow"]\n[log]\n[events]\nstep = { action = "Next" }\n')
+    for name in ("1.log", "2.log"):
+        (tmp_path / name).write_text('{"event": "step"}\n')
+    line = "validate 1.log 2.log --spec M.tla --workers 2"
+    assert stopped(tmp_path, line, signal.SIGTERM, children_too=children_too) == {"exit_code": 143, "traces": []}

@@ -400,6 +400,7 @@ int main(int, char** command) {
     // checkpoint first. If the parent is killed, this process ends at its next report of progress.
     std::signal(SIGTERM, SIG_IGN);
     std::signal(SIGHUP, SIG_IGN);
+    std::signal(SIGINT, SIG_IGN);  // `start_checkpoints` replaces this, so that the parent can ask for a checkpoint
     arguments = command + 1;
     const std::string mode = text_argument("mode");
     options.workers = u32(number_argument("workers"));
