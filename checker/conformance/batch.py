@@ -382,7 +382,7 @@ _judge: Judge | None = None
 """The trace validator of this worker process. It is reused for every trace that the worker receives."""
 
 
-def _start(judge: Judge, lifeline: Connection) -> None:
+def _start(judge: Judge, lifeline: Any) -> None:
     global _judge
     # Unlike other children, a worker ends on a signal, because the pool itself stops its workers that way. The parent
     # still decides: unless it is stopped too, it validates the lost trace again.
