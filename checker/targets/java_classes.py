@@ -7,7 +7,10 @@ means nothing, so the user must say that the definitions are meant.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Iterable, Iterator
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import ExitStack
+from itertools import product
 from pathlib import Path
 
 from ...model.diagnostics import InputError
@@ -19,8 +22,10 @@ PACKAGES = ("", "tlc2/module/", "tlc2/overrides/")
 """The places in a folder or a jar in which a class that is named like a module overrides its operators."""
 TLC = "tlc2/TLC.class"
 INDEX = "tlc2/overrides/TLCOverrides.class"
-"""The class through which TLC finds further overrides. Their names are free; an annotation names the module."""
-ANNOTATIONS = (b"Ltlc2/overrides/TLAPlusOperator;", b"Ltlc2/overrides/Evaluation;", b"Ltlc2/overrides/TLAPlusCallable;")
+"""The class that lists further overrides for TLC. Their names and packages are free; an annotation names the module."""
+ANNOTATIONS = {f"Ltlc2/overrides/{name};" for name in ("TLAPlusOperator", "Evaluation", "TLAPlusCallable")}
+Reader = Callable[[str], bytes | None]
+"""Returns the content of a file in an entry of the class path, or None if it has no such file."""
 
 
 def refuse_java_classes(module: ResolvedModule, class_path: Iterable[Path] = ()) -> None:
@@ -33,8 +38,10 @@ def refuse_java_classes(module: ResolvedModule, class_path: Iterable[Path] = ())
     paths = [source.path for source in module.sources if source.path is not None]
     names = [path.stem for path in paths if path.stem not in ignored and standard_text(path.stem) is None]
     inherited = [Path(entry) for entry in os.environ.get("CLASSPATH", "").split(os.pathsep) if entry]
-    for entry in dict.fromkeys([*(path.parent for path in paths if path.stem in names), *class_path, *inherited]):
-        for name, place in _classes(entry, names):
+    beside = [path.parent for path in paths if path.stem in names]
+    with ExitStack() as stack:
+        entries = _expanded([*beside, *class_path, *inherited])
+        for name, place in _overrides({entry: _open(entry, stack) for entry in entries}, names):
             setting = ",".join(filter(None, [*ignored, name]))
             raise InputError(
                 f"TLC would take operators of module {name} from {place}, but Comitia cannot run Java",
@@ -42,37 +49,43 @@ def refuse_java_classes(module: ResolvedModule, class_path: Iterable[Path] = ())
             )
 
 
-def _classes(entry: Path, names: list[str]) -> Iterator[tuple[str, Path]]:
-    """Yield each of the modules that has a class in an entry of the class path, with the place of the class."""
-    if entry.name == "*":  # Java's wildcard for the jars of a folder
-        for jar in sorted(entry.parent.glob("*.jar")):
-            yield from _classes(jar, names)
-    elif entry.suffix == ".jar":
+def _expanded(entries: Iterable[Path]) -> Iterator[Path]:
+    """Replace Java's wildcard `folder/*` by the jars of that folder."""
+    for entry in entries:
+        yield from sorted(entry.parent.glob("*.jar")) if entry.name == "*" else [entry]
+
+
+def _open(entry: Path, stack: ExitStack) -> Reader:
+    """Open a folder or a jar until `stack` is closed."""
+    if entry.suffix == ".jar":
         import zipfile  # only here, since it slows the start of every command
 
         if zipfile.is_zipfile(entry):  # scripts name jars that need not exist
-            with zipfile.ZipFile(entry) as jar:
-                files = set(jar.namelist())
-                if TLC not in files:  # TLC's own classes are not the user's
-                    yield from _overrides(entry, files, jar.read, names)
-    else:
-        paths = (path for package in PACKAGES for path in (entry / package).glob("*.class"))
-        files = {path.relative_to(entry).as_posix() for path in paths}
-        yield from _overrides(entry, files, lambda file: (entry / file).read_bytes(), names)
+            jar = stack.enter_context(zipfile.ZipFile(entry))
+            files = set(jar.namelist())
+            return lambda file: jar.read(file) if file in files else None
+    return lambda file: (entry / file).read_bytes() if os.path.isfile(entry / file) else None
 
 
-def _overrides(
-    entry: Path, files: Collection[str], read: Callable[[str], bytes], names: list[str]
-) -> Iterator[tuple[str, Path]]:
-    """Find the classes among the `files` of a folder or a jar that are named like a module, or annotated with one."""
-    for file in sorted(files):
-        package, _, base = file.rpartition("/")
-        if not base.endswith(".class") or (package and f"{package}/" not in PACKAGES):
-            continue
-        code = read(file) if INDEX in files else b""
-        is_annotated = any(annotation in code for annotation in ANNOTATIONS)
-        for name in names:
-            # A class file stores a string as the tag 1, its length in two bytes, and its text.
-            constant = b"\x01" + len(name).to_bytes(2, "big") + name.encode()
-            if base == f"{name}.class" or (is_annotated and constant in code):
+def _overrides(readers: Mapping[Path, Reader], names: list[str]) -> Iterator[tuple[str, Path]]:
+    """Yield each of the modules that a class overrides, with the place of that class."""
+    # An index and the classes that it lists may lie in different entries.
+    listed = {text.replace(".", "/") for read in readers.values() for text in _strings(read(INDEX) or b"")}
+    for entry, read in readers.items():
+        packages = PACKAGES if read(TLC) is None else [""]  # TLC's own classes are not the user's
+        for name, package in product(names, packages):
+            if read(file := f"{package}{name}.class") is not None:
                 yield name, entry / file
+        for file in sorted(f"{name}.class" for name in listed):
+            strings = _strings(read(file) or b"")
+            if not strings.isdisjoint(ANNOTATIONS):
+                yield from ((name, entry / file) for name in names if name in strings)
+
+
+def _strings(code: bytes) -> set[str]:
+    """Return the names in a class file, and perhaps some more. Each follows the tag 1 and its length in two bytes."""
+    texts = (
+        code[found.end() + 1 : found.end() + 1 + code[found.end()]]
+        for found in re.finditer(rb"(?s)\x01\x00(?=.)", code)
+    )
+    return {text.decode() for text in texts if re.fullmatch(rb"\w[\w$./;]*", text)}

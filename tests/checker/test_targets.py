@@ -100,12 +100,19 @@ def test_a_definition_below_the_end_of_the_module_is_pointed_out():
 @pytest.mark.parametrize("class_path", ["classes", "lib/*"])
 @pytest.mark.parametrize(("module", "is_refused"), [("Ledger", True), ("Ledgers", False)])
 def test_an_annotated_java_class_is_refused(class_path, module, is_refused):
-    annotated = f"\x01\x00\x20Ltlc2/overrides/TLAPlusOperator;\x01\x00{chr(len(module))}{module}"
+    def class_file(*strings):
+        return "".join(f"\x01\x00{chr(len(text))}{text}" for text in strings)
+
+    files = {
+        "tlc2/TLC.class": "",  # a jar that has TLC and the user's classes
+        "tlc2/overrides/TLCOverrides.class": class_file("com/acme/Fast"),
+        "com/acme/Fast.class": class_file("Ltlc2/overrides/TLAPlusOperator;", module),
+    }
     Path("lib").mkdir()
     with zipfile.ZipFile("lib/my.jar", "w") as jar:
-        for name, text in (("TLCOverrides", ""), ("Fast", annotated)):
-            jar.writestr(f"tlc2/overrides/{name}.class", text)
-            write(f"classes/tlc2/overrides/{name}.class", text)
+        for name, text in files.items():
+            jar.writestr(name, text)
+            write(f"classes/{name}", text)
     assert ("Fast.class" in run("check Books.tla", CLASSPATH=class_path).output) == is_refused
 
 
