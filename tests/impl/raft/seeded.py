@@ -125,9 +125,9 @@ class SeededBug:
     """A guard's name in the specification, the core without it, and a scenario that shows it.
 
     Two guards have no scenario. They matter when a follower accepts a request that ends before its own log does, and
-    what follows is not the leader's. A leader of this implementation never sends such a request first: its first
-    entry not yet verified is there, its no-op at the latest, and contradicts the follower's. The guards protect from
-    leaders of other implementations, and unit tests hold them.
+    what follows is not the leader's. With small commands, a leader of this implementation never sends such a request
+    first: its first entry not yet verified is there, its no-op at the latest, and contradicts the follower's. Only the
+    heartbeat behind a large probe has no entries. Unit tests hold these guards.
     """
 
     guard: str
