@@ -25,6 +25,7 @@ RESTART = {"restarted": True, "commit": 0, "applied": 0}
 LOADED = {"role": "follower", "snapshot": (2, 1), "log": [], **RESTART}
 THIRD = [*((node, {"log": [X, Y, X]}) for node in "ab"), ("a", {"commit": 3})]
 OLD_POSITION = {"role": "follower", "restarted": True, "commit": 2, "applied": 2}
+STEPS_DOWN = {"term": 2, "vote": None, "role": "follower", "commit": 1, "applied": 1}
 SAVED = [*ELECTED, ("b", {"log": [X], "durable": (1, "a", 1)}), ("a", {"commit": 1})]
 
 CONFORMING = {
@@ -50,6 +51,7 @@ CONFORMING = {
         ("a", {"snapshot": (1, 1), "log": [Y]}),
     ],
     "a commit": COMMITTED,
+    "a commit just before stepping down": [*COMMITTED[:-1], ("a", STEPS_DOWN), ("b", {"commit": 1})],
     "a restart": [*TWO, ("b", RESTART), ("b", {"commit": 2, "applied": 2})],
     "an own snapshot": [*TWO, ("a", {"snapshot": (1, 1), "log": [Y]}), ("a", {"role": "follower", **RESTART})],
     "an installed snapshot": [*TWO, ("c", {"term": 1, "snapshot": (1, 1), "log": [Y], "commit": 2, "applied": 2})],
@@ -93,6 +95,7 @@ REFUSED = {
         [*ELECTED, ("b", {"durable": (1, "a", 0)}), ("b", {"durable": (1, None, 0)})],
         "saved by b",
     ),
+    "no majority before stepping down": ([*ELECTED, ("a", STEPS_DOWN)], "committed by a"),
     "no majority": ([*ELECTED, ("a", {"commit": 1})], "committed by a"),
     "an unsaved copy": (
         [*ELECTED, ("b", {"log": [X], "durable": (1, "a", 0)}), ("a", {"commit": 1})],

@@ -204,6 +204,8 @@ class RaftStates:
         """Each term → the terms of its leader's entries at the election, by index."""
         self._candidates: dict[str, int] = {}
         """Each node → the latest term in which it has campaigned."""
+        self._commit = 0
+        """The highest commit index of any node so far."""
 
     def events(self, line: Line) -> list[Line]:
         """Return the events that lead to the state in `line`. Raises TraceError if it is malformed."""
@@ -220,7 +222,8 @@ class RaftStates:
         new = self._with_plain_start(new)
         if is_restart:
             found += [*self._before_crash(node, new, fields), *self._restart(node, new, fields)]
-        old, node.state = node.state, new
+        found += self._before_stepping_down(node, new)
+        old, node.state, self._commit = node.state, new, max(self._commit, new.commit)
         changes = [*self._election(node, old), *self._replication(node, old, fields)]
         if new.term < old.term or (new.term > old.term and all(one.fields["term"] < new.term for one in changes)):
             changes.insert(0 if new.term < old.term else len(changes), node.event("entered_term"))
@@ -288,6 +291,17 @@ class RaftStates:
             node.state = old._replace(term=term, role=LEADER, first=node.last + 1, entries=added)
             yield from self._election(node, old)
             yield from self._replication(node, old, fields)
+
+    def _before_stepping_down(self, node: _Node, new: _State) -> Iterator[Line]:
+        """Derive a leader's last commit: it may read an acknowledgement and a later term without a line between.
+
+        As a follower it can have learnt only what another node has committed before.
+        """
+        old = node.state
+        has_left = old.role == LEADER and (new.role, new.term) != (LEADER, old.term)
+        if self._is_ordered and has_left and self._commit < new.commit <= node.last:
+            node.state = old._replace(commit=new.commit)
+            yield node.event("committed", index=new.commit)
 
     def _restart(self, node: _Node, new: _State, fields: _Fields) -> Iterator[Line]:
         is_durable = fields.get(bool, "durable_machine", default=False)
