@@ -24,7 +24,12 @@ BUGS = {
     "acknowledges its whole log": ('"stored", at=at + len(entries)', '"stored", at=len(self.log)'),
     "commits its whole log": ("self.commit = max(self.commit, at)", "self.commit = len(self.log)"),
 }
-"""Each bug as a right text and a wrong one."""
+"""Each bug as a right text and a wrong one.
+
+Two classic ones are missing, because they do no harm in this program: committing beyond the last entry of a message,
+and truncating after it. Its messages arrive in order, and its leader steps back one entry at a time. So a follower's
+log goes on after a message only if that has no entries, and ends where the leader's log ends.
+"""
 
 
 def hosts_of(text, **fields):

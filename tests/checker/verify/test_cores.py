@@ -5,9 +5,11 @@ from dataclasses import replace
 import comitia
 import pytest
 from comitia.checker.targets.code_models import code_models
+from comitia.checker.verify import hunt
 from comitia.checker.verify.cores import system_of
 from comitia.impl.protocols import PROTOCOLS
 
+from .reported import REPORTED
 from .seeded import BUGS, seeded
 
 MODELS = {model.name: model for model in code_models()}
@@ -66,3 +68,32 @@ def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
         assert found.verdict in ("invariant", "action", "assert")
         found.save(tmp_path / "steps.json")
         assert comitia.verify(name, replay=tmp_path / "steps.json").trace == found.trace
+
+
+REPORTED_KILLERS = {
+    "raft-installs-a-stale-snapshot": "raft/snapshots",
+    "multipaxos-reuses-a-ballot": "multipaxos/snapshots",
+    "zab-snapshot-is-not-saved": "zab/snapshots",
+    "zab-epoch-is-saved-before-the-history": "zab/snapshots",
+    "pbft-takes-a-proposal-of-a-later-view": "pbft/view-change",
+}
+"""The reported bugs that a small model finds. A hunt finds the others, except for `SURVIVORS`."""
+SURVIVORS = (
+    # Both need a probe without entries, which a leader sends only behind 4 KiB of commands. No model has those.
+    "raft-commits-beyond-the-request",
+    "raft-acknowledges-its-whole-log",
+    "epaxos-ranks-votes-by-the-joined-ballot",
+    "pbft-commits-of-any-view-count",
+)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("bug", [bug for bug in REPORTED if bug not in SURVIVORS])
+def test_a_reported_bug_is_found(bug, monkeypatch):
+    monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
+    with seeded(bug):
+        if bug in REPORTED_KILLERS:
+            found = comitia.verify(REPORTED_KILLERS[bug])
+        else:
+            found = comitia.verify(bug.partition("-")[0], search="hunt", seed=1, max_states=40_000)
+    assert found.verdict in ("invariant", "action")
