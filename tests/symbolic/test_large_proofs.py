@@ -100,6 +100,7 @@ def test_a_time_limit_leaves_no_failure_in_the_cache(prove):
 @pytest.mark.parametrize("by_z3", [False, True])
 def test_each_method_gives_the_same_answers_in_workers(prove, monkeypatch, by_z3):
     monkeypatch.setattr(schedule, "ROUNDS", [(1000, by_z3)])
+    monkeypatch.setattr(schedule, "LEAN_ROUNDS", [])
     assert open_in(prove(k=-1, workers=2, recheck=True)) == {("Y", "Add"), ("Sum", "Add")}
 
 

@@ -120,6 +120,24 @@ def test_a_hidden_definition_depends_on_the_variables_that_it_reads(tmp_path):
     assert any("`Smal`, which is no definition" in warning for warning in proof.warnings)
 
 
+PAIRS = r"""VARIABLE pairs
+Init == pairs = {}
+Next == UNCHANGED pairs
+Types == pairs \subseteq [left : SUBSET Node, right : SUBSET Node]
+Meet(A, B) == A \cap B # {}
+All == \A A, B \in SUBSET Node : Meet(A, B) => A # {}
+Inv == Types /\ All
+Goal == \A r \in pairs : Meet(r.left, r.right) => r.%s # {}
+HIDE DEF Meet
+LEMMA All => Goal"""
+
+
+@pytest.mark.parametrize(("field", "is_proved"), [("left", True), ("right", False)])
+def test_hidden_calls_match_however_their_sets_were_drawn(tmp_path, field, is_proved):
+    proof = prove(tmp_path, PAIRS % field, implies=["Goal"])
+    assert open_goals(proof) == ([] if is_proved else [("Goal", None)])
+
+
 COUNTER = r"""VARIABLES x, owner, most
 Init == x \in 0..1 /\ owner \in Node
 Add(n, k) == x' = x + k /\ owner' = n

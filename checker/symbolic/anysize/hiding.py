@@ -37,11 +37,13 @@ def hidden_value(definition: Unknown, args: Sequence[Value], expanded: Value) ->
             for arg in term.args:
                 add(arg, term.is_uninterpreted)
 
-    for token in tokens:
-        if isinstance(token, Term):
-            add(token, True)
-        elif isinstance(token, str):
-            form.append(token)
+    for arg in args:
+        numbers.clear()  # two sets have the same form whether or not they share the name of a bound variable
+        for token in tokens_of(arg):
+            if isinstance(token, Term):
+                add(token, True)
+            elif isinstance(token, str):
+                form.append(token)
     source = Unknown(
         f"{definition.name} {blake2b(repr(form).encode(), digest_size=16).hexdigest()}",
         (*definition.args, *parts),

@@ -213,7 +213,7 @@ class Encoding:
             if statement is not None:
                 stated = replace(case.assuming(premise), names={**statement.parameters(case), **names})
                 instances = applications.instances(translator, statement, stated)
-            yield Query(implies(premise, goal), (*self._types(), *given, *instances), others, label)
+            yield Query(implies(premise, goal), (*given, *instances), others, label, types=self._types())
 
     def _consequence(self, lemma: NamedExpr) -> Route:
         """Derive a predicate from the lemmas so far."""
@@ -242,7 +242,7 @@ class Encoding:
         is_initial: bool = False,
     ) -> None:
         """Add a task for each place that has requirements. It tries no lemma, the `named` ones, and all."""
-        given, premises = ((), [()]) if is_initial else (self._types(), [self._others(named), self._others()])
+        types, premises = ((), [()]) if is_initial else (self._types(), [self._others(named), self._others()])
         by_place: dict[tuple[object, str], list[Requirement]] = {}
         for requirement in requirements:
             by_place.setdefault((requirement.span, requirement.failure), []).append(requirement)
@@ -253,9 +253,9 @@ class Encoding:
             # The cases of a step need different lemmas, and are easier one at a time.
             parts = distinct.values() if lemma is None else [goal]
             routes = (
-                Route((Query(goal, given, (), label, uses_laws=False),)),
-                *(Route(tuple(Query(one, given, some, label, False) for one in parts)) for some in premises[:-1]),
-                Route((Query(goal, given, premises[-1], label),)),
+                Route((Query(goal, (), (), label, False, types),)),
+                *(Route(tuple(Query(one, (), some, label, False, types) for one in parts)) for some in premises[:-1]),
+                Route((Query(goal, (), premises[-1], label, types=types),)),
             )
             self.tasks.append(Task(Goal.EVALUATION, lemma, action, routes, group[0]))
 
@@ -365,7 +365,7 @@ class Encoding:
             instances = (part for one, context in contexts for part in applications.instances(translator, one, context))
             others = self._others({lemma for one in some for lemma in one.premises}, case.hidden)
             formula = goal(case, some) if case.hidden else goals[position]
-            queries.append(Query(formula, (*self._types(), case.path, *instances), others, f"{name} refines"))
+            queries.append(Query(formula, (case.path, *instances), others, f"{name} refines", types=self._types()))
         return Task(Goal.REFINEMENT, refined.name, name, (Route(tuple(queries)),), None, next(iter(statements), None))
 
     def _add_extension(self, original: Specification) -> None:
@@ -380,10 +380,10 @@ class Encoding:
                 self._translator.restart_count()
                 taken = (one.definition.name for one in reversed(case.calls) if one.definition.name in names)
                 action = None if is_initial else next(taken, UNNAMED_ACTION)
-                given, others = ((), ()) if is_initial else (self._types(), self._others())
+                types, others = ((), ()) if is_initial else (self._types(), self._others())
                 goal, is_called = extension(self._translator, self._system, case, is_initial)
                 uncalled.update([] if is_called else [action])
-                query = Query(goal, (*given, case.path), others, f"the history allows {action or 'Init'}")
+                query = Query(goal, (case.path,), others, f"the history allows {action or 'Init'}", types=types)
                 groups.setdefault(action, []).append(query)
         for action, queries in groups.items():
             obstacle = (

@@ -17,11 +17,16 @@ ROUNDS = ((4000, False), (4000, True), (1000, False), (400, True), (200, False))
 
 The limit is meant for SAT solving, which spends resources much faster. Each round starts afresh with another seed.
 """
+LEAN_ROUNDS = ((20_000, True), (4000, False))
+"""The rounds before those, with only the types that a query mentions. They decide most queries of a large system."""
 
 
 def attempts_of(options: SolverOptions) -> list[Attempt]:
     resources = options.resources or 2**62
-    return [Attempt(max(1, resources // share), by_z3, i) for i, (share, by_z3) in enumerate(ROUNDS)]
+    full = [Attempt(max(1, resources // share), by_z3, i) for i, (share, by_z3) in enumerate(ROUNDS)]
+    lean = [Attempt(max(1, resources // share), by_z3, is_lean=True) for share, by_z3 in LEAN_ROUNDS]
+    # cvc5 confirms a list of instances much more easily than a query with quantifiers.
+    return [one for one in lean if not (one.uses_z3_quantifiers and options.recheck)] + full
 
 
 class Schedule:
@@ -49,7 +54,8 @@ class Schedule:
                 yield Obligation(task.goal, task.lemma, task.action, Answer.PROVED)
 
     def _run(self, tasks: Sequence[Task]) -> None:
-        for number, attempt in enumerate(attempts_of(self._options), 1):
+        attempts = attempts_of(self._options)
+        for number, attempt in enumerate(attempts, 1):
             for position in range(max((len(task.routes) for task in tasks), default=0)):
                 tasks = [task for task in tasks if not any(map(self._is_complete, task.routes))]
                 ready = (task for task in tasks if self._is_due(task, position, number))
@@ -59,7 +65,7 @@ class Schedule:
                     self._outcomes.setdefault(query, {})[attempt] = outcome
                     if outcome is Outcome.PROVED:
                         self._proved.add(query)
-                    text = f"round {number} of {len(ROUNDS)}, query {done} of {len(queries)}: {query.label}"
+                    text = f"round {number} of {len(attempts)}, query {done} of {len(queries)}: {query.label}"
                     self._options.progress(done / len(queries), text)
 
     def _is_due(self, task: Task, position: int, number: int) -> bool:
@@ -73,9 +79,15 @@ class Schedule:
 
     def _needs(self, query: Query, attempt: Attempt) -> bool:
         """Test whether an attempt may help. More resources do not help a method whose search has ended."""
-        return query not in self._proved and not any(
-            one == attempt or (outcome is Outcome.SATURATED and one.uses_z3_quantifiers >= attempt.uses_z3_quantifiers)
-            for one, outcome in self._outcomes.get(query, {}).items()
+        outcomes = self._outcomes.get(query, {})
+        ended = (one for one, outcome in outcomes.items() if outcome is Outcome.SATURATED)
+        return not (
+            query in self._proved
+            or attempt in outcomes
+            or any(
+                one.uses_z3_quantifiers >= attempt.uses_z3_quantifiers and one.is_lean <= attempt.is_lean
+                for one in ended
+            )
         )
 
     def _is_complete(self, route: Route) -> bool:

@@ -35,6 +35,8 @@ class Attempt(NamedTuple):
     resources: int
     uses_z3_quantifiers: bool = False
     restart: int = 0
+    is_lean: bool = False
+    """True to leave out the types and assumptions that the query does not mention, and each goal that is a type."""
 
 
 SIDE_ATTEMPT = Attempt(1_000_000)
@@ -50,7 +52,7 @@ class Outcome(Enum):
 
 @dataclass(frozen=True)
 class Query:
-    """The claim that `given` and `optional` imply `goal`. The search turns to `optional` only later."""
+    """The claim that `types`, `given` and `optional` imply `goal`. The search turns to `optional` only later."""
 
     goal: Term
     given: tuple[Term, ...] = ()
@@ -58,6 +60,7 @@ class Query:
     label: str = "constants"
     uses_laws: bool = True
     """False to leave out the laws about sizes and sums."""
+    types: tuple[Term, ...] = ()
 
 
 @cache
@@ -93,7 +96,7 @@ class Search:
         """Yield each query with its outcome, in any order. No outcome depends on another query."""
         waiting: list[Query] = []
         for query in queries:
-            if query.goal is TRUE or FALSE in query.given:
+            if query.goal is TRUE or FALSE in (*query.types, *query.given):
                 yield query, Outcome.PROVED
                 continue
             self.queries += 1
@@ -116,7 +119,7 @@ class Search:
     def _solve(self, query: Query, attempt: Attempt) -> Outcome:
         if self._options.is_expired:
             return Outcome.GAVE_UP
-        formulas = self._formulas(query)
+        formulas = self._formulas(query, attempt)
         outcome = _refute(formulas, query.label, attempt, self._options)
         if self._cache is not None and (outcome is Outcome.PROVED or self._options.deadline is None):
             key = self._key(formulas, attempt)
@@ -126,7 +129,7 @@ class Search:
     def _stored(self, query: Query, attempt: Attempt) -> Outcome | None:
         if self._cache is None or self._options.smtlib is not None:
             return None
-        key = self._key(self._formulas(query), attempt)
+        key = self._key(self._formulas(query, attempt), attempt)
         name = read_entry(self._cache / key.hex(), key)
         return None if name is None else Outcome[name.decode()]
 
@@ -137,18 +140,29 @@ class Search:
         settings = _version(), attempt, self._options.seed, self._options.recheck
         return blake2b(repr((settings, content)).encode(), digest_size=20).digest()
 
-    def _formulas(self, query: Query) -> dict[Term, int]:
+    def _formulas(self, query: Query, attempt: Attempt) -> dict[Term, int]:
         """Map each formula of a query, and each fact about their symbols, to its generation."""
         formulas = dict.fromkeys(query.optional, OPTIONAL_GENERATION)
-        formulas |= dict.fromkeys([*self.assumptions, *query.given, not_(query.goal)], 0)
+        background = [*self.assumptions, *query.types]
+        if attempt.is_lean:
+            known = {part for formula in query.types for part in terms.operands("and", formula)}
+            goal = terms.and_(*(part for part in terms.operands("and", query.goal) if part not in known))
+            formulas |= dict.fromkeys([*(one for one in query.given if one not in query.types), not_(goal)], 0)
+        else:
+            formulas |= dict.fromkeys([*background, *query.given, not_(query.goal)], 0)
         free = {x for formula in formulas for x in formula.free}
         facts = [fact for fact in self.facts if free.issuperset(fact.formula.free)]
         while True:
             names = frozenset[str]().union(*map(self._names_in, formulas))
             relevant = [fact for fact in facts if fact.formula not in formulas and fact.symbols <= names]
             if not relevant:
-                return self.laws(formulas) | formulas if query.uses_laws else formulas
+                break
             formulas |= {fact.formula: EXISTENCE_GENERATION if fact.formula.is_a("exists") else 0 for fact in relevant}
+        if attempt.is_lean:
+            used = {term.name for term in terms.subterms(*formulas) if term.is_uninterpreted}
+            parts = (part for formula in background for part in terms.operands("and", formula))
+            formulas |= {part: 0 for part in parts if not used.isdisjoint(self._names_in(part))}
+        return self.laws(formulas) | formulas if query.uses_laws else formulas
 
     def _names_in(self, formula: Term) -> frozenset[str]:
         if formula not in self._names:
@@ -160,6 +174,8 @@ def _refute(formulas: Mapping[Term, int], label: str, attempt: Attempt, options:
     """Search for a contradiction among the formulas."""
     options = replace(options, seed=(options.seed + 1_000_003 * attempt.restart) % 2**31)
     if attempt.uses_z3_quantifiers:
+        if attempt.is_lean and any(term.height and term.sort != terms.BOOL for term in terms.subterms(*formulas)):
+            return Outcome.GAVE_UP  # z3 can take a minute to move quantifiers out of terms, whatever its limit
         solver = TextSolver(options)
         solver.add(text := text_of(formulas))
         is_satisfiable = solver.check(resources=attempt.resources)

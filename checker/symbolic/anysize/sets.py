@@ -245,7 +245,8 @@ def pick_branch(elements: Set, source: Unknown) -> tuple[Value, Term]:
     """Pick a branch and values for its variables. Return the element, and the guard that puts it in the set."""
     picked: tuple[Value, Term] | None = None
     for i, branch in enumerate(reversed(merged(elements).branches)):
-        names = {x: source.part(f"variable {i} {j}").term(x.sort) for j, x in enumerate(branch.variables)}
+        # Only one branch is taken, so they can share their symbols. A common field then needs no case split.
+        names = {x: source.part(f"variable {j}").term(x.sort) for j, x in enumerate(branch.variables)}
         element, guard = substitute(branch.element, names), terms.substitute(branch.guard, names)
         if picked is not None:
             is_taken = source.part(f"branch {i}").term(BOOL)
