@@ -18,7 +18,7 @@
 (*                used one, and waits until a leader admits it.              *)
 (*                                                                           *)
 (* Core!A is the action A of Raft.tla; read that module first.               *)
-(* RaftRefinement.tla relates the two.                                       *)
+(* RaftExtendedProof.tla proves this module safe, with two exceptions.       *)
 (*                                                                           *)
 (* Source:                                                                   *)
 (*                                                                           *)
@@ -848,6 +848,12 @@ Crash(i) ==
                  snapshot, memberVars>>
   /\ Continue(i)
 
+SharedLength(old, new) ==
+  CHOOSE k \in 0..Core!Min(Len(old), Len(new)) :
+     /\ \A l \in 1..k : old[l] = new[l]
+     /\ \/ k = Core!Min(Len(old), Len(new))
+        \/ old[k + 1] # new[k + 1]
+
 (*****************************************************************************)
 (* The possible contents of the disk after a crash during a write. A write   *)
 (* stores the term, vote and admission, removes entries, stores the snapshot *)
@@ -856,10 +862,7 @@ Crash(i) ==
 Written(i) ==
   LET old  == stable[i]
       new  == log[i]
-      same == CHOOSE k \in 0..Core!Min(Len(old.log), Len(new)) :
-                /\ \A l \in 1..k : old.log[l] = new[l]
-                /\ \/ k = Core!Min(Len(old.log), Len(new))
-                   \/ old.log[k + 1] # new[k + 1]
+      same == SharedLength(old.log, new)
       logs == {old.log} \cup {SubSeq(new, 1, k) : k \in same..Len(new)}
       taken == {l \in logs : Core!HasPrefix(l, SubSeq(new, 1, snapshot[i]))}
   IN  {old} \cup

@@ -543,6 +543,9 @@ CommittedInTime ==
      /\ committed[k].entry.term <= committed[k].term
      /\ \E f \in chosen : f.term <= committed[k].term /\ Covers(f, committed[k].entry.term, k)
 
+CommittedSurvive ==
+  \A u \in Led : \A k \in 1..Len(committed) : committed[k].term <= u => Holds(u, committed[k].entry.term, k)
+
 CommittedAreOriginals == \A k \in 1..Len(committed) : IsOriginal(committed[k].entry, k)
 
 CommitsAreChosen ==
@@ -597,6 +600,7 @@ LEMMA NewerHoldChosen /\ ChosenExist => ChosenAscend
 LEMMA Survives /\ ChosenExist => ChosenAgree
 LEMMA LeaderHasTermLog /\ (OnChoose \/ OnLearn) => CommittedAreChosen'
 LEMMA CommittedAreChosen /\ ChosenAgree /\ NoFutureEntries => CommittedInTime
+LEMMA CommittedInTime /\ Survives => CommittedSurvive
 LEMMA CommittedInTime /\ OnSnapshot => NoFutureEntries'
 LEMMA LogsHaveOriginals /\ (OnChoose \/ OnLearn) => CommittedAreOriginals'
 LEMMA LeaderHasTermLog /\ CommittedInTime /\ (OnChoose \/ OnLearn) => CommitsAreChosen'
@@ -1225,5 +1229,5 @@ Inv ==
   /\ RecentShrinks /\ CountersUseFinal /\ ChosenUseFinal /\ WinsUseFinal /\ ElectedContainFinal
   /\ DeferredNext /\ DeferredCulprit /\ DeferredRival /\ BehindIsRefused /\ WinnersAreNew
   /\ WinnersAreComplete /\ CulpritsAreOlder /\ CulpritsHaveAcked /\ CountedAreAlive
-  /\ RivalsShareVoter /\ FreshTerm
+  /\ RivalsShareVoter /\ FreshTerm /\ CommittedSurvive
 =============================================================================

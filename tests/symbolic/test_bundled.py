@@ -20,7 +20,6 @@ EXPLICIT_STATES = 1_000
 GATE_SECONDS = 5
 """Only the complete run takes the proofs that need more time than this."""
 FINITE_SETS = {
-    "raft/election-safety-any-size": {"Term": "0..4"},
     "raft/safety-any-size": {"Term": "0..6", "Index": "0..4"},
     "zab/total-order-any-size": {"Epoch": "1..2", "Place": "1..2"},
 }
@@ -50,8 +49,8 @@ NEEDED_GUARDS = {
     },
 }
 """For the large proofs, the guards that each lemma needs. A seeded bug is tested against that lemma alone."""
-OPEN_SPEC = "raft/open-any-size"
-"""This proof has rules instead of seeded bugs, and lemmas about all integers. test_other_rafts.py removes each rule."""
+OPEN_SPEC = ("raft/open-any-size", "raft/refinement-any-size")
+"""These proofs have lemmas about all integers. test_other_rafts.py and test_raft_refinement.py break them."""
 SAME_STEPS = r"""---- MODULE Same ----
 EXTENDS RaftSafetyProof
 Plain == GeneralNext /\ UNCHANGED history
@@ -89,6 +88,8 @@ def first_proofs() -> list[CatalogProof]:
 
 def bugs_against(proof: CatalogProof) -> list[CatalogModel]:
     """Return the seeded bugs that drop guards of the proof's specification, and violate a property that it proves."""
+    if proof.name in OPEN_SPEC:
+        return []
     text = text_with_extended_modules(specs_folder() / proof.module)
     bugs = (bug for bug in seeded_bugs(proof.protocol) if bug.violated in proof.implies)
     return [bug for bug in bugs if all(f'"{guard}"' in text for guard in dropped_guards(bug))]
@@ -162,7 +163,7 @@ def test_the_history_of_the_raft_proof_excludes_no_step(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.sampled(3)
-@pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name != OPEN_SPEC], ids=name_of)
+@pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in OPEN_SPEC], ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
     constants = FINITE_SETS.get(proof.name, {})
     result = comitia.check(
@@ -176,7 +177,7 @@ def test_a_proof_is_documented_and_has_seeded_bugs(proof: CatalogProof) -> None:
     readme = (specs_folder() / proof.protocol / "README.md").read_text(encoding="utf-8")
     properties = ", ".join(f"`{name}`" for name in proof.implies)
     assert f"| `{proof.name}` | {properties} | {proof.scope} | {proof.seconds} s |" in readme
-    assert bugs_against(proof) or proof.name == OPEN_SPEC
+    assert bugs_against(proof) or proof.name in OPEN_SPEC
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
