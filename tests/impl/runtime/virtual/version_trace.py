@@ -60,6 +60,9 @@ class VersionTrace:
         return calls[-1] if calls and name in self._stopped else None
 
     def _emit(self, action: str, service: Service | None = None, observed: dict | None = None, **arguments) -> None:
+        # A kill during a write within a command looks like that command's exception, so the round runs on in memory.
+        if CURRENT.get().is_dead:
+            return
         name, observed = CURRENT.get().host, observed or {}
         if service is not None:
             observed |= {
