@@ -5,7 +5,7 @@ import re
 
 from comitia.checker.compiled.generate import operators as cpp
 from comitia.checker.compiled.generate import unit  # noqa: F401  # registers the node emitters
-from comitia.checker.compiled.generate.emitter import VALUES as CPP_NODES
+from comitia.checker.compiled.generate.emitter import TRANSLATIONS as CPP_NODES
 from comitia.checker.compiled.generate.operators import GET_AND_SET
 from comitia.checker.compiled.toolchain.build import RUNTIME
 from comitia.checker.interpreted import (
@@ -13,7 +13,7 @@ from comitia.checker.interpreted import (
     runtime,
 )
 from comitia.checker.interpreted.generate import builtins
-from comitia.checker.interpreted.generate.nodes import VALUES as PYTHON_NODES
+from comitia.checker.interpreted.generate.nodes import TRANSLATIONS as PYTHON_NODES
 from comitia.checker.interpreted.library import function_of
 from comitia.checker.operators import INLINE, ROWS
 from comitia.model.files import read_source
@@ -45,7 +45,7 @@ def test_the_generators_have_code_for_exactly_the_inline_rows():
 
 
 def test_both_generators_handle_the_same_nodes():
-    assert set(CPP_NODES) == set(PYTHON_NODES)
+    assert set(CPP_NODES.values) == set(PYTHON_NODES.values)
 
 
 def test_python_functions_exist_and_have_the_right_arity():

@@ -20,6 +20,7 @@ EXPLICIT_STATES = 1_000
 GATE_SECONDS = 5
 """Only the complete run takes the proofs that need more time than this."""
 FINITE_SETS = {
+    "raft/election-safety-any-size": {"Term": "0..4"},
     "raft/safety-any-size": {"Term": "0..6", "Index": "0..4"},
     "zab/total-order-any-size": {"Epoch": "1..2", "Place": "1..2"},
 }
