@@ -132,7 +132,7 @@ class Mode(Struct, eq=True):
 
     @property
     def dependence(self) -> Dependence:
-        """What the results of the model's own operators depend on."""
+        """Return the dependencies of the results of the model's own operators."""
         if Cause.ORDER in self.causes:
             return Dependence.ORDER
         return Dependence.LEVEL if Cause.LEVEL in self.causes else Dependence.STATE

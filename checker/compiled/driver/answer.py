@@ -50,7 +50,7 @@ class Answer(Struct, eq=True):
     """For a simulation, this and `taken` are the attributes of `Schedule` in `interpreted/library/schedule.py`."""
     taken: Sequence[int] = ()
     found: str | None = None
-    """What ended the search: a kind of predicate, "deadlock", or an error in an "enumeration" or in a "check"."""
+    """The cause of the end: a kind of predicate, "deadlock", or an error in an "enumeration" or in a "check"."""
     index: int = 0
     fault: str = ""
     """The kind of the error, which `what` describes."""

@@ -31,7 +31,7 @@ All == Permutations(P)
 
 
 class Use(NamedTuple):
-    """What a feature adds to the action, to the configuration and to the command line."""
+    """A feature's additions to the action, the configuration and the command line."""
 
     step: str = ""
     config: str = ""
