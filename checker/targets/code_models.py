@@ -30,6 +30,8 @@ class CodeModel:
     """The core's configuration."""
     requests: Mapping[str, str] = field(default_factory=dict)
     """The nodes that may take each request. Its first word names a method `_ask_WORD` of the node."""
+    command_bytes: int = 0
+    """The length to which Raft's commands are padded. Its flow control treats large ones differently."""
     timers: str | None = None
     """The nodes whose timers run; by default all."""
     timeouts: Mapping[str, float] = field(default_factory=dict)
@@ -58,7 +60,10 @@ class CodeModel:
 
     @property
     def commands(self) -> list[bytes]:
-        return [text.split()[1].encode() for text in (*self.requests, *self.probes) if text.startswith("write ")]
+        return [self.command(text.split()[1]) for text in (*self.requests, *self.probes) if text.startswith("write ")]
+
+    def command(self, word: str) -> bytes:
+        return word.encode().ljust(self.command_bytes, b".")
 
     @property
     def probes(self) -> list[str]:

@@ -110,7 +110,7 @@ class RaftNode(CoreNode):
     def _ask_write(self, ctx: Context, command: str, *with_timeout: str) -> None:
         if with_timeout:
             self.expire(ctx, "timeout")
-        self._give(ctx, *[Tick()] * bool(with_timeout), Proposal(command.encode()))
+        self._give(ctx, *[Tick()] * bool(with_timeout), Proposal(self.model.command(command)))
 
     def _ask_read(self, ctx: Context, name: str = "") -> None:
         ctx.record(("asked", name))
@@ -164,7 +164,9 @@ class RaftNode(CoreNode):
         for flow in core._flows.values():
             # A transfer of a snapshot begins with a new timer.
             flow.part_timer = flow.snapshot and rewound(flow.part_timer, core._ticks)
-            flow._rejections, flow.silent_beats, flow.catch_up = 0, 0, CatchUp()
+            flow.silent_beats, flow.catch_up = 0, CatchUp()
+            # With large commands a leader overlooks the first rejections, so it must be able to count past them.
+            flow._rejections = flow._rejections if self.model.command_bytes else 0
         core._ticks = core._elapsed_ticks = core._quorum_heard_at = core._leader_heard_at = core._transfer_deadline = 0
         core._heard_from.clear()
         core._reads.end_lease()

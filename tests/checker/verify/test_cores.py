@@ -59,7 +59,7 @@ KILLERS = {
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(8)
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
     (name,) = (name for name, bugs in KILLERS.items() if bug.removeprefix(f"{MODELS[name].protocol}-") in bugs)
@@ -76,19 +76,17 @@ REPORTED_KILLERS = {
     "zab-snapshot-is-not-saved": "zab/snapshots",
     "zab-epoch-is-saved-before-the-history": "zab/snapshots",
     "pbft-takes-a-proposal-of-a-later-view": "pbft/view-change",
+    # These four survived until their models were written.
+    "raft-commits-beyond-the-request": "raft/large-commands",
+    "raft-acknowledges-its-whole-log": "raft/large-commands",
+    "epaxos-ranks-votes-by-the-joined-ballot": "epaxos/recoveries",
+    "pbft-commits-of-any-view-count": "pbft/late-commits",
 }
-"""The reported bugs that a small model finds. A hunt finds the others, except for `SURVIVORS`."""
-SURVIVORS = (
-    # Both need a probe without entries, which a leader sends only behind 4 KiB of commands. No model has those.
-    "raft-commits-beyond-the-request",
-    "raft-acknowledges-its-whole-log",
-    "epaxos-ranks-votes-by-the-joined-ballot",
-    "pbft-commits-of-any-view-count",
-)
+"""The reported bugs that a small model finds. A hunt finds the others."""
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("bug", [bug for bug in REPORTED if bug not in SURVIVORS])
+@pytest.mark.parametrize("bug", REPORTED)
 def test_a_reported_bug_is_found(bug, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
     with seeded(bug):
