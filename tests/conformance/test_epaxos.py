@@ -9,8 +9,7 @@ from ..impl.epaxos.seeded import SEEDED
 from .services import find_failure
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("bug", SEEDED)
-@pytest.mark.sampled(6)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_failure(PROTOCOL, SEEDED[bug])

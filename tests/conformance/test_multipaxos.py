@@ -74,9 +74,8 @@ def test_the_core_conforms(play: Callable[[Script], None]) -> None:
     assert script.judge().verdict is Verdict.CONFORMS
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("bug", SEEDED)
-@pytest.mark.sampled(2)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     if bug not in SCRIPTS:
         assert find_failure(PROTOCOL, SEEDED[bug]) is not None

@@ -54,9 +54,8 @@ def test_the_published_table_has_every_seeded_bug() -> None:
     assert len(found) >= 15
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
-@pytest.mark.sampled(9)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("pbft", guard)
 

@@ -90,7 +90,7 @@ def compare(module: str, workers: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MODELS)
-@pytest.mark.sampled(41)
+@pytest.mark.sampled(120)
 def test_a_model_of_the_catalog(name: str) -> None:
     compare(name, workers=1)
 

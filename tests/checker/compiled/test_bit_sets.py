@@ -187,6 +187,7 @@ Steady == [](msgs # {} => ENABLED Drop)
 WALKS_CONFIG = "CONSTANTS a = a b = b c = c P = {a, b, c}\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "added",

@@ -100,7 +100,7 @@ Odd == v # -2
 )
 @pytest.mark.parametrize("init", ["Init", "Start"])
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(8)
 def test_a_violation_is_reported_at_its_first_occurrence(
     tmp_path: Path, more: str, init: str, fingerprint: str
 ) -> None:

@@ -50,6 +50,7 @@ class Translated(BaseException):
     """Carries the C++ out of a check."""
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "offset", "machine"),  # the field of the Mach-O or ELF header that names the processor

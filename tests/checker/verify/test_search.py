@@ -14,7 +14,7 @@ from .naive import NaiveSearch, generated
 MAX_STATES = 200
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(16)
 @pytest.mark.parametrize("seed", range(200))
 def test_states_and_verdicts_equal_those_of_a_naive_search(seed, monkeypatch):
     monkeypatch.setattr(search, "BATCH", 16)

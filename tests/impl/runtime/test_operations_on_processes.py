@@ -112,6 +112,7 @@ def unpack_release(commit, folder):
     return f"import sys; sys.path.insert(0, {str(folder)!r}); {finders}"
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_backup_restores_a_cluster_whose_majority_is_destroyed(tmp_path, protocol):
     site = Site(tmp_path, protocol)
@@ -147,6 +148,7 @@ def test_a_backup_restores_a_cluster_whose_majority_is_destroyed(tmp_path, proto
         site.stop()
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_rolling_upgrade_from_the_release_loses_no_write(tmp_path, protocol, released):
     site = Site(tmp_path, protocol, released)

@@ -63,7 +63,7 @@ class Diary:
         return "x" * size
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_the_store_across_a_failover(tmp_path, protocol):

@@ -38,7 +38,7 @@ def test_all_protocols_keep_their_promises(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(7)
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--count", str(len(CASES)))
@@ -56,7 +56,10 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("fix", "protocol"), [("wiped-members", "multipaxos"), ("edited-node-lists", "raft")])
+@pytest.mark.parametrize(
+    ("fix", "protocol"),
+    [("wiped-members", "multipaxos"), pytest.param("edited-node-lists", "raft", marks=pytest.mark.full)],
+)
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
     """The search ends at the first failure of the data. A run that a lost lease ends earlier does not count."""
     first, failure = 0, "the lease ended"
@@ -80,6 +83,7 @@ def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, symptoms
     assert any(words in last["failure"] for words in symptoms), last
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft", pytest.param("epaxos", marks=pytest.mark.full)])
 def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
@@ -95,9 +99,10 @@ def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
 
 
 @pytest.mark.slow
-def test_classes_change_their_code(tmp_path):
-    outcomes = simulate(tmp_path / "out", "raft", "pbft", "--classes", "--count", "2")
-    assert [outcome["failure"] for outcome in outcomes] == [""] * 4
+@pytest.mark.parametrize("protocol", ["raft", pytest.param("pbft", marks=pytest.mark.full)])
+def test_classes_change_their_code(tmp_path, protocol):
+    outcomes = simulate(tmp_path / "out", protocol, "--classes", "--count", "2")
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 2
 
 
 @pytest.mark.full

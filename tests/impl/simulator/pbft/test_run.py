@@ -27,7 +27,7 @@ for name in SCENARIOS:
 """
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("1", "4242"):
