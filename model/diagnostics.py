@@ -7,7 +7,9 @@ A `SpecError` is the user's error. Any other exception is a bug in Comitia, whic
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterable
+from typing import Any
 
 from . import exit_codes
 from .source import Span
@@ -46,7 +48,7 @@ class SpecError(Exception):
         return self
 
     def __str__(self) -> str:
-        return render(self)
+        return render(error_object(self))
 
 
 class InputError(SpecError):
@@ -206,24 +208,56 @@ def excerpt(span: Span) -> list[str]:
     return out
 
 
-def render(error: SpecError) -> str:
-    """Format an error as plain text, with its source excerpt, hint and notes."""
-    lines: list[str] = []
-    where = f"{error.span.place}: " if error.span else ""
-    lines.append(f"{where}{error.kind} error: {error.message}")
-    if error.span:
-        lines.extend(excerpt(error.span))
-    if error.expected:
-        lines.append(f"  expected: {error.expected}")
-    if error.got:
-        lines.append(f"  got:      {error.got}")
-    if error.hint:
-        lines.append(f"  hint:     {error.hint}")
-    for text, span in error.notes:
-        lines.append(f"  note:     {text}" + (f" ({span.place})" if span else ""))
-    for other in error.others[:MAX_OTHERS]:
+Record = dict[str, Any]
+PLACE_KEYS = ("file", "line", "column", "end_line", "end_column")
+DETAILS = ("expected", "got", "hint")
+
+
+def place_object(span: Span | None) -> Record:
+    """Describe a location as JSON data. Without one, the values are null."""
+    if span is None:
+        return dict.fromkeys(PLACE_KEYS)
+    values = (span.source.name, span.line, span.column, span.end_line, span.end_column)
+    return dict(zip(PLACE_KEYS, values, strict=True))
+
+
+def error_object(error: SpecError) -> Record:
+    """Describe an error as JSON data. Its text is made from this record alone, so a program misses nothing."""
+    return {
+        "kind": error.kind,
+        "message": error.message,
+        **place_object(error.span),
+        "excerpt": excerpt(error.span) if error.span else [],
+        **{name: getattr(error, name) or None for name in DETAILS},
+        "notes": [{"text": text, **place_object(span)} for text, span in error.notes],
+        **({"others": list(map(error_object, error.others))} if error.others else {}),
+    }
+
+
+def _place_text(record: Record, form: str) -> str:
+    return "" if record["file"] is None else form.format("{file}:{line}:{column}".format_map(record))
+
+
+def details_of(record: Record) -> list[tuple[str, str]]:
+    """List the lines that follow the message and the excerpt of an error, each as its label and its text."""
+    notes = [("note", note["text"] + _place_text(note, " ({})")) for note in record["notes"]]
+    return [*((name, record[name]) for name in DETAILS if record[name]), *notes]
+
+
+def description(error: SpecError) -> str:
+    """Return the message of an error with its details, for a program that shows the location itself."""
+    return "\n".join([error.message, *(f"{name}: {text}" for name, text in details_of(error_object(error)))])
+
+
+def render(record: Record) -> str:
+    """Format the record of an error as plain text, with its source excerpt, hint and notes."""
+    lines = [f"{_place_text(record, '{}: ')}{record['kind']} error: {record['message']}", *record["excerpt"]]
+    lines += [f"  {name + ':':10}{text}" for name, text in details_of(record)]
+    others = record.get("others", [])
+    for other in others[:MAX_OTHERS]:
         lines += ["", render(other)]
-    if error.others:
-        hidden = len(error.others) - MAX_OTHERS
-        lines += ["", f"{len(error.others) + 1} errors" + (f", of which {hidden} are not shown" if hidden > 0 else "")]
-    return "\n".join(lines)
+    if others:
+        hidden = len(others) - MAX_OTHERS
+        lines += ["", f"{len(others) + 1} errors" + (f", of which {hidden} are not shown" if hidden > 0 else "")]
+    # A message may quote the user's text. GitHub Actions must not take one of its lines for a command like `::error`.
+    return re.sub(r"(?<=[\r\n])(?=[^\S\r\n]*::)", "| ", "\n".join(lines))

@@ -77,7 +77,7 @@ def check(
         return find_target(target, config, library, settings, simulates=simulates, deadlock=not given["no_deadlock"])
 
     diagram = parse_diagram_options(html_file, processes, messages)
-    outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph, parsed.junit)
+    outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.strict_itf, parsed.graph, parsed.junit)
     require_distinct(outputs)
 
     def lead() -> int:
@@ -198,21 +198,22 @@ def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
 
         is_all = parsed.request.options.keep_going
         write_json(parsed.json, report_object(result, name, all_violations=is_all, bug=seeded_bug(name)))
-    if parsed.itf is not None:
-        _write_itf(parsed.itf, result, name)
+    for file, is_strict in ((parsed.itf, False), (parsed.strict_itf, True)):
+        if file is not None:
+            _write_itf(file, result, name, is_strict)
     if parsed.graph is not None and result.graph is None:
         click.echo(f"there is no state graph: {parsed.graph} is not written", err=True)
     elif parsed.graph is not None and result.graph is not None:
         write_graph(parsed.graph, result.graph, name)
 
 
-def _write_itf(file: str, result: CheckResult, name: str) -> None:
-    from ..report.itf import typed_itf
+def _write_itf(file: str, result: CheckResult, name: str, is_strict: bool) -> None:
+    from ..report.itf import strict_itf, typed_itf
 
     if result.counterexample is None:
         click.echo(f"there is no counterexample: {file} is not written", err=True)
     else:
-        write_json(file, typed_itf(result.counterexample, name))
+        write_json(file, (strict_itf if is_strict else typed_itf)(result.counterexample, name))
 
 
 def write_graph(path: Path, graph: StateGraph, name: str) -> None:

@@ -136,6 +136,9 @@ check_options = combined(
     click.option("--emit-cpp", metavar="FILE|-", help="Write the C++ of the compiled engine instead of checking."),
     click.option("--json", metavar="FILE|-", help="Write the result as JSON to FILE. With `-`, print only that."),
     click.option("--itf", metavar="FILE", help="Write the counterexample in the Informal Trace Format (.itf.json)."),
+    click.option(
+        "--strict-itf", metavar="FILE", help="Like --itf, with only strings in `#meta`, as the Rust crate `itf` needs."
+    ),
     click.option("--max-states", type=_COUNT, metavar="N", help="Stop after N distinct states."),
     click.option("--max-depth", type=_COUNT, metavar="N", help="Do not explore states deeper than N."),
     click.option(
@@ -211,6 +214,7 @@ class CheckOptions(Struct, eq=True):
     emit_cpp: str | None
     json: str | None
     itf: str | None
+    strict_itf: str | None
     changes_only: bool
     graph: Path | None
     interruption: Interruption
@@ -255,6 +259,7 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         emit_cpp=given["emit_cpp"],
         json=given["json"],
         itf=given["itf"],
+        strict_itf=given["strict_itf"],
         changes_only=given["difftrace"],
         graph=graph,
         interruption=interruption,

@@ -18,7 +18,7 @@ import click
 from ... import __version__  # pyright: ignore[reportMissingImports]
 from ..engine.interrupts import exit_code_of, keeping_interrupts
 from ..engine.notices import listening
-from .conventions import Group, as_spec_error, uniform
+from .conventions import Group, as_spec_error, reporting_usage, uniform
 
 SUBCOMMANDS = {
     "check": ".check:check",
@@ -102,12 +102,18 @@ class Commands(Group):
                 formatter.write_dl([(name, one.get_short_help_str(120)) for name, one in commands.items() if one])
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        refuse_tlc_flags(args)
-        return super().parse_args(ctx, args)
+        ctx.meta["arguments"] = tuple(args)
+        with reporting_usage(ctx.meta["arguments"]):
+            refuse_tlc_flags(args)
+            return super().parse_args(ctx, args)
 
     def invoke(self, ctx: click.Context) -> object:
         try:
-            with keeping_interrupts(), listening(partial(_print_warning, sys.stderr)):
+            with (
+                keeping_interrupts(),
+                listening(partial(_print_warning, sys.stderr)),
+                reporting_usage(ctx.meta["arguments"]),
+            ):
                 return super().invoke(ctx)
         except KeyboardInterrupt as interrupt:
             ctx.exit(exit_code_of(interrupt))

@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
+from ...model.diagnostics import error_object
 from ..api import Request, run_check
 from ..engine.interface import Options
 from ..results.check_result import CheckResult
@@ -55,6 +56,8 @@ def tlc(
         name: {"verdict": str(one.verdict), "violated": one.violated, **{key: getattr(stats, key) for key in counts}}
         for name, one, stats in (("comitia", ours, ours.stats), ("tlc", theirs, theirs))
     }
+    ctx.meta["report"]["comitia"]["error"] = ours.error and error_object(ours.error)
+    ctx.meta["report"]["tlc"]["message"] = theirs.message
     ctx.exit(0 if is_equal else exit_codes.REFUTED)
 
 

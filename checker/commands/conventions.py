@@ -1,4 +1,4 @@
-"""Gives every command the same manners: help in sections, suggestions, `--spec` and `--json`.
+"""Gives every command the same manners: help in sections, suggestions, `--spec`, `--json` and `--compact`.
 
 Commands are declared as plain click commands, and `cli.py` passes each through `uniform`. A command that declares no
 `--json` gets one, which writes its exit code and the dictionary that it leaves in `ctx.meta["report"]`.
@@ -12,15 +12,17 @@ from __future__ import annotations
 import io
 import os
 import sys
-from collections.abc import Iterator
-from contextlib import redirect_stdout, suppress
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, redirect_stdout, suppress
+from itertools import pairwise, takewhile
 from pathlib import Path
 from typing import Any
 
 import click
 
-from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, did_you_mean
+from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, did_you_mean, error_object
 from ..engine.interrupts import exit_code_of, keeping_interrupts
+from ..report.json_style import json_style
 from ..results.outcome import Outcome
 from .ci_options import write_ci_reports
 from .output import OWED, STANDARD_OUTPUT, require_distinct, require_report, write_json
@@ -33,7 +35,9 @@ SECTIONS = {
     "Limits": "max-states max-depth max-steps max-length max-size max-integer stop-after hint-seconds",
     "Resources": "workers memory spill distributed queue-megabytes fingerprint checkpoint checkpoint-minutes resume",
     "Diagnosis": "continue counterexamples difftrace watch why coverage no-vacuity",
-    "Output": "out json junit github html processes messages itf dump coverage-out emit-cpp smtlib write",
+    "Output": (
+        "out json compact junit github html processes messages itf strict-itf dump coverage-out emit-cpp smtlib write"
+    ),
     "TLS": "certificate key authority",
 }
 """The sections of a long list of options. The options that are in none come first."""
@@ -56,6 +60,37 @@ def as_spec_error(error: Exception) -> SpecError:
         name = "" if error.filename is None else f"{os.fsdecode(error.filename)}: "
         return InputError(f"{name}{error.strerror or error}")
     return InternalError(error)
+
+
+def failure_object(error: SpecError) -> dict[str, object]:
+    """Return the keys that an error adds to the JSON report of any command."""
+    return {"exit_code": error.exit_code, "verdict": "error", "error": error_object(error)}
+
+
+class WrongUsage(SpecError):
+    """A mistake in the command line."""
+
+    kind = "usage"
+    exit_code = click.UsageError.exit_code
+
+
+@contextmanager
+def reporting_usage(arguments: Sequence[str]) -> Iterator[None]:
+    """Print a mistake in the command line as JSON too, if the arguments have `--json -` and no report was printed."""
+    OWED.set(frozenset({STANDARD_OUTPUT}))
+    try:
+        yield
+    except click.UsageError as mistake:
+        options = list(takewhile("--".__ne__, arguments))
+        if ("--json=-" in options or ("--json", "-") in pairwise(options)) and STANDARD_OUTPUT in OWED.get():
+            hint = mistake.ctx and f"try `{mistake.ctx.command_path} --help`"
+            with json_style(is_compact="--compact" in options):
+                write_json(STANDARD_OUTPUT, failure_object(WrongUsage(mistake.format_message(), hint=hint)))
+        raise
+
+
+def _json_file(ctx: click.Context) -> str | None:
+    return ctx.params.get("json_file") or ctx.params.get("json")
 
 
 def uniform(command: click.Command) -> click.Command:
@@ -95,6 +130,9 @@ class Command(click.Command):
             self.params.insert(0, click.Option(["--spec"], metavar="TARGET", expose_value=False, help=text))
         if self._adds_json:
             self.params.append(click.Option(["--json", "json_file"], **_JSON))
+        if self._adds_json or "--json" in declared:
+            text = "With --json: write one line, and give a trace as its first state and the changes of each step."
+            self.params.append(click.Option(["--compact"], is_flag=True, help=text))
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         targets: list[str] = []
@@ -130,6 +168,13 @@ class Command(click.Command):
                     formatter.write_dl(records)
 
     def invoke(self, ctx: click.Context) -> None:
+        is_compact = ctx.params.pop("compact", False)
+        if is_compact and _json_file(ctx) is None:
+            ctx.fail("--compact cannot be used without --json")
+        with json_style(is_compact=is_compact):
+            self._invoke(ctx)
+
+    def _invoke(self, ctx: click.Context) -> None:
         OWED.set(frozenset({STANDARD_OUTPUT}))
         added = ctx.params.pop("json_file") if self._adds_json else None
         if added is not None:
@@ -141,12 +186,12 @@ class Command(click.Command):
                 super().invoke(ctx)
         except click.exceptions.Exit as end:
             code = end.exit_code
-        except click.UsageError:  # wrong use of the command line gives no report
+        except click.UsageError:  # it replaces no file, whose name may be the mistake
             raise
         except (Exception, KeyboardInterrupt) as failure:
             if added is not None:
                 OWED.set(OWED.get() | {added})
-            self._report_failure(ctx, failure, added or ctx.params.get("json_file") or ctx.params.get("json"))
+            self._report_failure(ctx, failure, added or _json_file(ctx))
             raise
         if added is not None:
             write_json(added, {"exit_code": code, **ctx.meta.get("report", {})})
@@ -160,13 +205,11 @@ class Command(click.Command):
 
         A CI server would otherwise find no report, or that of an earlier run, which may have passed.
         """
-        from ..report.json_report import error_object
-
         if isinstance(failure, KeyboardInterrupt):
             text, ending = "interrupted", {"exit_code": exit_code_of(failure)}
         else:
             error = as_spec_error(failure)
-            text, ending = str(error), {"exit_code": error.exit_code, "verdict": "error", "error": error_object(error)}
+            text, ending = str(error), failure_object(error)
         with suppress(InputError):  # the user must see the first failure
             if json_file is not None and json_file in OWED.get():
                 write_json(json_file, {"exit_code": ending["exit_code"], **ctx.meta.get("report", {}), **ending})

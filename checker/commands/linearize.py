@@ -12,7 +12,7 @@ from typing import Any
 
 import click
 
-from ...model.diagnostics import SpecError, TraceError
+from ...model.diagnostics import SpecError, TraceError, error_object
 from ..histories.checking import MAX_STEPS, HistoryChecker
 from ..results.outcome import Outcome
 from .ci_options import ci_options, write_ci_reports
@@ -109,7 +109,8 @@ def _checked(checker: HistoryChecker, path: Path, is_quiet: bool) -> tuple[dict[
         verdict = "malformed" if isinstance(error, TraceError) else "error"
         place = (error.span.source.name, error.span.line) if error.span else (str(path), 1)
         outcome = Outcome(str(path), "error", verdict, text, place)
-        return {"history": str(path), "verdict": verdict, "exit_code": error.exit_code, "error": text}, outcome
+        data = {"history": str(path), "verdict": verdict, "exit_code": error.exit_code, "error": text}
+        return {**data, "error_details": error_object(error)}, outcome
     if not is_quiet:
         click.echo(str(result))
     for warning in result.warnings:

@@ -16,6 +16,7 @@ from pathlib import Path
 
 from ...model.diagnostics import InputError
 from ...model.writing import is_protected, is_source, protect, require_writable, require_writable_folder, write_text
+from ..report.json_style import IS_COMPACT
 
 STANDARD_OUTPUT = "-"
 RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", ".txt", ".toml")
@@ -124,8 +125,9 @@ def write_files(folder: Path, texts: Mapping[str, str], *, is_edit: bool = False
 
 
 def write_json(destination: str, report: dict[str, object]) -> None:
-    """Write an object as JSON."""
-    write_output(destination, [json.dumps(report, ensure_ascii=False, indent=2) + "\n"])
+    """Write an object as JSON: indented, or with `--compact` on one line."""
+    indent, separators = (None, (",", ":")) if IS_COMPACT.get() else (2, None)
+    write_output(destination, [json.dumps(report, ensure_ascii=False, indent=indent, separators=separators) + "\n"])
 
 
 @contextmanager

@@ -9,10 +9,9 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import InputError, SpecError
+from ...model.diagnostics import InputError, SpecError, error_object
 from ...model.modules.loader import load_module
 from ..lint import lint
-from ..report.json_report import error_object
 from ..targets.catalog import TOOLBOX_SUFFIX
 from .target_options import library_option
 

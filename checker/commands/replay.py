@@ -13,7 +13,7 @@ from ..interactive.refusal import refusal_of
 from ..interactive.saved import Replayed, SavedTrace, read_trace, replay
 from ..interactive.session import Session
 from ..interpreted.display import with_watches
-from ..report.itf import to_itf
+from ..report.json_report import trace_object
 from ..report.styled import Printer
 from ..report.terminal import counterexample_lines
 from ..report.watches import watch_lines
@@ -67,7 +67,7 @@ def replay_saved(
             "allowed": len(replayed.states),
             "violated": violated,
             "refused": refusal and refusal.data(),
-            "trace": to_itf(behaviour, session.name) if replayed.states else None,
+            "trace": trace_object(behaviour, session.name) if replayed.states else None,
         }
     click.echo(f"\n{file}: {_summary(trace, replayed)}")
     _warn_of_properties(session.problem)

@@ -7,14 +7,13 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import InputError, SpecError
+from ...model.diagnostics import InputError, SpecError, error_object
 from ...model.editable_file import EditableFile
 from ...model.files import read_data
 from ...model.pluscal.algorithm import find_algorithm
 from ...model.pluscal.options import read_options
 from ...model.pluscal.rewriting import rewrite
 from ...model.structs import replace
-from ..report.json_report import error_object
 
 STATES = {
     "missing": "has no translation",

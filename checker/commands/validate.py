@@ -12,7 +12,7 @@ from typing import Any
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import SpecError
+from ...model.diagnostics import SpecError, error_object
 from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, Progress, followed, judgements, traces_of
 from ..conformance.logs.files import STANDARD_INPUT
 from ..conformance.logs.runs import read_batches
@@ -26,7 +26,7 @@ from ..engine import interrupts
 from ..report.progress import StatusLine
 from ..results.outcome import Outcome
 from .ci_options import ci_options, write_ci_reports
-from .conventions import json_option
+from .conventions import as_spec_error, json_option
 from .coverage import is_too_low
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
@@ -146,6 +146,7 @@ def validate(
     found: list[Judgement] = []
     coverage: dict[str, Any] = {}
     failures: dict[int, str] = {}
+    ending: dict[str, object] = {}
     try:
         for judgement in followed(judge, paths) if follow else judgements(judge, paths, workers, summary.announce):
             found.append(replace(judgement, coverage={}))
@@ -158,13 +159,15 @@ def validate(
         failures[interrupts.exit_code_of(interrupt)] = f"interrupted after {len(found)} of {len(paths)} traces"
         summary.finish(coverage)
         raise
-    except BaseException:
+    except BaseException as failure:
+        if isinstance(failure, Exception):
+            ending["error"] = error_object(as_spec_error(failure))
         failures[SpecError.exit_code] = f"failed after {len(found)} of {len(paths)} traces"
         raise
     finally:
         code = exit_code_of([*failures, *(judgement.exit_code for judgement in found)])
         if json_file is not None:
-            write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found]})
+            write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found], **ending})
         errors = [Outcome("all traces", "error", "error", reason, (target, 1)) for reason in failures.values()]
         write_ci_reports("validate", [*map(_outcome, found), *errors], junit_file, github)
     if coverage_file is not None:

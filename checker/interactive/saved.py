@@ -51,6 +51,8 @@ def parse_trace(text: str, path: str) -> SavedTrace:
     trace = trace if isinstance(trace, dict) else {}
     states, loop = trace.get("states"), trace.get("loop")
     if not (isinstance(states, list) and states and all(isinstance(state, dict) for state in states)):
+        if "steps" in trace:
+            raise TraceError(f"{path} has only the changes of a trace", hint="save it without `--compact`")
         raise TraceError(f"{path} has no trace", expected=expected)
     if loop is not None and not (type(loop) is int and 0 <= loop < len(states)):
         raise TraceError(f"`loop` in {path} is not the index of a state", expected=f"0 to {len(states) - 1}")

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
 from xml.etree import ElementTree
 
 from ..results.outcome import Outcome
@@ -12,6 +14,11 @@ from ..results.outcome import Outcome
 NOT_IN_XML = re.compile("[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 ESCAPES = {"%": "%25", "\r": "%0D", "\n": "%0A"}
 PROPERTY_ESCAPES = {**ESCAPES, ":": "%3A", ",": "%2C"}
+MAX_ANNOTATION = 4096
+"""The length at which GitHub's runner cuts the message of an annotation, in UTF-16 code units."""
+CUT = "\n… cut to fit an annotation"
+FIRST_STATE = "  1  "
+"""The start of the paragraph of a report that shows a behaviour."""
 
 
 def junit_report(command: str, outcomes: Sequence[Outcome]) -> str:
@@ -45,10 +52,30 @@ def workflow_commands(outcomes: Iterable[Outcome]) -> Iterator[str]:
     """Yield an `::error` workflow command for each test that has failed."""
     for outcome in outcomes:
         if outcome.has_failed:
-            file, line = outcome.place
             title = _escaped(f"{outcome.name}: {outcome.verdict}", PROPERTY_ESCAPES)
-            place = f"file={_escaped(file, PROPERTY_ESCAPES)},line={line}"
-            yield f"::error {place},title={title}::{_escaped(outcome.text, ESCAPES)}"
+            yield f"::error {_place(*outcome.place)}title={title}::{_escaped(_message(outcome.text), ESCAPES)}"
+
+
+def _place(file: str, line: int) -> str:
+    """Name a file as GitHub needs it: relative to the repository. Name none if the repository does not have it."""
+    if workspace := os.environ.get("GITHUB_WORKSPACE"):
+        root, path = Path(os.path.realpath(workspace)), Path(os.path.realpath(file))
+        if not (path.is_relative_to(root) and os.path.isfile(path)):
+            return ""
+        file = path.relative_to(root).as_posix()
+    return f"file={_escaped(file, PROPERTY_ESCAPES)},line={line},"
+
+
+def _message(report: str) -> str:
+    """Fit a report into an annotation. Behaviours move to the end, so that the verdict and its reason are kept."""
+    paragraphs = sorted(report.strip("\n").split("\n\n"), key=lambda text: text.startswith(FIRST_STATE))
+    text = "\n\n".join(paragraphs)
+    units = text.encode("utf-16-le", "replace")
+    if len(units) <= 2 * MAX_ANNOTATION:
+        return text
+    kept = units[: 2 * (MAX_ANNOTATION - len(CUT))].decode("utf-16-le", "ignore")
+    lines = kept.rpartition("\n")[0]
+    return (lines if len(lines) > len(kept) // 2 else kept) + CUT
 
 
 def _text(text: str) -> str:

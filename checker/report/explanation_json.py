@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...model.source import Span
+from ...model.diagnostics import place_object
 from ..results.explanation import ActionStatus, Binding, Departure, Explanation, FairnessNote, Reason
 
 
@@ -22,16 +22,6 @@ def explanation_object(explanation: Explanation) -> dict[str, object]:
         "departures": list(map(_departure_object, explanation.departures)),
         "hints": list(explanation.hints),
         "complete": explanation.is_complete,
-    }
-
-
-def place_object(span: Span) -> dict[str, object]:
-    return {
-        "file": span.source.name,
-        "line": span.line,
-        "column": span.column,
-        "end_line": span.end_line,
-        "end_column": span.end_column,
     }
 
 

@@ -7,7 +7,7 @@ from typing import TextIO
 from ..symbolic.inference.infer import Inference
 from ..symbolic.results import Answer
 from .explanation_json import explanation_object
-from .itf import to_itf
+from .json_report import trace_object
 from .layout import width_of, wrapped
 from .proof import ARBITRARY, STYLES, failure_text, obligation_object, print_proof, proof_object
 from .styled import Printer, Text
@@ -73,7 +73,7 @@ def inference_object(found: Inference, model: str) -> dict[str, object]:
         "lemmas": found.lemmas,
         "proof": found.proof and proof_object(found.proof, model),
         "violated": violation and violation.violated,
-        "trace": violation and to_itf(violation.counterexample, model),
+        "trace": violation and trace_object(violation.counterexample, model),
         "explanation": violation and violation.explanation and explanation_object(violation.explanation),
         "reason": found.reason,
         "obstacle": found.obstacle and obligation_object(found.obstacle, model),

@@ -6,6 +6,7 @@ embedded in the JSON result, which must stay stable: integers are numbers, and f
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 from ...model import values
@@ -36,6 +37,18 @@ def typed_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
     types = {name: text for name, text in texts.items() if text is not None}
     states = [{name: encode(value, found[name]) for name, value in s.state.items()} for s in counterexample.steps]
     return _trace(counterexample, {**_meta(source), "varTypes": types}, states)
+
+
+def strict_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
+    """Convert like `typed_itf`, for readers that allow only strings in `#meta`, such as the Rust crate `itf`.
+
+    The objects `arguments`, `watched` and `loopWatched` become strings that hold their JSON.
+    """
+    trace: dict[str, Any] = typed_itf(counterexample, source)
+    for holder in (trace, *trace["states"]):
+        for key in holder["#meta"].keys() & {"arguments", "watched", "loopWatched"}:
+            holder["#meta"][key] = json.dumps(holder["#meta"][key], ensure_ascii=False)
+    return trace
 
 
 def _trace(counterexample: Counterexample, meta: dict[str, object], states: list[dict[str, Any]]) -> dict[str, object]:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from ...model.diagnostics import SpecError
+from ...model.diagnostics import error_object, place_object
 from ...model.structs import values_of
 from ..results.check_result import ActionReport, CheckResult, Count, Counterexample, Guard
-from .explanation_json import explanation_object, place_object
+from .explanation_json import explanation_object
+from .json_style import IS_COMPACT
 
 
 def report_object(
@@ -25,10 +26,12 @@ def report_object(
         "depth": stats.depth,
         "seconds": round(stats.seconds, 3),
         "engine": result.engine,
-        "trace": None if result.counterexample is None else _trace(result.counterexample, source),
+        "trace": None if result.counterexample is None else trace_object(result.counterexample, source),
         "error": None if result.error is None else error_object(result.error),
         "warnings": list(result.warnings),
     }
+    if result.violated_at is not None:
+        report["violated_at"] = place_object(result.violated_at)
     if result.checked is not None:
         report["checked"] = values_of(result.checked)
     if result.expected_warnings:
@@ -50,7 +53,7 @@ def report_object(
             {
                 "verdict": str(one.verdict),
                 "violated": one.violated,
-                "trace": _trace(one.counterexample, source),
+                "trace": trace_object(one.counterexample, source),
                 "explanation": one.explanation and explanation_object(one.explanation),
             }
             for one in result.violations
@@ -99,20 +102,12 @@ def _why_object(report: ActionReport) -> dict[str, object]:
     }
 
 
-def _trace(counterexample: Counterexample, source: str) -> object:
+def trace_object(counterexample: Counterexample, source: str) -> dict[str, object]:
+    """Return a behaviour for a JSON report: in the Informal Trace Format, or with `--compact` as its changes."""
+    if IS_COMPACT.get():
+        from .changes import changes_object
+
+        return changes_object(counterexample)
     from .itf import to_itf
 
     return to_itf(counterexample, source)
-
-
-def error_object(error: SpecError) -> dict[str, object]:
-    """Describe an error. `file`, `line` and `column` are null if it has no location."""
-    span = error.span
-    return {
-        "kind": error.kind,
-        "message": error.message,
-        "file": span.source.name if span else None,
-        "line": span.line if span else None,
-        "column": span.column if span else None,
-        **({"others": [error_object(other) for other in error.others]} if error.others else {}),
-    }

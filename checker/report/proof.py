@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from typing import TextIO
 
+from ...model.diagnostics import error_object
 from ..symbolic.results import BEHAVIOUR, Answer, Generality, Goal, Obligation, ProofResult
 from .explanation_json import explanation_object
-from .itf import to_itf
-from .json_report import error_object
+from .json_report import trace_object
 from .layout import width_of, wrapped
 from .styled import PLAIN, Printer, Style, Text
 from .terminal import INITIAL, VIOLATION_STYLE, print_counterexample, print_explanation
@@ -214,7 +214,7 @@ def obligation_object(one: Obligation, model: str) -> dict[str, object]:
         "action": one.action,
         "answer": str(one.answer),
         "reason": one.reason,
-        "trace": one.counterexample and to_itf(one.counterexample, model),
+        "trace": one.counterexample and trace_object(one.counterexample, model),
         "explanation": one.explanation and explanation_object(one.explanation),
         "error": one.error and error_object(one.error),
     }

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from ...model.diagnostics import error_object
 from ..results.check_result import Checked, CheckResult, Stats, Verdict
 from ..results.outcome import Outcome
-from .json_report import error_object
 
 NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE)
 
@@ -25,15 +25,14 @@ class Summary(NamedTuple):
     is_violated: bool | None
     checked: Checked | None
     place: tuple[str, int] | None
-    """The file and line of the error, or of the FALSE conjunct."""
+    """The file and line of the error, the FALSE conjunct, or the first action that is blocked in a deadlock."""
 
     def outcome(self, name: str, target: str, text: str, code: int) -> Outcome:
         """Describe the result for a CI server. It has passed if `code` is 0."""
         status = "passed" if code == 0 else "error" if self.verdict is Verdict.ERROR else "failure"
+        report = "\n\n".join(filter(None, (self.error_text, text)))
         place = self.place or (target, 1)
-        return Outcome(
-            name, status, str(self.verdict), text + self.error_text, place, self.stats.seconds, self.warnings
-        )
+        return Outcome(name, status, str(self.verdict), report, place, self.stats.seconds, self.warnings)
 
     @property
     def data(self) -> dict[str, object]:
@@ -57,7 +56,8 @@ class Summary(NamedTuple):
 def summary_of(result: CheckResult) -> Summary:
     steps = len(result.counterexample.steps) if result.counterexample is not None else 0
     error = (None, "") if result.error is None else (error_object(result.error), str(result.error))
-    cause = result.error or (result.explanation and result.explanation.conjunct)
+    why = result.explanation
+    cause = result.error or (why and (why.conjunct or next(iter([*why.reasons, *why.actions]), None)))
     span = cause.span if cause else result.violated_at
     return Summary(
         result.verdict,

@@ -291,6 +291,7 @@ class Verification:
 
     def json(self) -> dict[str, object]:
         more = {"bounds": self.result.bounds, "unreached": self.unreached, "untaken": self.untaken}
+        more |= {"headline": self._headline, "notes": list(self._notes())}
         return {"exit_code": self.result.exit_code, **report_object(self.result, self.name), **more}
 
     def page(self) -> dict[str, Any]:

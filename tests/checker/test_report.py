@@ -208,6 +208,8 @@ def test_the_json_object_of_an_error() -> None:
     report = report_object(CheckResult(Verdict.ERROR, Stats(), "interpreted", error=error), "vote/small")
     assert report["trace"] is None
     assert report["error"] == {
+        **{"end_line": 2, "end_column": 12, "expected": None, "got": None, "hint": None, "notes": []},
+        "excerpt": ["2 | Cast == TRUE", "  | ^^^^^^^^^^^^"],
         "kind": "evaluation",
         "message": "1 is no function",
         "file": "Vote.tla",

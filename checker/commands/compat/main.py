@@ -10,11 +10,10 @@ from collections.abc import Sequence
 from pathlib import PurePath
 from typing import NoReturn
 
-from ....model.diagnostics import InputError, InternalError, SpecError
+from ....model.diagnostics import InputError, InternalError, SpecError, description
 from ...engine.interrupts import keeping_interrupts
 from .flags import NAMES, REFUSED, VALUES_WITHOUT_EFFECT, WITHOUT_EFFECT, unsupported
 from .jvm import split_jvm_options, version_line
-from .sany import description
 
 TLC = "tlc2.TLC"
 TOOLS = {TLC: ".check", "tla2sany.SANY": ".sany", "pcal.trans": ".translator"}

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from ....model import exit_codes
-from ....model.diagnostics import InputError, ParseError, SpecError
+from ....model.diagnostics import InputError, ParseError, SpecError, description
 from ....model.files import read_source
 from ....model.modules.loader import load_module
 from ....model.pluscal.algorithm import find_algorithm
@@ -74,13 +74,6 @@ def parsing_lines(sources: Iterable[Source]) -> Iterator[str]:
     paths = list(dict.fromkeys(source.path for source in sources if source.path is not None))
     yield from file_lines(paths)
     yield from (f"Semantic processing of module {path.stem}" for path in reversed(paths))
-
-
-def description(error: SpecError) -> str:
-    """Return the message of an error with its details, but without its place and its excerpt."""
-    details = [("expected", error.expected), ("got", error.got), ("hint", error.hint)]
-    details += [("note", text + (f" ({span.place})" if span else "")) for text, span in error.notes]
-    return "\n".join([error.message, *(f"{name}: {text}" for name, text in details if text)])
 
 
 def error_lines(root: Path, first: SpecError) -> Iterator[str]:

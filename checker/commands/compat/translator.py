@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ....model import exit_codes
-from ....model.diagnostics import InputError, SpecError
+from ....model.diagnostics import InputError, SpecError, description
 from ....model.editable_file import EditableFile
 from ....model.files import is_file, read_data
 from ....model.pluscal.algorithm import find_algorithm
@@ -17,7 +17,6 @@ from ....model.source import Source
 from ....model.writing import open_output
 from ..output import naming_errors
 from .jvm import Jvm, version_line
-from .sany import description
 
 NO_ALGORITHM = "Beginning of algorithm string --algorithm not found."
 """The VS Code extension runs the translator on every module, and ignores the error with this text."""

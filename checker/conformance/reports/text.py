@@ -9,6 +9,7 @@ from dataclasses import replace
 from pathlib import PurePath
 from typing import Any
 
+from ....model import diagnostics
 from ....model.diagnostics import SpecError, quantity
 from ....model.source import Span
 from ....model.values import Value, brief, show, to_itf
@@ -545,7 +546,7 @@ def _event_object(event: Event) -> dict[str, Any]:
 
 
 def _error_object(error: SpecError) -> dict[str, Any]:
-    return {"kind": error.kind, "message": error.message, "place": _place_object(error.span), "text": str(error)}
+    return {**diagnostics.error_object(error), "place": _place_object(error.span), "text": str(error)}
 
 
 def _state_object(result: Result, refusal: Refusal) -> dict[str, Any]:
@@ -567,6 +568,7 @@ def _refusal_object(refusal: Refusal, origins: _Origins) -> dict[str, Any]:
         "mismatches": [_mismatch_object(mismatch) for mismatch in refusal.mismatches],
         "agreeing": refusal.agreeing,
         "error": None if refusal.error is None else refusal.error.message,
+        **({} if refusal.error is None else {"error_details": diagnostics.error_object(refusal.error)}),
     }
 
 
