@@ -121,6 +121,8 @@ class Usage(Struct, eq=True):
 
     memory_bytes: int
     disk_bytes: int
+    serial_share: float | None = None
+    """The share of a finished search's processor time in which only one worker had work. None with one worker."""
 
 
 class Fingerprints(Struct, eq=True):

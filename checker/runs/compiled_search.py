@@ -21,6 +21,7 @@ from ..compiled.driver.budget import budget_of, resident_bytes
 from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
 from ..compiled.driver.hunt import Hunt, HuntSettings
 from ..compiled.driver.replay import Unrepeatable, replay
+from ..compiled.driver.work import measuring
 from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.mode import Feature
 from ..engine.interface import DEPTH_FIRST, Limits, Simulation
@@ -162,7 +163,7 @@ class CompiledSearch(CompiledAttempt):
         spilling = Spilling(run, self._built, self._workers, saving, self._plan)
         walks = SideHunt(run, self._built, self._workers, limits, self._replay)
         # The child outlives its answer, because it holds the state graph. `stack` ends it.
-        with spilling.explaining(), closing(walks), ExitStack() as stack:
+        with measuring() as meter, spilling.explaining(), closing(walks), ExitStack() as stack:
             child, answer = None, None
             with progress.searching(callbacks), run.polled():
                 if not spilling.starts_on_disk:
@@ -192,6 +193,8 @@ class CompiledSearch(CompiledAttempt):
                 violations += temporal.check_at_end(queries)
                 self._add_hits(child.hits())
                 search.stats.usage = Usage(child.peak_bytes() + resident_bytes(), answer.disk_bytes)
+            if self._workers > 1 and search.stats.usage is not None:
+                search.stats.usage = replace(search.stats.usage, serial_share=meter.serial_share())
             graph = self._copy_graph(search, child) if child and run.needs_all_states else None
             stack.close()  # free the child's memory for the walks
             if answer.verdict == "incomplete" and not violations:

@@ -26,6 +26,7 @@ from ...results.check_result import Usage
 from ..notation import Reader
 from ..toolchain.build import describe_exit
 from .answer import OUTGROWN, Answer, answer_of
+from .work import Work, add_work, reaping
 
 WORD = (1 << 64) - 1
 MAX_SHOWN = 200
@@ -143,6 +144,7 @@ class SearchProcess:
     saving: CheckpointArguments | None = None
     has_printed = False
     """True once the child has printed a line, which shows that it can run on this machine."""
+    _work = Work()
 
     def __init__(
         self,
@@ -207,7 +209,7 @@ class SearchProcess:
             if stream is not None:
                 with suppress(OSError):
                     stream.close()
-        if self._process.poll() is None:
+        with reaping(self._work):
             self._process.kill()
             self._process.wait()
 
@@ -268,6 +270,9 @@ class SearchProcess:
         """Handle a message that any evaluation may send, in a search or in a query. Return False for any other."""
         if "strings" in message:
             self._rank_strings(message)
+        elif "work" in message:
+            before, self._work = self._work, Work(*message["work"])
+            add_work(before, self._work)
         elif not HOST_MESSAGES.isdisjoint(message):
             self._answer(message)
         else:

@@ -35,7 +35,7 @@
 // Threads
 // =======
 //
-// Worker 0 directs. The others run only inside `run_on`, whose barriers order their accesses with those of worker 0. So
+// Worker 0 directs. The others run only inside `run_on`, whose start and end order their accesses with those of worker 0. So
 // most globals need no lock: worker 0 changes settings, counters and the sizes of arrays outside `run_on`, and inside
 // it each row of an array has one writer. A `__thread` variable belongs to one worker. What workers do share is
 // accessed with `__atomic` operations. A further thread prints the progress.
@@ -86,6 +86,7 @@
 #include "search/slices.hpp"
 #include "search/states.hpp"
 #include "search/violations.hpp"
+#include "search/workers.hpp"
 #include "values/locks.hpp"
 
 // --- traces ----------------------------------------------------------------------------------------------------------
@@ -338,6 +339,7 @@ static void* first_worker(void*) {
     });
     end_progress();
     update_host();
+    report_work();
     std::fwrite(answer.bytes, 1, answer.size, stdout);
     std::fflush(stdout);
     stop_holding_output();

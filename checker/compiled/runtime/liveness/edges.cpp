@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "../search/run.hpp"
+#include "../search/workers.hpp"
 
 static EdgeFacts graph_facts;
 static bool are_facts_known;
@@ -78,11 +79,13 @@ static void index_sources(EdgeFacts& facts) {
     }
 }
 
-// Mark this worker's share of the edges whose two ends are in one component.
-static void mark_cycles(u32 worker) {
+constexpr u64 PIECE_WORDS = 1 << 10;
+
+// Mark the edges whose two ends are in one component, within one piece of the bit array.
+static void mark_cycles(u64 piece) {
     const u32 *components = graph_facts.components.data(), *targets = edges.targets.data();
     const u64 words = graph_facts.cyclic.words.size();
-    for (u64 word = words * worker / options.workers; word < words * (worker + 1) / options.workers; word++) {
+    for (u64 word = piece * PIECE_WORDS; word < std::min(words, (piece + 1) * PIECE_WORDS); word++) {
         u64 lasts = graph_facts.lasts.words[word], source = graph_facts.sources[word], cyclic = 0;
         for (u64 i = 0, count = std::min<u64>(64, edges.size() - word * 64); i < count; i++) {
             cyclic |= u64(components[targets[word * 64 + i]] == components[source]) << i;
@@ -96,13 +99,10 @@ const EdgeFacts& edge_facts() {
     if (are_facts_known) return graph_facts;
     complete_edges();
     // These two tasks are independent, and neither can be divided.
-    run_on(std::min(options.workers, 2u), [](u32 worker) {
-        if (worker == 0) find_components(graph_facts);
-        if (worker == 1 || options.workers == 1) index_sources(graph_facts);
-    });
+    in_parallel(options.workers, 2, [](u64 task) { (task == 0 ? find_components : index_sources)(graph_facts); });
     const std::vector<u64>& on_cycle = graph_facts.on_cycle.words;
     if (keeps_all_steps || std::any_of(on_cycle.begin(), on_cycle.end(), [](u64 states) { return states != 0; }))
-        run_on(options.workers, mark_cycles);
+        in_parallel(options.workers, graph_facts.cyclic.words.size() / PIECE_WORDS + 1, mark_cycles);
     else
         graph_facts.cyclic = graph_facts.lasts;  // the stuttering edges are the only cycles
     are_facts_known = true;

@@ -17,6 +17,7 @@
 #include "../search/answer.hpp"
 #include "../search/budget.hpp"
 #include "../search/host_callbacks.hpp"
+#include "../search/workers.hpp"
 #include "../values/closures.hpp"
 #include "../values/text.hpp"
 #include "fairness.hpp"
@@ -181,6 +182,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "parents") == 0) return answer_numbers(state_parents());
     if (std::strcmp(what, "parent_labels") == 0) return answer_numbers(state_labels());
     if (std::strcmp(what, "hits") == 0) return answer_bytes(all_hits, SPECIFICATION.points * 2 * sizeof(u64));
+    report_work();
     const u64 peak = peak_memory();
     return std::strcmp(what, "memory") == 0 && answer_bytes(&peak, sizeof peak);
 }

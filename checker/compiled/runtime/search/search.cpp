@@ -24,6 +24,7 @@
 #include "output.hpp"
 #include "states.hpp"
 #include "violations.hpp"
+#include "workers.hpp"
 
 __thread Successors successors;
 __thread u32 composed;
@@ -234,28 +235,53 @@ static std::pair<u64, u64> claim_range() {
 
 bool is_limit_reached() { return options.max_states != 0 && distinct + level_size() >= options.max_states; }
 
-static void expand_level() {
-    join_round();
-    level_of_state = level_number;
+constexpr u64 NO_DEADLINE = ~u64(0);
+
+// Expand states until the level needs no more of this worker. Return false if the clock has passed `deadline` before.
+static bool expand_ranges(u64 deadline) {
     for (;;) {
         auto [start, end] = claim_range();
         if (start >= level_count || start > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted())
-            return;
+            return true;
         begin_segment();
         for (; start < end && start < level_count; start += chunk_size) expand_chunk(start);
         // Once the state limit is reached, the states that no worker has claimed yet need not be expanded.
         if (is_limit_reached()) stop_after(std::max(taken_before, __atomic_load_n(&next_position, __ATOMIC_RELAXED)));
-        if ((is_ordered() && is_limit_reached()) || is_exiting()) return;
+        if ((is_ordered() && is_limit_reached()) || is_exiting()) return true;
+        if (deadline != NO_DEADLINE && elapsed_nanoseconds() > deadline) return false;
     }
 }
 
-// Expand the rest of the level on all workers.
-static void expand_together() {
-    run_on(options.workers, [](u32) {
-        expand_level();
+static u64 state_nanoseconds = ~u32(0);  // the time that worker 0 last took for a state
+
+// Let some workers expand the level. Return false if the deadline has stopped one of them.
+static bool expand_on(u32 workers, u64 deadline) {
+    static u64 shared_deadline;
+    static bool is_done;
+    shared_deadline = deadline;
+    is_done = true;
+    run_on(workers, [](u32 worker) {
+        const u64 began = elapsed_nanoseconds(), before = done[worker].expanded;
+        join_round();
+        level_of_state = level_number;
+        if (!expand_ranges(shared_deadline)) __atomic_store_n(&is_done, false, __ATOMIC_RELAXED);
         end_logging();
         merge_hits();
+        if (worker == 0 && done[0].expanded > before)
+            state_nanoseconds = (elapsed_nanoseconds() - began) / (done[0].expanded - before);
     });
+    return is_done;
+}
+
+// Expand the rest of the level, on as many workers as its expected cost justifies. That choice depends on timing, but
+// the ranges and the result do not. If the states prove to be more costly, the other workers join.
+static void expand_together() {
+    constexpr u64 WORTH_WAKING_NANOSECONDS = 50'000;  // for less work, waking a worker costs more than it saves
+    const u32 most = u32(std::min<u64>(options.workers, level_count));
+    const double justified = double(level_count) * double(state_nanoseconds) / WORTH_WAKING_NANOSECONDS;
+    const u32 some = u32(std::clamp<double>(justified, 1, most));
+    if (some == most || !expand_on(some, elapsed_nanoseconds() + 4 * WORTH_WAKING_NANOSECONDS))
+        expand_on(most, NO_DEADLINE);
 }
 
 // --- levels ----------------------------------------------------------------------------------------------------------
@@ -264,10 +290,12 @@ constexpr u64 WORTH_SHARING = 4096;  // for fewer states, waking the other worke
 
 static u32 workers_for(u64 states) { return states < WORTH_SHARING ? 1 : options.workers; }
 
-// Fill this worker's slice of `rows` with `value`, so that all workers share the cost of the page faults.
-template <class T>
-static void fill_share(Rows<T>& rows, T value, u32 worker, u32 workers) {
-    std::fill(rows.data() + rows.size() * worker / workers, rows.data() + rows.size() * (worker + 1) / workers, value);
+// Fill `rows` with `value`. The workers share the cost of the page faults.
+static void fill_rows(Rows<u32>& rows, u32 value) {
+    constexpr u64 PIECE = 1 << 16;
+    in_parallel(options.workers, (rows.size() + PIECE - 1) / PIECE, [&rows, value](u64 piece) {
+        std::fill(rows.data() + piece * PIECE, rows.data() + std::min(rows.size(), (piece + 1) * PIECE), value);
+    });
 }
 
 static u64 chunk_count() { return level_count / chunk_size + 1; }
@@ -277,10 +305,8 @@ static void begin_exploring() {
     chunk_size = is_ordered() ? 1 : std::max<u64>(1, std::min(MIN_TOGETHER, share));
     generated_from.resize(level_count);
     chunk_labels.resize(chunk_count() * SPECIFICATION.labels);
-    run_on(workers_for(level_count), [](u32 worker) {
-        fill_share(generated_from, NOT_EXPANDED, worker, workers_for(level_count));
-        fill_share(chunk_labels, 0u, worker, workers_for(level_count));
-    });
+    fill_rows(generated_from, NOT_EXPANDED);
+    fill_rows(chunk_labels, 0);
 }
 
 u64 last_rank_wanted() {

@@ -29,6 +29,7 @@
 #include "output.hpp"
 #include "run.hpp"
 #include "violations.hpp"
+#include "workers.hpp"
 
 namespace slices {
 
@@ -66,6 +67,7 @@ static void end_stream() { send("", 0); }
 
 // Send a JSON object. Each of the `fields` starts with a comma.
 static void send_object(Text& fields) {
+    report_work();
     add_number_field(fields, "memory", peak_memory());
     fields.bytes[0] = '{';
     fields.add("}");

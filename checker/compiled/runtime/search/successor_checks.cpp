@@ -244,19 +244,23 @@ static bool try_check(const Candidate& candidate, Phase phase, F check) {
 // in search order, so a hit means that the state was already found earlier in that order.
 struct Recent {
     static constexpr u64 SIZE = 1 << 13;  // fits into the L2 cache
-    u64 round;
+    u64 round, tag;
     u64 known[SIZE];
     // The state id for each entry of the cache of recent fingerprints, updated after each batch of successors. It is
     // used only if the graph is recorded. The extra last entry is a dummy for successors that have no cache slot.
     StateId ids[SIZE + 1];
 
+    // The low bits of a fingerprint select its slot. So an entry has room there for a tag, which tells the entries of
+    // earlier rounds apart. That saves clearing the cache for each level, however narrow.
     void start(u64 of_search) {
-        if (round == of_search) return;
-        std::memset(known, 0, sizeof(known));
+        constexpr u64 TAGS = SIZE - 1;  // 0 is the tag of an empty slot
+        if (round / TAGS != of_search / TAGS) std::memset(known, 0, sizeof(known));
         round = of_search;
+        tag = 1 + round % TAGS;
     }
-    bool has(u64 fingerprint) const { return known[fingerprint % SIZE] == fingerprint; }
-    void add(u64 fingerprint) { known[fingerprint % SIZE] = fingerprint; }
+    u64 entry(u64 fingerprint) const { return fingerprint / SIZE * SIZE + tag; }
+    bool has(u64 fingerprint) const { return known[fingerprint % SIZE] == entry(fingerprint); }
+    void add(u64 fingerprint) { known[fingerprint % SIZE] = entry(fingerprint); }
 };
 
 static __thread Recent recent;

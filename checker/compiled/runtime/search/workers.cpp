@@ -1,17 +1,25 @@
-// The worker threads. Each waits at a barrier until worker 0 hands out a task with `run_on`.
-#include "search.hpp"
+// The worker threads. Each waits until worker 0 hands it a task with `run_on`.
+//
+// This file also measures the serial time, which more workers would not shorten. That is the processor time outside
+// `run_on`, and the time that the last worker of a task spends after all others have run out of work. Processor time
+// does not pass while a thread is descheduled, so the figure holds on a busy machine too.
+#include "workers.hpp"
 
+#include <time.h>
 #include <unistd.h>
+#ifdef __APPLE__
+#include <mach/mach.h>
+#endif
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <mutex>
 
 #include "../values/locks.hpp"
 #include "answer.hpp"
 #include "output.hpp"
 
-static Barrier barrier;
-static u32 worker_total;
 __thread u32 worker_index;
 u64* all_hits;
 
@@ -34,9 +42,6 @@ void write_hits(Text& text) {
     text.add("]");
 }
 
-static void (*work)(u32 worker);
-static u32 working;
-
 [[noreturn]] void exit_with_fault(const Fault& fault) {
     flush_output();
     std::printf("{\"verdict\":\"failed\",\"fault\":\"%s\",\"what\":\"%s\"}\n", name_of_fault(fault.kind), fault.what);
@@ -44,29 +49,145 @@ static u32 working;
     _exit(1);
 }
 
+// --- clocks ----------------------------------------------------------------------------------------------------------
+
+static u64 read_clock(clockid_t clock) {
+    timespec now{};
+    clock_gettime(clock, &now);
+    return u64(now.tv_sec) * 1'000'000'000 + u64(now.tv_nsec);
+}
+
+u64 elapsed_nanoseconds() { return read_clock(CLOCK_MONOTONIC); }
+
+static u64 processor_nanoseconds(pthread_t thread) {
+#ifdef __APPLE__
+    thread_basic_info_data_t info{};
+    mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
+    thread_info(pthread_mach_thread_np(thread), THREAD_BASIC_INFO, reinterpret_cast<thread_info_t>(&info), &size);
+    const u64 seconds = u64(info.user_time.seconds + info.system_time.seconds);
+    return (seconds * 1'000'000 + u64(info.user_time.microseconds + info.system_time.microseconds)) * 1000;
+#else
+    clockid_t clock;
+    return pthread_getcpuclockid(thread, &clock) == 0 ? read_clock(clock) : 0;
+#endif
+}
+
+static u64 own_nanoseconds() { return processor_nanoseconds(pthread_self()); }
+
+// --- tasks -----------------------------------------------------------------------------------------------------------
+
+// Passes signals to one waiting thread. That spins first, because waking a thread takes longer than most waits.
+class alignas(64) Bell {
+public:
+    void ring() {
+        pthread_mutex_lock(&lock);
+        __atomic_store_n(&rung, rung + 1, __ATOMIC_RELEASE);
+        pthread_mutex_unlock(&lock);
+        pthread_cond_signal(&has_rung);
+    }
+
+    void wait() {
+        constexpr unsigned SPINS = Backoff::LIMIT + 64;
+        heard++;
+        for (Backoff backoff; backoff.waited < SPINS; backoff.wait())
+            if (__atomic_load_n(&rung, __ATOMIC_ACQUIRE) == heard) return;
+        pthread_mutex_lock(&lock);
+        while (rung != heard) pthread_cond_wait(&has_rung, &lock);
+        pthread_mutex_unlock(&lock);
+    }
+
+private:
+    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_cond_t has_rung = PTHREAD_COND_INITIALIZER;
+    u64 rung = 0, heard = 0;
+};
+
+struct WorkerThread {
+    Bell bell;  // rings for a helper when it has a task, and for worker 0 when all workers have finished it
+    pthread_t thread;
+    bool is_busy;
+};
+
+static WorkerThread worker_threads[MAX_WORKERS];
+static u32 worker_total;
+static void (*current_task)(u32 worker);
+
+static std::mutex task_lock;  // guards `is_busy` and the following variables during a task
+static u32 busy_workers;
+static u64 alone_since;           // the clock of the last busy worker at the time when it became the last
+static u64 parallel_nanoseconds;  // the time within tasks, except for `alone_nanoseconds`
+static u64 alone_nanoseconds;
+static u64 leading_nanoseconds;  // the time of worker 0 within tasks, and waiting for their end
+
+// Do the calling worker's part of the task, and account for its time. `began` is a reading of its clock.
+static void take_part(u64 began) {
+    current_task(worker_index);
+    const u64 ended = own_nanoseconds();
+    std::lock_guard<std::mutex> held(task_lock);
+    worker_threads[worker_index].is_busy = false;
+    busy_workers--;
+    const u64 alone = busy_workers == 0 ? ended - std::clamp(alone_since, began, ended) : 0;
+    alone_nanoseconds += alone;
+    parallel_nanoseconds += ended - began - alone;
+    if (busy_workers == 0) return worker_threads[0].bell.ring();
+    if (busy_workers != 1) return;
+    const WorkerThread* last = worker_threads;
+    while (!last->is_busy) last++;
+    alone_since = processor_nanoseconds(last->thread);
+}
+
 static void* helper(void* number) {
-    u32 worker = worker_index = u32(reinterpret_cast<u64>(number));
-    run_or_exit([&] {
+    worker_index = u32(reinterpret_cast<u64>(number));
+    run_or_exit([] {
         for (;;) {
-            barrier.wait(worker_total);
-            if (worker < working) work(worker);
-            barrier.wait(worker_total);
+            worker_threads[worker_index].bell.wait();
+            take_part(own_nanoseconds());
         }
     });
     return nullptr;
 }
 
 void run_on(u32 workers, void (*body)(u32 worker)) {
-    if (workers == 1) {
-        body(0);
-        return;
-    }
-    work = body;
-    working = workers;
-    barrier.wait(worker_total);  // releases the helpers; those that are not needed go straight to the next barrier
-    body(0);
-    barrier.wait(worker_total);
+    if (workers == 1) return body(0);
+    current_task = body;
+    worker_threads[0].thread = pthread_self();
+    busy_workers = workers;
+    for (u32 worker = 0; worker < workers; worker++) worker_threads[worker].is_busy = true;
+    for (u32 worker = 1; worker < workers; worker++) worker_threads[worker].bell.ring();
+    const u64 began = own_nanoseconds();
+    // An exception must not unwind the caller's variables, which the other workers are still using.
+    run_or_exit([&] { take_part(began); });
+    worker_threads[0].bell.wait();
+    leading_nanoseconds += own_nanoseconds() - began;
 }
+
+void in_parallel(u32 workers, u64 count, const std::function<void(u64 number)>& body, void (*finish)()) {
+    struct Pieces {
+        u64 next, count;
+        const std::function<void(u64)>& body;
+        void (*finish)();
+
+        void claim_all() {
+            for (u64 number; (number = __atomic_fetch_add(&next, 1, __ATOMIC_RELAXED)) < count;) body(number);
+            if (finish != nullptr) finish();
+        }
+    } pieces{0, count, body, finish};
+    if (workers == 1 || count <= 1) return pieces.claim_all();
+    static Pieces* shared;  // `run_on` takes a plain function
+    shared = &pieces;
+    run_on(u32(std::min<u64>(workers, count)), [](u32) { shared->claim_all(); });
+}
+
+void report_work() {
+    u64 accounted = leading_nanoseconds;
+    for (u32 worker = 1; worker < worker_total; worker++)
+        accounted += processor_nanoseconds(worker_threads[worker].thread);
+    const u64 total = std::max(accounted, read_clock(CLOCK_PROCESS_CPUTIME_ID));
+    std::printf("{\"work\":[%llu,%llu,%llu]}\n", (unsigned long long)(total - accounted + alone_nanoseconds),
+                (unsigned long long)parallel_nanoseconds, (unsigned long long)total);
+}
+
+// --- threads ---------------------------------------------------------------------------------------------------------
 
 pthread_t start_thread(void* (*body)(void*), void* argument) {
     // Recursive definitions need a deep stack; untouched pages cost no memory.
@@ -83,5 +204,5 @@ pthread_t start_thread(void* (*body)(void*), void* argument) {
 
 void start_helpers(u32 workers) {
     worker_total = workers;
-    for (u64 i = 1; i < workers; i++) start_thread(helper, reinterpret_cast<void*>(i));
+    for (u64 i = 1; i < workers; i++) worker_threads[i].thread = start_thread(helper, reinterpret_cast<void*>(i));
 }

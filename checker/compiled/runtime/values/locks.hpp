@@ -1,4 +1,4 @@
-// Spin locks for very short critical sections, and a barrier.
+// Spin locks for very short critical sections.
 #pragma once
 
 #include <pthread.h>
@@ -43,30 +43,6 @@ struct SpinGuard {
     explicit SpinGuard(SpinLock& lock) : held(lock) { held.lock(); }
     SpinGuard(SpinLock& lock, Taken) : held(lock) {}
     ~SpinGuard() { held.unlock(); }
-};
-
-// Blocks workers until the last one arrives. They spin first, because waking a thread takes longer than most waits.
-struct Barrier {
-    static constexpr unsigned SPINS = Backoff::LIMIT + 1024;
-    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    pthread_cond_t all_there = PTHREAD_COND_INITIALIZER;
-    unsigned waiting = 0;
-    unsigned round = 0;
-
-    void wait(unsigned workers) {
-        unsigned now = __atomic_load_n(&round, __ATOMIC_ACQUIRE);
-        bool is_last = __atomic_add_fetch(&waiting, 1, __ATOMIC_ACQ_REL) == workers;
-        for (Backoff backoff; !is_last && backoff.waited < SPINS; backoff.wait())
-            if (__atomic_load_n(&round, __ATOMIC_ACQUIRE) != now) return;
-        pthread_mutex_lock(&lock);
-        if (is_last) {
-            __atomic_store_n(&waiting, 0, __ATOMIC_RELAXED);
-            __atomic_store_n(&round, now + 1, __ATOMIC_RELEASE);
-            pthread_cond_broadcast(&all_there);
-        }
-        while (now == round) pthread_cond_wait(&all_there, &lock);
-        pthread_mutex_unlock(&lock);
-    }
 };
 
 pthread_t start_thread(void* (*body)(void*), void* argument);
