@@ -10,7 +10,7 @@ from __future__ import annotations
 import errno
 import re
 import stat
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
@@ -23,10 +23,14 @@ _ESCAPED = re.compile("[\udc80-\udcff]")
 _BYTE_OF_ESCAPED = 0xDC00
 SUPPLIED: ContextVar[Mapping[Path, bytes] | None] = ContextVar("files", default=None)
 """The files of a model that another machine has sent. While it is set, `is_file` finds no others."""
+UNSAVED: ContextVar[Callable[[Path], str | None]] = ContextVar("unsaved", default=lambda path: None)
+"""Returns the text that an editor holds for a path, if any. It takes the place of the file, which need not exist."""
 
 
 def is_file(path: Path) -> bool:
     """Test whether `path` is a file. Raises InputError if its folder is inaccessible or its name is too long."""
+    if UNSAVED.get()(path) is not None:
+        return True
     supplied = SUPPLIED.get()
     return stat.S_ISREG(_mode(path)) if supplied is None else path in supplied
 
@@ -67,6 +71,8 @@ def read_data(path: Path) -> bytes:
 
 def read_source(path: Path) -> Source:
     """Read and decode a text file. Raises InputError if it cannot be read."""
+    if (text := UNSAVED.get()(path)) is not None:
+        return Source(str(path), text, path)
     return decode(read_data(path), str(path), path)
 
 

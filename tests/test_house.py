@@ -47,7 +47,7 @@ LAYERS = (
     ("checker/report",),
     ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation", "checker/verify"),
     ("checker/api", "checker/hosts"),
-    ("checker/suite",),
+    ("checker/suite", "checker/editor"),
     ("checker/commands", "model/comitia"),
     ("checker/start",),
 )
@@ -100,6 +100,7 @@ ENTRY_POINTS = (
     "checker/commands/compat/translator",
     "checker/commands/trying",
     "checker/commands/parse",
+    "checker/commands/lsp",
     "checker/commands/replay",
     "checker/compiled/toolchain/wheel",
     "checker/commands/validate",

@@ -27,6 +27,7 @@ SUBCOMMANDS = {
     "eval": ".trying:evaluate",
     "repl": ".trying:repl",
     "parse": ".parse:parse",
+    "lsp": ".lsp:lsp",
     "replay": ".replay:replay_saved",
     "list": ".list_models:list_models",
     "tlc": ".compare:tlc",
@@ -58,7 +59,7 @@ SUBCOMMANDS = {
 }
 """For each subcommand, its module (relative to this package) and its name in that module."""
 TASKS = {
-    "Write a specification": "new parse types translate eval repl explore",
+    "Write a specification": "new parse types translate eval repl explore lsp",
     "Check it": "check test sweep replay prove mutate kills list",
     "Test an implementation": "validate coverage scenarios verify linearize",
     "Work with TLC": "tlc export vscode",

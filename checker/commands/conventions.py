@@ -27,7 +27,7 @@ from ..results.outcome import Outcome
 from .ci_options import write_ci_reports
 from .output import OWED, STANDARD_OUTPUT, require_distinct, require_report, write_json
 
-WITHOUT_REPORT = ("repl", "explore", "cluster", "node", "lock", "merge", "scenarios", "watch")
+WITHOUT_REPORT = ("repl", "explore", "cluster", "node", "lock", "merge", "scenarios", "watch", "lsp")
 """The commands without `--json`. They are interactive, keep running, or write lines of JSON."""
 SECTIONS = {
     "The model": "spec config library mapping constant invariant property no-deadlock retranslate cinit",

@@ -146,7 +146,6 @@ def validate(
     found: list[Judgement] = []
     coverage: dict[str, Any] = {}
     failures: dict[int, str] = {}
-    ending: dict[str, object] = {}
     try:
         for judgement in followed(judge, paths) if follow else judgements(judge, paths, workers, summary.announce):
             found.append(replace(judgement, coverage={}))
@@ -159,15 +158,13 @@ def validate(
         failures[interrupts.exit_code_of(interrupt)] = f"interrupted after {len(found)} of {len(paths)} traces"
         summary.finish(coverage)
         raise
-    except BaseException as failure:
-        if isinstance(failure, Exception):
-            ending["error"] = error_object(as_spec_error(failure))
+    except BaseException:
         failures[SpecError.exit_code] = f"failed after {len(found)} of {len(paths)} traces"
         raise
     finally:
         code = exit_code_of([*failures, *(judgement.exit_code for judgement in found)])
         if json_file is not None:
-            write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found], **ending})
+            write_json(json_file, _report(code, found, sys.exception()))
         errors = [Outcome("all traces", "error", "error", reason, (target, 1)) for reason in failures.values()]
         write_ci_reports("validate", [*map(_outcome, found), *errors], junit_file, github)
     if coverage_file is not None:
@@ -175,6 +172,11 @@ def validate(
     if html_file is not None:
         _write_pages(html_file, found)
     ctx.exit(code)
+
+
+def _report(code: int, found: list[Judgement], failure: BaseException | None) -> dict[str, object]:
+    error = {"error": error_object(as_spec_error(failure))} if isinstance(failure, Exception) else {}
+    return {"exit_code": code, "traces": [judgement.data for judgement in found], **error}
 
 
 class EventCount(StatusLine, Progress):

@@ -11,6 +11,7 @@ import os
 import sys
 from _pickle import Pickler, Unpickler  # `pickle` also defines them in Python, which slows down start-up
 from collections.abc import Callable
+from contextvars import ContextVar
 from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
@@ -22,6 +23,8 @@ from . import tree
 
 PARSER = Path(__file__).parent
 T = TypeVar("T")
+RECENT_TREES: ContextVar[dict[str, tuple[str, Any]] | None] = ContextVar("recent_trees", default=None)
+"""The last text and tree of each entry. An editor's texts change too often for the disk, so this replaces it if set."""
 
 
 def module_of(source: Source, name: str) -> tree.Module:
@@ -36,6 +39,11 @@ def cached_tree(source: Source, name: str, parse: Callable[[Source], T], folder:
     """Return `parse(source)` from the cache entry `name` of the file. `folder` has further code of `parse`."""
     if source.path is None:
         return parse(source)
+    if (recent := RECENT_TREES.get()) is not None:
+        entry = f"{source.name}!{name}"
+        if entry not in recent or recent[entry][0] != source.text:
+            recent[entry] = source.text, parse(source)
+        return recent[entry][1]
     key = f"{_version()}{_version(folder) if folder else ''}\n{source.text}".encode(errors="surrogatepass")
     parsed = cache(lambda: parse(source))
     try:

@@ -51,7 +51,7 @@ def test_options_of_one_meaning_have_one_name():
 
 def test_every_command_that_reports_has_json():
     without = {command for command, options in commands() if "--json" not in options}
-    assert without == {"repl", "explore", "cluster", "node", "merge", "scenarios", "client lock", "client watch"}
+    assert without == {"repl", "explore", "cluster", "node", "merge", "scenarios", "lsp", "client lock", "client watch"}
 
 
 def test_help_shows_everything_in_sections():

@@ -1,0 +1,32 @@
+"""`comitia lsp`: runs the language server on the standard streams."""
+
+from __future__ import annotations
+
+import os
+import sys
+from contextlib import redirect_stdout
+from importlib.util import find_spec
+from pathlib import Path
+
+import click
+
+from ...model.diagnostics import InputError
+from .target_options import library_option
+
+
+@click.command(short_help="Run the language server for an editor.")
+@library_option
+def lsp(library: tuple[Path, ...]) -> None:
+    """Serve errors, warnings, definitions, comments and outlines to an editor, which starts this command.
+
+    It speaks the Language Server Protocol on standard input and output.
+    """
+    if find_spec("pygls") is None:
+        raise InputError("the language server needs the extra `lsp`", hint="in a checkout, run `pip install '.[lsp]'`")
+    from ..editor.server import Server
+
+    if sys.stdin.isatty():
+        click.echo("waiting for an editor, which normally starts this command itself; Ctrl-D ends it", err=True)
+    protocol = os.fdopen(os.dup(sys.stdout.fileno()), "wb")  # pygls closes it
+    with redirect_stdout(sys.stderr):
+        Server([folder.absolute() for folder in library]).start_io(sys.stdin.buffer, protocol)

@@ -1,0 +1,141 @@
+"""Finds the errors and warnings of one module or configuration, as `comitia parse` and `comitia check` do."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+from typing import Literal, NamedTuple
+
+from ...model.config import holds_config, read_config
+from ...model.diagnostics import InternalError, SpecError, description
+from ...model.files import read_source
+from ...model.gc_pause import gc_paused
+from ...model.modules.closure import load_closure
+from ...model.modules.library import Library, home_of
+from ...model.pluscal.algorithm import find_algorithm, find_markers
+from ...model.semantics.resolve import resolve
+from ...model.semantics.resolved import ResolvedModule
+from ...model.source import Source, Span
+from ..lint import lint
+from ..targets.catalog import MODELS, SUFFIX, Target
+from ..targets.loading import load_problem
+from .project import is_config, library_of, targets_of
+
+LOCATED = re.compile(r"(?s)(?P<file>.+?):(?P<line>\d+):(?P<column>\d+): (?P<text>.*)")
+RANGED = re.compile(r"(?s)line (?P<line>\d+), col (?P<column>\d+) to line \d+, col \d+ of (?P<file>.+?): (?P<text>`.*)")
+"""The two ways in which a warning begins with its place."""
+WORD = re.compile(r'"(?:[^"\\]|\\.)*"|\w+|\S*')
+
+
+class Finding(NamedTuple):
+    """A diagnostic of the open file. `related` has remarks about other places."""
+
+    severity: Literal["Error", "Warning", "Information"]
+    span: Span
+    text: str
+    related: tuple[tuple[str, Span], ...] = ()
+
+
+def diagnose(path: Path, library: Sequence[Path]) -> list[Finding]:
+    """Return the findings about an open file. Even a failure of Comitia becomes one, so that none goes stale."""
+    source = read_source(path)
+    try:
+        with gc_paused():
+            if path.suffix == SUFFIX:
+                return _of_module(source, path, library_of(path, library))
+            return _of_config(source, path, library) if is_config(path) else []
+    except SpecError as error:
+        return _errors(source, error)
+    except Exception as error:
+        return _errors(source, InternalError(error))
+
+
+def _resolved(path: Path, library: Sequence[Path], *, prefers_algorithm: bool) -> ResolvedModule:
+    """Load a module like `load_module`, but without the orders of strings and variables that only a search needs."""
+    closure = load_closure(path, Library(path, library), prefers_algorithm=prefers_algorithm)
+    module = resolve(closure.root, closure.modules, home_of, closure.bundled_names())
+    module.warnings += closure.warnings
+    return module
+
+
+def _of_module(source: Source, path: Path, library: tuple[Path, ...]) -> list[Finding]:
+    try:
+        module = _resolved(path, library, prefers_algorithm=False)
+        found, is_doubtful = list(_warnings(source, [*module.warnings, *lint(module)])), bool(module.warnings)
+        if holds_config(source):
+            found += _warnings(source, load_problem(Target(path.stem, path, path, library=library)).warnings)
+    except SpecError as error:
+        found, is_doubtful = _errors(source, error), True
+    # While the user edits an algorithm, the file still has its old translation, which hides the new mistakes.
+    if is_doubtful and (header := find_algorithm(source)) and (markers := find_markers(source)):
+        lines = range(source.place(header.start()).line, source.place(markers[0].start()).line)
+        try:
+            more = list(_warnings(source, lint(_resolved(path, library, prefers_algorithm=True))))
+        except SpecError as error:
+            more = _errors(source, error)
+        more = [one for one in more if one.span.line in lines]
+        errors = {(one.span.line, one.span.column) for one in more if one.severity == "Error"}
+        found = [*(one for one in found if (one.span.line, one.span.column) not in errors), *more]
+    return list({(one.span.line, one.span.column, one.text): one for one in found}.values())
+
+
+def _of_config(source: Source, path: Path, library: Sequence[Path]) -> list[Finding]:
+    config = read_config(source)
+    failures: list[list[Finding]] = []
+    for target in targets_of(path, library):
+        try:
+            return list(_warnings(source, load_problem(target).warnings))
+        except SpecError as error:
+            found = _errors(source, error)
+        if target.module.stem != path.stem:
+            found = [one._replace(text=f"{one.text}\nnote: the module is {target.module.name}") for one in found]
+        failures.append(found)
+    if failures:
+        return failures[0]
+    text = f"only the syntax is checked, since no module of this folder fits; name the module in a {MODELS}"
+    return [Finding("Information", _word(source, 1, 1), text), *_warnings(source, config.warnings)]
+
+
+def _is_in(source: Source, name: str) -> bool:
+    return os.path.realpath(name) == os.path.realpath(source.name)
+
+
+def _word(source: Source, line: int, column: int) -> Span:
+    word = WORD.match(source.line(line), column - 1)
+    return Span(source, line, column, line, max(column, word.end() if word else column))
+
+
+def _errors(source: Source, first: SpecError) -> list[Finding]:
+    found: list[Finding] = []
+    for error in (first, *first.others):
+        span, text = error.span, description(error)
+        related = [(note, place) for note, place in error.notes if place and place.source.path]
+        if span and span.source.path and not _is_in(source, span.source.name):
+            text = f"{span.source.path.name}:{span.line}:{span.column}: {text}"
+            related.insert(0, (error.message, span))
+            span = _mention(source, span.source.path.stem)
+        elif span is None or span.source.path is None:
+            span = _word(source, 1, 1)
+        found.append(Finding("Error", span, text, tuple(related)))
+    return found
+
+
+def _mention(source: Source, module: str) -> Span:
+    """Return the place at which to show an error of another module: where the file names it, or else its EXTENDS."""
+    lists = r"(?m)^[^\\(\n]*\b(?:EXTENDS|INSTANCE)\s+(?:\w+\s*,\s*)*?"
+    match = re.search(rf"{lists}(?={re.escape(module)}\b)", source.text) or re.search(
+        r"(?m)^\s*(?=EXTENDS)", source.text
+    )
+    start = source.place(match.end() if match else 0)
+    return _word(source, start.line, start.column)
+
+
+def _warnings(source: Source, texts: Iterable[str]) -> Iterator[Finding]:
+    """Yield the warnings that lie in the open file, or in none. Those of another file appear when that one is open."""
+    for text in texts:
+        if (match := RANGED.match(text) or LOCATED.match(text)) is None:
+            yield Finding("Warning", _word(source, 1, 1), text)
+        elif _is_in(source, match["file"]):
+            yield Finding("Warning", _word(source, int(match["line"]), int(match["column"])), match["text"])

@@ -1,0 +1,231 @@
+"""Speaks the Language Server Protocol: keeps the open texts, schedules diagnoses, and converts positions.
+
+Diagnoses run one at a time in a thread, so that requests are answered meanwhile. Each notes the files that it has
+looked for, and a change of one of them repeats it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from functools import partial
+from itertools import accumulate
+from pathlib import Path
+from typing import Any
+
+from lsprotocol import types as lsp
+from pygls.lsp.server import LanguageServer
+from pygls.uris import to_fs_path
+
+from ... import __version__  # pyright: ignore[reportMissingImports]
+from ...model.diagnostics import InputError, quantity
+from ...model.files import UNSAVED
+from ...model.semantics.operators import Operator
+from ...model.source import Source, Span
+from ...model.syntax.tree_cache import RECENT_TREES
+from ..targets.catalog import SUFFIX
+from .declarations import ROUTINES, Declaration, File
+from .diagnosis import Finding, diagnose
+from .navigation import Navigator, Place, comment, excerpt, open_file, token_at
+from .project import CONFIG_SUFFIX, is_config, library_of, targets_of
+
+PAUSE_SECONDS = 0.05
+"""A diagnosis starts this long after an edit, so that a burst of edits causes only one."""
+KINDS = {
+    **dict.fromkeys(ROUTINES, lsp.SymbolKind.Method),
+    **dict.fromkeys(("theorem", "assumption"), lsp.SymbolKind.Boolean),
+    "constant": lsp.SymbolKind.Constant,
+    "variable": lsp.SymbolKind.Variable,
+    "definition": lsp.SymbolKind.Function,
+    "instance": lsp.SymbolKind.Module,
+    "label": lsp.SymbolKind.Event,
+}
+
+
+class Server(LanguageServer):
+    def __init__(self, library: Sequence[Path]) -> None:
+        # Whole texts, because pygls applies partial changes by lines that also end at a form feed.
+        super().__init__("comitia", __version__, text_document_sync_kind=lsp.TextDocumentSyncKind.Full)
+        self._library, self._trees = library, dict[str, Any]()
+        self._needs: dict[str, set[str]] = {}
+        """For each open document, the real paths that its last diagnosis looked for."""
+        self._stale: dict[str, None] = {}
+        """The documents that await a diagnosis. The last is the most urgent."""
+        self._worker: asyncio.Task[None] | None = None
+        for name, handler in {
+            lsp.TEXT_DOCUMENT_DID_OPEN: self._changed,
+            lsp.TEXT_DOCUMENT_DID_CHANGE: self._changed,
+            lsp.TEXT_DOCUMENT_DID_SAVE: self._saved,
+            lsp.TEXT_DOCUMENT_DID_CLOSE: self._closed,
+            lsp.TEXT_DOCUMENT_DEFINITION: self._definition,
+            lsp.TEXT_DOCUMENT_HOVER: self._hover,
+            lsp.TEXT_DOCUMENT_DOCUMENT_SYMBOL: self._outline,
+        }.items():
+            self.feature(name)(partial(handler))  # pygls sets attributes on a handler, which a method refuses
+
+    # --- texts and positions ------------------------------------------------------------------------------------------
+
+    @contextmanager
+    def _reading(self, needs: set[str] | None = None) -> Iterator[None]:
+        """Read the open texts, as they are now, instead of their files. Add each path that is asked for to `needs`."""
+        documents = self.workspace.text_documents.values()
+        texts = {os.path.realpath(path): one.source for one in documents if (path := _path(one.uri))}
+
+        def unsaved(path: Path) -> str | None:
+            real = os.path.realpath(path)
+            if needs is not None:
+                needs.add(real)
+            text = texts.get(real)
+            return text and re.sub("^\ufeff", " ", text)  # a blank keeps the columns of a byte-order mark
+
+        reading, caching = UNSAVED.set(unsaved), RECENT_TREES.set(self._trees)
+        try:
+            yield
+        finally:
+            UNSAVED.reset(reading)
+            RECENT_TREES.reset(caching)
+
+    def _position(self, source: Source, line: int, column: int) -> lsp.Position:
+        """Convert a line and a column, which count from 0, to the units of the editor."""
+        return lsp.Position(line, self.workspace.position_codec.client_num_units(source.line(line + 1)[:column]))
+
+    def _range(self, span: Span) -> lsp.Range:
+        start, end = (span.line - 1, span.column - 1), (span.end_line - 1, span.end_column)
+        return lsp.Range(self._position(span.source, *start), self._position(span.source, *end))
+
+    def _tokens_range(self, file: File, first: int, last: int) -> lsp.Range:
+        start, end = file.source.place(file.tokens[first].start), file.source.place(file.tokens[last].end - 1)
+        return self._range(start.to(end))
+
+    def _offset(self, source: Source, position: lsp.Position) -> int:
+        widths = map(self.workspace.position_codec.client_num_units, source.line(position.line + 1))
+        start = sum(len(line) + 1 for line in source.lines[: position.line])
+        return start + bisect_right(list(accumulate(widths)), position.character)
+
+    def _uri(self, source: Source) -> str:
+        """Name a file as the editor does if it is open, which may be through a link."""
+        real = os.path.realpath(source.name)
+        opened = (one.uri for one in self.workspace.text_documents.values() if os.path.realpath(one.path) == real)
+        return next(opened, Path(os.path.abspath(source.name)).as_uri())
+
+    # --- diagnostics --------------------------------------------------------------------------------------------------
+
+    def _changed(self, params: Any) -> None:
+        uri = params.text_document.uri
+        if path := _path(uri):
+            self._schedule([*(one for one, needs in self._needs.items() if os.path.realpath(path) in needs), uri])
+
+    def _saved(self, params: lsp.DidSaveTextDocumentParams) -> None:
+        """Diagnose all documents, since files that are not open may have changed too."""
+        self._schedule([*self._needs, params.text_document.uri])
+
+    def _closed(self, params: lsp.DidCloseTextDocumentParams) -> None:
+        self._needs.pop(params.text_document.uri, None)
+        self.text_document_publish_diagnostics(lsp.PublishDiagnosticsParams(params.text_document.uri, []))
+        self._changed(params)
+
+    def _schedule(self, uris: list[str]) -> None:
+        for uri in uris:
+            self._stale.pop(uri, None)
+            self._stale[uri] = None
+        if self._worker is None or self._worker.done():
+            self._worker = asyncio.create_task(self._diagnose_stale())
+
+    def _version(self, uri: str) -> int | None:
+        return self.workspace.get_text_document(uri).version
+
+    async def _diagnose_stale(self) -> None:
+        while self._stale:
+            await asyncio.sleep(PAUSE_SECONDS)
+            uri, _ = self._stale.popitem()
+            if (version := self._version(uri)) is None or (path := _path(uri)) is None:
+                continue
+            # Until the diagnosis ends, the files that it will need are not known, so its texts are compared afterwards.
+            needs, before = set[str](), self._texts()
+            with self._reading(needs):
+                findings = await asyncio.to_thread(diagnose, path, self._library)
+            if self._version(uri) is not None:
+                self._needs[uri] = needs
+            if any(real in needs for real, _ in before ^ self._texts()):
+                self._stale.setdefault(uri)
+            if self._version(uri) == version:
+                diagnostics = list(map(self._diagnostic, findings))
+                self.text_document_publish_diagnostics(lsp.PublishDiagnosticsParams(uri, diagnostics, version))
+
+    def _texts(self) -> set[tuple[str, str]]:
+        return {(os.path.realpath(one.path), one.source) for one in self.workspace.text_documents.values()}
+
+    def _diagnostic(self, finding: Finding) -> lsp.Diagnostic:
+        related = [
+            lsp.DiagnosticRelatedInformation(lsp.Location(self._uri(span.source), self._range(span)), text)
+            for text, span in finding.related
+        ]
+        where, severity = self._range(finding.span), lsp.DiagnosticSeverity[finding.severity]
+        return lsp.Diagnostic(where, finding.text, severity, source="comitia", related_information=related or None)
+
+    # --- navigation ---------------------------------------------------------------------------------------------------
+
+    def _find(self, params: lsp.HoverParams | lsp.DefinitionParams) -> Place | Operator | None:
+        """Return what the name at the cursor refers to. A file that cannot be read has a diagnostic that says so."""
+        with self._reading(), suppress(InputError):
+            if (path := _path(params.text_document.uri)) is None:
+                return None
+            file = open_file(path)
+            if (index := token_at(file, self._offset(file.source, params.position))) is None:
+                return None
+            if path.suffix == SUFFIX:
+                return Navigator(path, library_of(path, self._library)).find(file, index)
+            for target in targets_of(path, self._library) if is_config(path) else ():
+                return Navigator(target.module, target.library).find(file, index)
+        return None
+
+    def _definition(self, params: lsp.DefinitionParams) -> lsp.Location | None:
+        if not isinstance(place := self._find(params), Place):
+            return None
+        return lsp.Location(self._uri(place.file.source), self._tokens_range(place.file, place.name, place.name))
+
+    def _hover(self, params: lsp.HoverParams) -> lsp.Hover | None:
+        if (found := self._find(params)) is None:
+            return None
+        if isinstance(found, Operator):
+            kind = f"an operator with {quantity(found.arity, 'argument')}" if found.arity else "a value"
+            blocks = [("tla", found.name), ("text", f"{kind} of the built-in module {found.module}")]
+        else:
+            blocks = [("tla", excerpt(found)), ("text", comment(found))]
+        # Comments are fenced too: TLA+ in them is full of characters that Markdown would take for its own.
+        fence = "`" * max([3, *(len(run) + 1 for _, text in blocks for run in re.findall("`+", text))])
+        text = "\n".join(f"{fence}{language}\n{text}\n{fence}" for language, text in blocks if text)
+        return lsp.Hover(lsp.MarkupContent(lsp.MarkupKind.Markdown, text))
+
+    def _outline(self, params: lsp.DocumentSymbolParams) -> list[lsp.DocumentSymbol]:
+        if (path := _path(params.text_document.uri)) is None or path.suffix != SUFFIX:
+            return []
+        with self._reading():
+            file = open_file(path)
+        children: defaultdict[Declaration | None, list[lsp.DocumentSymbol]] = defaultdict(list)
+        groups = [group for module in file.modules for group in module.names.values()]
+        # A translation repeats the names of its algorithm, which comes first.
+        shown = [
+            one
+            for group in groups
+            for one in group
+            if not one.unit and (one.routine or one is group[0] or group[0].unit)
+        ]
+        for one in sorted(shown, key=lambda one: one.index):
+            name, inner = file.tokens[one.index].value, children[one] if one.kind in ROUTINES else None
+            whole, own = self._tokens_range(file, one.first, one.last), self._tokens_range(file, one.index, one.index)
+            children[one.routine].append(
+                lsp.DocumentSymbol(name, KINDS[one.kind], whole, own, one.kind, children=inner)
+            )
+        return children[None]
+
+
+def _path(uri: str) -> Path | None:
+    """Return the path of a document, or None if it is no module or configuration in a folder."""
+    path = Path(to_fs_path(uri) or "")
+    return path if path.suffix in (SUFFIX, CONFIG_SUFFIX) else None
