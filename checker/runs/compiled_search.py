@@ -192,7 +192,8 @@ class CompiledSearch(CompiledAttempt):
                     queries = self._behaviours_copied(search, child)
                 violations += temporal.check_at_end(queries)
                 self._add_hits(child.hits())
-                search.stats.usage = Usage(child.peak_bytes() + resident_bytes(), answer.disk_bytes)
+                peak = child.peak_usage()
+                search.stats.usage = Usage(peak.memory_bytes + resident_bytes(), peak.disk_bytes)
             if self._workers > 1 and search.stats.usage is not None:
                 search.stats.usage = replace(search.stats.usage, serial_share=meter.serial_share())
             graph = self._copy_graph(search, child) if child and run.needs_all_states else None

@@ -14,7 +14,16 @@ from ...model.diagnostics import InputError, UnsupportedModelError
 from ...model.structs import replace
 from ..compiled.driver import process
 from ..compiled.driver.answer import Answer
-from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, budget_of, resident_bytes
+from ..compiled.driver.budget import (
+    ARRAY_SHARE,
+    EARLY_QUEUE_BYTES,
+    MARGIN_BYTES,
+    QUEUE_SHARE,
+    SPILL_SHARE,
+    budget_of,
+    is_in_memory,
+    resident_bytes,
+)
 from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.interface import Interface
 from ..compiled.mode import Feature
@@ -28,8 +37,7 @@ if TYPE_CHECKING:
     from ..compiled.external.search import ExternalSearch, Job, Saved
     from .compilation import Built
 
-GRAPH_CHECK_FACTOR = 1.5
-"""The memory for checking temporal properties on a state graph, relative to that for building it."""
+SPILL_HINT = "choose a folder on a disk with `--spill DIR`"
 BLOCK_STATES = 256
 """The number of states that are serialised together, and share their values. A worker takes a block at a time."""
 
@@ -59,6 +67,14 @@ class Spilling:
             if self._resumes and not self._resumes_on_disk:
                 hint = "resume it without --distributed until it has moved to disk"
                 raise InputError("--distributed cannot resume a search in memory", hint=hint)
+        self._is_folder_in_memory = is_in_memory(self._budget.folder)
+        if self._is_folder_in_memory:  # its files would take the memory that the search has run out of
+            reason = f"the folder for its files, {self._budget.folder}, is in memory too"
+            self._obstacle = reason if self._obstacle is None or run.records_graph else self._obstacle
+            if self.starts_on_disk:
+                run.warnings.append(f"the search may exceed --memory, since {reason}; {SPILL_HINT}")
+            elif run.options.queue_megabytes is not None:
+                run.warnings.append(f"--queue-megabytes has no effect, since {reason}; {SPILL_HINT}")
         self._is_on_disk = False
         self.not_saved: list[str] = []
         """For each checkpoint of the search on disk: why it could not be written, or "" if it was."""
@@ -66,9 +82,17 @@ class Spilling:
     def memory(self) -> process.MemoryArguments:
         """Return the limits of the search in memory."""
         free, megabytes = self._budget.free_bytes(), self._run.options.queue_megabytes
+        if self._is_folder_in_memory:
+            return process.MemoryArguments(limit=free)
         queue = free // QUEUE_SHARE if megabytes is None else int(megabytes * 1e6)
-        spill_at = max(1, int(free * SPILL_SHARE)) if self._obstacle is None else 0
-        return process.MemoryArguments(queue, free, spill_at, self._budget.folder)
+        return process.MemoryArguments(
+            queue,
+            free,
+            max(1, int(free * SPILL_SHARE)) if self._obstacle is None else 0,
+            self._budget.folder,
+            early_queue=EARLY_QUEUE_BYTES if megabytes is None else queue,
+            arrays_at=int(free * SPILL_SHARE * ARRAY_SHARE),
+        )
 
     @property
     def is_restartable(self) -> bool:
@@ -85,7 +109,9 @@ class Spilling:
                 raise
             reason = self._obstacle or "its checkpoint must be loaded into memory"
             message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
-            raise process.OverBudget(message, hint=_demand(*error.extent, self._run.records_graph)) from error
+            raise process.OverBudget(
+                message, hint=SPILL_HINT if self._is_folder_in_memory else _demand(*error.extent)
+            ) from error
 
     def spare_bytes(self, child: process.SearchProcess) -> int:
         """Return the memory that neither this process nor its child has used."""
@@ -187,11 +213,11 @@ class Spilling:
         return folder if search.not_saved[-1:] == [""] else None
 
 
-def _demand(needed: int, distinct: int, expanded: int, records_graph: bool) -> str:
+def _demand(needed: int, distinct: int, expanded: int) -> str:
     """Estimate the memory for a search from the bytes that its process needed when it was stopped."""
     if not expanded:
         return "`--memory SIZE` sets the limit"
-    for_each = needed * (GRAPH_CHECK_FACTOR if records_graph else 1) / min(distinct, expanded)
+    for_each = needed / min(distinct, expanded)
     megabytes = int(for_each * distinct + resident_bytes() + MARGIN_BYTES) >> 20
     if expanded >= distinct:
         return f"its {distinct:,} states need about `--memory {megabytes}M`"

@@ -170,21 +170,19 @@ class RecordedSearch(Struct, frozen=False):
 
     def _among(self, candidate: Candidate) -> ReplayedBehaviours:
         """Return the subgraph that has a violating behaviour's states, and a shortest path from Init to each."""
-        recorded, parents = self.recorded, self.recorded.parents()
-        chosen: set[int] = set()
-        for state in candidate.states:
-            while state >= 0 and state not in chosen:
-                chosen.add(state)
-                state = int(parents[state])
-        numbers = np.array(sorted(chosen), np.int64)
+        recorded, asked = self.recorded, np.array(candidate.states, WORD)
+        paths = np.frombuffer(recorded.process.fetch("ancestors", 0, len(asked), asked.tobytes()), WORD).astype(
+            np.int64
+        )
+        state_count, numbers, parents = paths[0], paths[1::2], paths[2::2]
         answer = recorded.process.fetch("between", 0, len(numbers), numbers.astype(WORD).tobytes())
         steps, sources, ends, labels = np.frombuffer(answer, WORD).astype(np.int64).reshape(-1, 4).T
         # In the subgraph, a state's number is its index in `numbers`.
         origins, targets = np.searchsorted(numbers, sources), np.searchsorted(numbers, ends)
-        before = np.where(parents[numbers] < 0, -1, np.searchsorted(numbers, parents[numbers]))
+        before = np.where(parents == NO_STATE, -1, np.searchsorted(numbers, parents))
         has_images = bool(recorded.numbers("has_images")[0])
         # The child numbers the computed successor ("image") of each step behind all states.
-        reached = np.concatenate([numbers, steps + len(parents)]) if has_images else numbers
+        reached = np.concatenate([numbers, steps + state_count]) if has_images else numbers
         graph = behaviour_graph(before, origins, targets, self._named(labels), has_images=has_images)
         return ReplayedBehaviours(recorded.program, recorded.states(reached), *graph, candidate=candidate)
 

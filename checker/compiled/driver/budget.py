@@ -19,11 +19,19 @@ SPILL_SHARE = 0.85
 """A search moves to disk when it needs this share of its limit."""
 QUEUE_SHARE = 4
 """By default, the queue of a search in memory may use 1 / QUEUE_SHARE of the limit."""
+EARLY_QUEUE_BYTES = 16 << 20
+"""By default, the queue already spills beyond this size, if the folder lets it. A short check stays below it."""
+ARRAY_SHARE = 0.6
+"""The links and the state graph move to files at this share of the memory at which a search moves to disk.
+
+That is about half of the limit. The rest is for the hash tables, which can double within one level.
+"""
 MARGIN_BYTES = 16 << 20
 """Allows for the modules that this process has yet to import, and for the allocations between two measurements."""
 LEAST_FREE_BYTES = 16 << 20
 LARGE_TEMPORARY = "/var/tmp"
 """The default folder. Unlike /tmp, it is seldom held in memory."""
+MEMORY_FILE_SYSTEMS = (b"tmpfs", b"ramfs", b"devtmpfs")
 COMPANION_BYTES: ContextVar[int] = ContextVar("companions", default=0)
 """The memory of other processes that share the budget. It counts as that of this process."""
 
@@ -61,8 +69,25 @@ def budget_of(memory_bytes: int | None, folder: Path | None, neighbours: int = 1
     if memory_bytes is None:
         machine = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
         memory_bytes = int(min([machine, *group_limits()]) * DEFAULT_SHARE / neighbours)
-    default = os.environ.get("TMPDIR") or (LARGE_TEMPORARY if os.access(LARGE_TEMPORARY, os.W_OK) else "/tmp")
-    return Budget(memory_bytes, folder or Path(default))
+    return Budget(memory_bytes, folder or _default_folder())
+
+
+def _default_folder() -> Path:
+    """Return $TMPDIR, /var/tmp or /tmp: the first that is not in memory, if there is one."""
+    usual = [folder for folder in (LARGE_TEMPORARY, "/tmp") if os.access(folder, os.W_OK)]
+    folders = [Path(folder) for folder in (os.environ.get("TMPDIR"), *usual) if folder] or [Path("/tmp")]
+    return next((folder for folder in folders if not is_in_memory(folder)), folders[0])
+
+
+def is_in_memory(folder: Path) -> bool:
+    """Return True if the files in a folder take memory instead of disk space. Only Linux tells."""
+    try:
+        device, mounts = folder.stat().st_dev, Path("/proc/self/mountinfo").read_bytes().splitlines()
+    except OSError:
+        return False
+    number = b"%d:%d" % (os.major(device), os.minor(device))
+    kinds = (line.partition(b" - ")[2].split()[0] for line in mounts if line.split()[2] == number)
+    return next(kinds, None) in MEMORY_FILE_SYSTEMS
 
 
 def group_limits(root: Path = Path("/")) -> Iterator[int]:

@@ -122,12 +122,14 @@ class CheckpointArguments(Struct, eq=True):
 
 
 class MemoryArguments(Struct, eq=True):
-    """The child's limits in bytes: for its queue, for the process, and for moving to disk; see `search/budget.hpp`."""
+    """The child's limits in bytes, and the folder for its files; see `search/budget.hpp` and `search/frontier.hpp`."""
 
     queue: int = WORD
     limit: int = 0
     spill_at: int = 0
     folder: Path | None = None
+    early_queue: int = WORD
+    arrays_at: int = WORD
 
 
 class SearchProcess:
@@ -186,6 +188,8 @@ class SearchProcess:
             "depth_first": is_depth_first,
             "fingerprint": fingerprint,
             "queue_bytes": memory.queue,
+            "early_queue_bytes": memory.early_queue,
+            "array_bytes": memory.arrays_at,
             "memory_bytes": memory.limit,
             "spill_bytes": memory.spill_at,
             "checkpoint": saving.folder if saving else "",
@@ -339,9 +343,9 @@ class SearchProcess:
         """Return the coverage counters. They include the evaluations that were made to answer graph queries."""
         return array("Q", self.fetch("hits"))
 
-    def peak_bytes(self) -> int:
-        """Return the most memory that the child has used, including that for graph queries."""
-        return array("Q", self.fetch("memory"))[0]
+    def peak_usage(self) -> Usage:
+        """Return the most memory and disk space that the child has used, including those for graph queries."""
+        return Usage(*array("Q", self.fetch("usage")))
 
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
         """Return the exception for a child that ended without a verdict. `last` is the last line that it printed."""
@@ -364,6 +368,8 @@ class SearchProcess:
         if last.get("fault") == "disk":
             is_saved = self.saving is not None and self.not_saved[-1:] == [""]
             return disk_failure(last["what"], self.saving.folder if self.saving and is_saved else None)
+        if status == exit_codes.DISK_FULL:  # see `exit_on_bus_error` in `search/large_array.cpp`
+            return disk_failure("one of its files cannot be read or written; the disk may be full", None)
         # A program for another processor dies of SIGILL, or before its first line. SIGKILL suggests a lack of memory.
         if status == -signal.SIGILL or (not self.has_printed and status != -signal.SIGKILL):
             return NotStarted(f"the compiled program does not run here: {describe_exit(status)}", hint=HINT)

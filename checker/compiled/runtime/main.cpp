@@ -76,6 +76,7 @@
 #include "search/budget.hpp"
 #include "search/checkpoint.hpp"
 #include "search/depth_first.hpp"
+#include "search/files.hpp"
 #include "search/fingerprints.hpp"
 #include "search/graph.hpp"
 #include "search/host_callbacks.hpp"
@@ -249,7 +250,7 @@ static void write_result(Text& text, const Result& result) {
     add_number_field(text, "table_bytes", table_bytes());
     add_number_field(text, "least_distance", least_distance(options.workers));
     add_number_field(text, "memory_bytes", peak_memory());
-    add_number_field(text, "disk_bytes", peak_queue_on_disk());
+    add_number_field(text, "disk_bytes", peak_disk_bytes());
     write_actions(text);
     write_hits(text);
     text.add(",\"violations\":[");
@@ -277,7 +278,7 @@ static void print_progress() {
                 (unsigned long long)found_states,
                 (unsigned long long)__atomic_load_n(&progress_base.level, __ATOMIC_RELAXED),
                 (unsigned long long)(found_states > expanded ? found_states - expanded : 0),
-                (unsigned long long)peak_memory(), (unsigned long long)peak_queue_on_disk());
+                (unsigned long long)peak_memory(), (unsigned long long)peak_disk_bytes());
     if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
@@ -344,7 +345,10 @@ static void* first_worker(void*) {
     std::fflush(stdout);
     stop_holding_output();
     // The process outlives its result if Python still needs its graph, or its states for the search on disk.
-    if (is_recorded) serve_graph(options.workers);
+    if (is_recorded) {
+        end_recording();
+        serve_graph(options.workers);
+    }
     if (moves_to_disk) run_or_exit(serve_search);
     return nullptr;
 }
@@ -381,8 +385,9 @@ static int search_main() {
         if (*text_argument("resume") != 0 && !read_renumbering()) return 2;
         start_checkpoints(folder, number_argument("interval_milliseconds"), line, text_argument("resume"));
     }
+    allow_files(number_argument("array_bytes"));
     start_budget(number_argument("memory_bytes"), number_argument("spill_bytes"));
-    limit_queue(number_argument("queue_bytes"));
+    limit_queue(number_argument("early_queue_bytes"), number_argument("queue_bytes"));
     options.max_states = number_argument("max_states");
     options.max_depth = number_argument("max_depth");
     options.pause_at = number_argument("pause_at");
@@ -402,7 +407,8 @@ int main(int, char** command) {
     // checkpoint first. If the parent is killed, this process ends at its next report of progress.
     std::signal(SIGTERM, SIG_IGN);
     std::signal(SIGHUP, SIG_IGN);
-    std::signal(SIGINT, SIG_IGN);  // `start_checkpoints` replaces this, so that the parent can ask for a checkpoint
+    std::signal(SIGINT, SIG_IGN);   // `start_checkpoints` replaces this, so that the parent can ask for a checkpoint
+    std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a write error, like a full disk
     arguments = command + 1;
     const std::string mode = text_argument("mode");
     options.workers = u32(number_argument("workers"));

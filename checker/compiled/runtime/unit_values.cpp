@@ -7,6 +7,7 @@
 #include "values/lazy.cpp"
 #include "values/subsets.cpp"
 #include "values/choices.cpp"
+#include "values/outgrown.cpp"
 #include "values/interning.cpp"
 #include "values/layouts.cpp"
 #include "values/memo.cpp"

@@ -20,6 +20,18 @@ bool is_saved;
 std::atomic<bool> interrupted;
 """
 
+# The code of large arrays. They move to files when they would have more than `array_limit` bytes.
+LARGE_ARRAYS = """
+#include "search/files.cpp"
+#include "search/large_array.cpp"
+
+static u64 array_limit = ~u64(0);
+bool is_memory_short(u64 more) { return more > array_limit; }
+bool are_files_allowed() { return true; }
+void return_free_memory() {}
+void exit_with_fault(const Fault&) { std::abort(); }
+"""
+
 
 def output_of(source: str, folder: Path) -> list[str]:
     """Compile and run a program that includes runtime sources, and return the words that it prints."""

@@ -31,7 +31,9 @@ Late == ~(log = <<7, 1>> /\\ x = 3)
 # position in breadth-first order).
 QUEUE = (
     """
+#include "search/files.cpp"
 #include "search/frontier.cpp"
+#include "values/memory.cpp"
 
 #include <cstdio>
 #include <thread>
@@ -65,7 +67,7 @@ static void take(u64 position, const Origin&) {
 }
 
 int main() {
-    start_frontier(2, false);
+    start_frontier(2);
     log_states(0, 10, 12);
     log_states(1, 20, 21);
     worker_index = 0;
@@ -99,7 +101,7 @@ def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
 # the middle of one of those batches. The program prints the queue's error message, if any.
 OUT_OF_ORDER = """
 int main() {
-    start_frontier(2, false);
+    start_frontier(2);
     log_states(0, 10, 12);
     log_states(1, OTHER, OTHER + 1);
     log_states(0, 30, 33);
@@ -145,7 +147,7 @@ def test_a_file_that_cannot_be_made_is_an_error(tmp_path: Path, workers: int, mo
 def test_a_full_disk_is_an_error(tmp_path: Path, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Simulate a full disk with a file size limit, which needs no privileges."""
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n", MODULE)
-    limit_searches(monkeypatch, tmp_path, "-f 1")
+    limit_searches(monkeypatch, tmp_path, "-f 0")
     _assert_disk_error(CompiledEngine(workers).check(posed, Limits(), None, Options(queue_megabytes=0)), "too large")
 
 

@@ -13,13 +13,13 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 
 from ..interpreted.models import behaviour, problem
-from .pieces import output_of
+from .pieces import LARGE_ARRAYS, output_of
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
 # A C++ program that tests the compression of stored states, which works on blocks of states. In word n of a state, 8 *
 # n bits vary from state to state, and each block has those bits at a different position. The states are added in
-# batches, some of which end inside a block.
+# batches, some of which end inside a block. Half way, memory becomes short.
 COMPRESSED = """
 #include "search/compressed.hpp"
 
@@ -40,9 +40,10 @@ static V word_of_state(u64 number, u32 word) {
 int main() {
     CompressedStates states;
     u64 compared = 0, wrong = 0;
-    for (u64 more : {0, 1, 510, 1, 0, 512, 3, 20000, 7}) {
+    for (u64 more : {0, 1, 510, 1, 0, 512, 3, 20000, 7, 3000}) {
         u64 first = states.size();
         V state[WORDS];
+        array_limit = first > 1000 ? 0 : ~u64(0);
         states.grow(more);
         states.fill([&](u64 index) {
             for (u32 word = 0; word < WORDS; word++) state[word] = word_of_state(first + index, word);
@@ -58,7 +59,7 @@ int main() {
 
 
 def test_compressed_states_are_read_as_they_were_written(tmp_path):
-    assert output_of(COMPRESSED, tmp_path) == ["45648", "0"]
+    assert output_of(LARGE_ARRAYS + COMPRESSED, tmp_path) == ["69682", "0"]
 
 
 # A model whose breadth-first levels are large enough to occupy several workers. Its steps include duplicates,

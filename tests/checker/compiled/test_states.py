@@ -19,6 +19,7 @@ static __thread unsigned turn;
 #define GIVE_WAY \\
     if (++turn % 4 == 0) sched_yield()
 #include "search/states.cpp"
+#include "values/outgrown.cpp"
 
 #include <cstdio>
 #include <thread>
@@ -40,7 +41,7 @@ void* zeroed(u64 bytes) {
 // Definitions that only the linker needs.
 bool are_extra_words_values() { return false; }
 void canonicalise_extra_words(u64*) {}
-void start_frontier(u32, bool) {}
+void start_frontier(u32) {}
 void log_state(const Origin&, const V*) {}
 void run_on(u32, void (*)(u32)) {}
 void Saver::put(u64) {}
@@ -77,6 +78,7 @@ static void add_all(u64 worker) {
     worker_index = u32(worker);
     for (u64 i = 0; i < STATES; i++) {
         u64 state = (i * (worker + 1)) % STATES;
+        TableUser user;
         Novelty novelty = add(state, rank_by(worker, state));
         __atomic_fetch_add(&counts[int(novelty)], 1, __ATOMIC_RELAXED);
         ids[worker][state] = origin.id;
@@ -96,7 +98,7 @@ int main() {
     std::thread workers[WORKERS];
     for (u64 i = 0; i < WORKERS; i++) workers[i] = std::thread(add_all, i);
     for (std::thread& worker : workers) worker.join();
-    u64 wrong = 0, larger = 0;
+    u64 wrong = 0;
     for (u64 state = 0; state < STATES; state++) wrong += !is_at_least_rank(state);
     wrong += counts[int(Novelty::NEW)] != STATES || counts[int(Novelty::EARLIER)] != superseded_ranks;
     std::vector<u64> found;
@@ -105,8 +107,7 @@ int main() {
     for (const auto& of_worker : ids) wrong += !std::equal(of_worker, of_worker + STATES, ids[0]);
     std::sort(ids[0], ids[0] + STATES);
     wrong += ids[0][0] <= RESERVED_ID || std::adjacent_find(ids[0], ids[0] + STATES) != ids[0] + STATES;
-    for (LevelTable* table = level_tables[0]; table->smaller != nullptr; table = table->smaller) larger++;
-    std::printf("%d %d %d", int(level_size()), int(wrong), larger > 3);
+    std::printf("%d %d %d", int(level_size()), int(wrong), retirements > 3 * part_count());
 }
 """
 

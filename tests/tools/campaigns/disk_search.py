@@ -1,4 +1,8 @@
-"""Compares searches on disk with searches in memory, on bundled models and generated specs; see CONTRIBUTING.md."""
+"""Compares searches on disk with searches in memory, on bundled models and generated specs; see CONTRIBUTING.md.
+
+A model is first checked with its queue, links and state graph forced into files. Then it is searched on disk, without
+its temporal properties.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from copy import copy
 from fnmatch import fnmatch
 from functools import partial
@@ -51,6 +55,11 @@ def on_disk(slice_states: int) -> Iterator[None]:
         mock.patch.multiple(seen, PAGE_KEYS=slice_states // 4 + 1, WINDOW_PAGES=3),
     ):
         yield
+
+
+def in_files() -> AbstractContextManager[object]:
+    """Keep searches in memory, but move their queues and all their large arrays to files at once."""
+    return mock.patch.multiple(spilling, ARRAY_SHARE=0, EARLY_QUEUE_BYTES=0)
 
 
 def facts(result: CheckResult) -> object:
@@ -115,6 +124,17 @@ def compare(problem: Problem, max_states: int, options: Options, random: Random)
     return outcomes[-1]
 
 
+def is_same_in_files(problem: Problem, max_states: int, options: Options, random: Random) -> bool:
+    """Check a model with and without files, and compare the results."""
+    expected = CompiledEngine(1).check(problem, Limits(max_states), None, options)
+    with in_files():
+        found = CompiledEngine(random.randint(1, 3)).check(problem, Limits(max_states), None, options)
+    assert found.error or not found.stats.distinct or found.stats.usage.disk_bytes
+    if facts(found) != facts(expected):
+        print(f"{options}\nin memory: {facts(expected)}\nin files:  {facts(found)}", file=sys.stderr)
+    return facts(found) == facts(expected)
+
+
 def run_case(case: str, max_states: int) -> str:
     """Compare the searches of a bundled model, or of the spec that is generated from a number."""
     random, options = Random(case), Options()
@@ -133,6 +153,8 @@ def run_case(case: str, max_states: int) -> str:
             os.environ[FLAGS_VARIABLE] = "-O0"
         if problem.view is not None:
             options = Options(keep_going=options.keep_going)
+        if not is_same_in_files(problem, max_states, options, Random(case)):
+            return "different"
         problem.temporal_properties = []  # they would keep the search in memory
         return compare(problem, max_states, options, random)
 

@@ -18,13 +18,13 @@ static void find_components(EdgeFacts& facts) {
         u64 edge;
         u32 state, order;
     };
-    facts.components.assign(state_count, 0);
+    facts.components.assign_zeros(state_count);
     facts.on_cycle.assign(state_count);
     const u64* starts = edges.starts.data();
     const u32* targets = edges.targets.data();
     u32 *rank = facts.components.data(), visited = 0, component = ~u32(0);
-    std::vector<u32> open;       // Tarjan's stack: the finished states whose component is incomplete
-    std::vector<Visit> callers;  // the depth-first path, which may be too long for recursion
+    LargeArray<u32> open;       // Tarjan's stack: the finished states whose component is incomplete
+    LargeArray<Visit> callers;  // the depth-first path, which may be too long for recursion
     auto enter = [&](u32 state) {
         rank[state] = ++visited;
         return Visit{starts[state], state, visited};
@@ -70,7 +70,6 @@ static void find_components(EdgeFacts& facts) {
 static void index_sources(EdgeFacts& facts) {
     facts.lasts.assign(edges.size());
     facts.cyclic.assign(edges.size());
-    facts.sources.reserve(facts.lasts.words.size());
     for (u64 state = 0; state < state_count; state++) facts.lasts.set(edges.stuttering(state));
     u32 source = 0;
     for (u64 lasts : facts.lasts.words) {
@@ -100,11 +99,12 @@ const EdgeFacts& edge_facts() {
     complete_edges();
     // These two tasks are independent, and neither can be divided.
     in_parallel(options.workers, 2, [](u64 task) { (task == 0 ? find_components : index_sources)(graph_facts); });
-    const std::vector<u64>& on_cycle = graph_facts.on_cycle.words;
+    const LargeArray<u64>& on_cycle = graph_facts.on_cycle.words;
     if (keeps_all_steps || std::any_of(on_cycle.begin(), on_cycle.end(), [](u64 states) { return states != 0; }))
         in_parallel(options.workers, graph_facts.cyclic.words.size() / PIECE_WORDS + 1, mark_cycles);
     else
-        graph_facts.cyclic = graph_facts.lasts;  // the stuttering edges are the only cycles
+        // The stuttering edges are the only cycles.
+        std::copy(graph_facts.lasts.words.begin(), graph_facts.lasts.words.end(), graph_facts.cyclic.words.begin());
     are_facts_known = true;
     return graph_facts;
 }

@@ -4,9 +4,9 @@
 #include "../search/graph.hpp"
 
 struct BitArray {
-    std::vector<u64> words;
+    LargeArray<u64> words;
 
-    void assign(u64 size) { words.assign((size + 63) / 64, 0); }
+    void assign(u64 size) { words.assign_zeros((size + 63) / 64); }
     bool operator[](u64 at) const { return words[at / 64] >> at % 64 & 1; }
     void set(u64 at) { words[at / 64] |= u64(1) << at % 64; }
 };
@@ -14,9 +14,9 @@ struct BitArray {
 // Edges are stored by source, without naming it. To find an edge's source, start from `sources`, and add the number of
 // bits that are set in `lasts` before the edge, within its group of 64.
 struct EdgeFacts {
-    std::vector<u32> sources;     // the source state of every 64th edge
-    std::vector<u32> components;  // the strongly connected component of each state
-    BitArray lasts;               // marks the last edge of each state
+    LargeArray<u32> sources;     // the source state of every 64th edge
+    LargeArray<u32> components;  // the strongly connected component of each state
+    BitArray lasts;              // marks the last edge of each state
     // Marks the edges within a strongly connected component; only these edges can be taken infinitely often.
     BitArray cyclic;
     BitArray on_cycle;  // marks the states on a cycle that is not just a self-loop

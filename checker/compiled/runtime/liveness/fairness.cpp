@@ -16,8 +16,6 @@
 // on all workers. Only if it fails does one `FairSearch` explore the product in a fixed order.
 #include "fairness.hpp"
 
-#include <sys/mman.h>
-
 #include <algorithm>
 #include <unordered_map>
 
@@ -139,19 +137,11 @@ constexpr u32 state_of(u64 node) { return u32(node); }
 template <class Number>
 class ByNode {
 public:
-    explicit ByNode(u64 tableau_nodes) : bytes(tableau_nodes * state_count * sizeof(Number) + 1) {
-        void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        if (memory == MAP_FAILED) throw Fault{FaultKind::MEMORY, "out of memory"};
-        numbers = static_cast<Number*>(memory);
-    }
-    ~ByNode() { munmap(numbers, bytes); }
-    ByNode(const ByNode&) = delete;
-    ByNode& operator=(const ByNode&) = delete;
+    explicit ByNode(u64 tableau_nodes) { numbers.assign_zeros(tableau_nodes * state_count, Use::SPARSE); }
     Number& operator[](u64 node) { return numbers[tableau_node_of(node) * state_count + state_of(node)]; }
 
 private:
-    Number* numbers;
-    u64 bytes;
+    LargeArray<Number> numbers;
 };
 
 using NodeNumbers = ByNode<u32>;
@@ -170,7 +160,7 @@ enum : u32 { WHOLE = 0, CURRENT = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
 // A strongly connected component that must be searched again, without the request edges of some Streett pairs.
 struct Part {
     u32 number;
-    std::vector<u64> members;
+    LargeArray<u64> members;
     std::vector<u32> avoided;  // the indices of the Streett pairs whose request edges are left out
 };
 
@@ -232,7 +222,8 @@ public:
     }
 
     // Mark the components that contain a fair cycle and are reachable from `starts`. Return true if there are any.
-    bool finds_from(const std::vector<u64>& starts) {
+    template <class Starts>
+    bool finds_from(const Starts& starts) {
         for (u64 start : starts) search_from(start);
         while (!parts.empty()) {
             part = std::move(parts.back());
@@ -259,8 +250,8 @@ public:
         for (u64 state = first; state < end; state++)
             for (u32 node : branch.initial) visit(node, state);
         // Search breadth first. States are numbered in that order, so memory is read mostly in sequence.
-        for (std::vector<u64> level; !path.empty() && !is_found; level.clear()) {
-            level.swap(path);
+        for (LargeArray<u64> level; !path.empty() && !is_found; level.clear()) {
+            std::swap(level, path);
             for (u64 node : level) {
                 const TableauNode& from = branch.nodes[tableau_node_of(node)];
                 for (u64 at = state_of(node), edge = edges.starts[at], last = edges.stuttering(at); edge <= last;
@@ -278,8 +269,8 @@ private:
     bool stays_on_cycles = false;
     NodeNumbers &index, &part_of;
     ByNode<Mark>& marks;
-    std::vector<Frame> frames;
-    std::vector<u64> path;     // Tarjan's stack: finished nodes whose strongly connected component is incomplete
+    LargeArray<Frame> frames;
+    LargeArray<u64> path;      // Tarjan's stack: finished nodes whose strongly connected component is incomplete
     std::vector<Part> parts;   // the subgraphs that wait to be searched again
     Part part{WHOLE, {}, {}};  // the subgraph being searched
     u32 visited = 0;
@@ -300,8 +291,8 @@ private:
 
     bool is_entry(u64 state) const { return branch.is_anywhere || state < initial; }
 
-    std::vector<u64> entries() const {
-        std::vector<u64> found;
+    LargeArray<u64> entries() const {
+        LargeArray<u64> found;
         for (u64 state = 0; state < state_count; state++)
             for (u32 node : branch.initial)
                 if (is_entry(state) && holds(node, state)) found.push_back(node_of(node, state));
@@ -500,7 +491,8 @@ private:
     // Queue a component to be searched again, without the requests of the pairs in `lacking`.
     void defer_component(u64 first, const std::vector<u32>& lacking) {
         if (last_part == last_fair) throw Fault{FaultKind::MEMORY, TOO_LARGE};
-        Part made{last_part++, {path.begin() + i64(first), path.end()}, part.avoided};
+        Part made{last_part++, {}, part.avoided};
+        made.members.append(path.begin() + first, path.end());
         made.avoided.insert(made.avoided.end(), lacking.begin(), lacking.end());
         for (u64 member : made.members) {
             part_of[member] = made.number;
@@ -515,8 +507,10 @@ private:
     // Append the nodes of the path found to `way`: the goal node last, and the others in no particular order. If
     // `is_within` is true, stay inside the current fair component.
     template <class Goal>
-    void follow(std::vector<u64> order, bool is_within, Goal is_goal, std::vector<u64>& way) {
-        std::vector<u64> before(order.size(), NO_PLACE);
+    void follow(LargeArray<u64> order, bool is_within, Goal is_goal, std::vector<u64>& way) {
+        LargeArray<u64> before;
+        before.resize(order.size());
+        std::fill(before.begin(), before.end(), NO_PLACE);
         NodeNumbers seen(branch.nodes.size());
         for (u64 node : order) seen[node] = 1;
         for (u64 at = 0; at < order.size(); at++) {
@@ -543,7 +537,7 @@ private:
 
     // Find a shortest path from an initial product node into a fair component, and append its nodes to `way`.
     void enter_component(std::vector<u64>& way) {
-        std::vector<u64> first = entries();
+        LargeArray<u64> first = entries();
         for (u64 entry : first) {
             if (part_of[entry] <= last_fair) continue;
             way.push_back(entry);
@@ -651,7 +645,7 @@ public:
     }
 
 private:
-    struct alignas(64) Nodes : std::vector<u64> {};
+    struct alignas(64) Nodes : LargeArray<u64> {};
     // Strongly connected components are hashed into this many groups, which workers claim one at a time.
     static constexpr u32 GROUPS = 251;
     using Phase = bool (EmptinessTest::*)(u32 worker);

@@ -27,6 +27,12 @@ static u32 step_width() { return 1 + (SPECIFICATION.words + 31) / 32; }
 void expect_label_questions() { regenerated_blocks.resize(state_count / LABEL_BLOCK + 1); }
 void clear_regenerated_steps() { regenerated_blocks.clear(); }
 
+void end_label_questions(u64 block) {
+    RegeneratedSteps& steps = regenerated_blocks[block];
+    constexpr u64 NEXT_BLOCKS_BYTES = 1 << 20;
+    if (!steps.starts.empty() && is_memory_short(NEXT_BLOCKS_BYTES)) steps = RegeneratedSteps{};
+}
+
 static void add_successors(const V* state, std::vector<u32>& steps) {
     defers_interning = true;
     try {

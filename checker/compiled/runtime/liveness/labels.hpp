@@ -15,6 +15,9 @@ constexpr u64 LABEL_BLOCK = 4096;
 
 void expect_label_questions();  // Prepare for queries about step labels. Call this before the workers start querying.
 
+// End the queries about a block of states. Its regenerated steps are kept for the next ones, unless memory is short.
+void end_label_questions(u64 block);
+
 // Discard the cached steps that label queries had to regenerate. Call this before the graph grows.
 void clear_regenerated_steps();
 

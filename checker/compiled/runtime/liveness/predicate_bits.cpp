@@ -352,6 +352,7 @@ static void evaluate_blocks(Evaluation& evaluation) {
             evaluator.begin_word(first);
             evaluate_word(evaluation, evaluator, first, evaluation.size - first);
         }
+        if (!evaluation.results.of_edges) end_label_questions(start / LABEL_BLOCK);
     }
     merge_hits();
 }
@@ -398,8 +399,8 @@ static BitArray by_target(const BitArray& bits) {
 bool serve_bits(u32 number) {
     if (!has_predicate(number)) return false;
     const PredicateBits& results = all_predicate_bits[number];
-    const std::vector<u64> words = (results.of_edges && !keeps_images ? by_target(results.bits) : results.bits).words;
-    return answer_bytes(words.data(), words.size() * sizeof(u64));
+    auto answer = [](const BitArray& bits) { return answer_bytes(bits.words.data(), bits.words.size() * sizeof(u64)); };
+    return results.of_edges && !keeps_images ? answer(by_target(results.bits)) : answer(results.bits);
 }
 
 bool serve_predicate(u32 workers, u64 number, const std::vector<u32>& asked) {

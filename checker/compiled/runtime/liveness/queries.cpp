@@ -16,15 +16,12 @@
 
 #include "../search/answer.hpp"
 #include "../search/budget.hpp"
+#include "../search/files.hpp"
 #include "../search/host_callbacks.hpp"
 #include "../search/workers.hpp"
 #include "../values/closures.hpp"
 #include "../values/text.hpp"
 #include "fairness.hpp"
-
-bool answer_numbers(const std::vector<u32>& numbers) {
-    return answer_bytes(numbers.data(), numbers.size() * sizeof(u32));
-}
 
 // The numbering of each variable's distinct values, indexed by variable and built on first use.
 static std::vector<std::unique_ptr<Components>> numbered;
@@ -170,6 +167,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
         return read_numbers(asked, count) && serve_predicate(workers, number, asked);
     if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
     if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
+    if (std::strcmp(what, "ancestors") == 0) return read_numbers(asked, count) && answer_numbers(ancestors_of(asked));
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
     if (std::strcmp(what, "values") == 0) return read_numbers(asked, count) && answer_values(asked);
     if (std::strcmp(what, "has_images") == 0) return answer_numbers({images.size() != 0});
@@ -183,8 +181,8 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "parent_labels") == 0) return answer_numbers(state_labels());
     if (std::strcmp(what, "hits") == 0) return answer_bytes(all_hits, SPECIFICATION.points * 2 * sizeof(u64));
     report_work();
-    const u64 peak = peak_memory();
-    return std::strcmp(what, "memory") == 0 && answer_bytes(&peak, sizeof peak);
+    const u64 peaks[] = {peak_memory(), peak_disk_bytes()};
+    return std::strcmp(what, "usage") == 0 && answer_bytes(peaks, sizeof peaks);
 }
 
 void clear_query_caches() {

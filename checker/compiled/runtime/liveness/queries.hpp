@@ -6,7 +6,10 @@
 #include "../search/host_callbacks.hpp"
 #include "../values/value.hpp"
 
-bool answer_numbers(const std::vector<u32>& numbers);
+template <class Numbers = std::vector<u32>>
+bool answer_numbers(const Numbers& numbers) {
+    return answer_bytes(numbers.data(), numbers.size() * sizeof(u32));
+}
 
 // Answer queries on standard input. Return 0 when the input ends. If the Python process tells a paused search to
 // continue, return the number of states at which to pause next.

@@ -278,10 +278,21 @@ Loader* resumed_from() {
 
 bool is_checkpoint_due() { return is_saved && now() - last_saved >= period; }
 
+// Wait until a folder's entries are on the disk. Return an errno value, or 0. Some file systems cannot do that for a
+// folder, and one that may be written need not be readable. There is no more to be done then.
+static int synchronise_folder(const std::string& path) {
+    int opened = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int error = opened >= 0 && fsync(opened) == 0 ? 0 : errno;
+    if (opened >= 0) close(opened);
+    return error == EINVAL || error == ENOTSUP || error == EACCES ? 0 : error;
+}
+
+// Create the folder and its ancestors. If that fails, so will the writing of the checkpoint.
 static void make_folders() {
-    for (u64 end = folder.find('/', 1); end != std::string::npos; end = folder.find('/', end + 1))
-        mkdir(folder.substr(0, end).c_str(), 0777);
-    mkdir(folder.c_str(), 0777);
+    for (u64 end = 0; end != std::string::npos;) {
+        const std::string path = folder.substr(0, end = folder.find('/', end + 1));
+        if (mkdir(path.c_str(), 0777) == 0) synchronise_folder(path + "/..");
+    }
 }
 
 static void save_names(Saver& saver) {
@@ -311,13 +322,14 @@ static int write_file(const std::string& place, void (*save)(Saver&)) {
     return saver.error;
 }
 
-// Replace the checkpoint file atomically. Return an errno value, or 0.
+// Replace the checkpoint file atomically and durably. Return an errno value, or 0.
 static int replace_file(void (*save)(Saver&)) {
     make_folders();
     std::string place = folder + "/search.checkpoint", made = folder + "/.search.checkpoint.new";
     int error = write_file(made, save);
     if (error == 0 && std::rename(made.c_str(), place.c_str()) != 0) error = errno;
-    if (error != 0) unlink(made.c_str());
+    if (error == 0) return synchronise_folder(folder);  // or a power cut could undo the renaming
+    unlink(made.c_str());
     return error;
 }
 

@@ -1,10 +1,14 @@
 // Compressed storage for millions of states, with random access by state number.
 //
 // States are stored in blocks. Each word of a state is stored as its difference from the least value that this word has
-// in the block, in as few bytes as the block needs (frame-of-reference encoding).
+// in the block, in as few bytes as the block needs (frame-of-reference encoding). Workers put their blocks on the heap. When memory is short, the full ones are collected in one array, which can move to a file.
 #pragma once
 
-#include "../values/rows.hpp"
+#include <algorithm>
+#include <cstdlib>
+#include <vector>
+
+#include "large_array.hpp"
 #include "search.hpp"
 
 class CompressedStates {
@@ -25,12 +29,13 @@ public:
     }
 
     void clear() {
-        for (Column* block : blocks) std::free(block);
+        for (u64 number = collected; number < blocks.size(); number++) std::free(blocks[number]);
         *this = {};
     }
 
     // Make room for `more` states. Any number of workers may then call `fill` to store them.
     void grow(u64 more) {
+        if (collected > 0 || is_memory_short(count)) collect();
         first_new = count;
         next_block = count / BLOCK;
         count += more;
@@ -74,10 +79,37 @@ private:
 
     std::vector<Column*> blocks;
     u64 count = 0, first_new = 0, next_block = 0;
+    LargeArray<u64> collection;
+    u64 collected = 0;  // the number of blocks that lie in `collection`
 
     static u64 header_bytes() { return SPECIFICATION.words * sizeof(Column); }
     static const u8* bytes_of(const Column* block) { return reinterpret_cast<const u8*>(block); }
     static u64* cells_of(Column* open) { return reinterpret_cast<u64*>(open + SPECIFICATION.words); }
+
+    // Return the size of a compressed block in words, with its spare bytes.
+    static u64 words_of(const Column* block) {
+        u64 bytes = header_bytes();
+        for (u32 word = 0; word < SPECIFICATION.words; word++) bytes += BLOCK * block[word].bytes;
+        return bytes / sizeof(u64) + 1;
+    }
+
+    // Move the full blocks from the heap to the end of `collection`.
+    void collect() {
+        const u64 full = count / BLOCK, before = u64(collection.data()), first = collected;
+        u64 end = collection.size(), more = 0;
+        for (u64 number = first; number < full; number++) more += words_of(blocks[number]);
+        collection.resize(end + more);
+        if (const u64 moved = u64(collection.data()) - before)
+            for (u64 number = 0; number < first; number++)
+                blocks[number] = reinterpret_cast<Column*>(u64(blocks[number]) + moved);
+        for (; collected < full; collected++) {
+            const u64 words = words_of(blocks[collected]);
+            std::memcpy(&collection[end], blocks[collected], words * sizeof(u64));
+            std::free(std::exchange(blocks[collected], reinterpret_cast<Column*>(&collection[end])));
+            end += words;
+        }
+        if (first == 0 && full > 0) return_free_memory();  // later blocks reuse the room of their predecessors
+    }
 
     // Reads and writes are 8 bytes wide, so a block has spare bytes at its end.
     static Column* new_block(u64 bytes) {

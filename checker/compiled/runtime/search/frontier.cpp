@@ -16,35 +16,35 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <functional>
-#include <string>
+#include <utility>
 
 #include "../values/allocations.hpp"
 #include "answer.hpp"
 #include "checkpoint.hpp"
+#include "files.hpp"
+#include "packing.hpp"
 
 // --- logs ------------------------------------------------------------------------------------------------------------
 
 constexpr u64 FIRST_BLOCK = 64;
-constexpr u64 BLOCK_BYTES = 256 << 10;
-
-constexpr u64 IN_MEMORY = ~u64(0);
+constexpr u64 BLOCK_BYTES = 64 << 10;   // an unpacked block stays in the processor's cache
+constexpr u64 MOST_UNPACKED = 4 << 20;  // packing a smaller queue would only cost time
 
 // Each worker stores its newly found states in a list that is made of blocks. This is one such block. `first` is the
-// list index of the block's first state.
+// list index of the block's first state. A block is plain, packed in memory, or packed in the file.
 struct Block {
     u64 first;
     u64 size;
     u64 capacity;
-    V* states;
-    u32* origins;  // each state's `Origin` (how it was reached), packed by `put_origin`
+    V* states;  // null unless the block is plain
+    Origin* origins;
 
-    // The file offset of this block's states if they were spilled to disk, otherwise IN_MEMORY. In the file, the states
-    // are followed by the block's `origins` array.
-    u64 offset;
+    // The packed states take `states_bytes`, and the packed origins follow them.
+    u8* packed = nullptr;  // null unless they are in memory
+    u64 offset = 0;        // their place in the file otherwise
+    u64 states_bytes = 0, packed_bytes = 0;
 };
 
 // The start of a segment: the index of its first state in the log, and that state's rank.
@@ -69,97 +69,82 @@ struct alignas(64) Log {  // one worker's list of new states; no other worker wr
 
 // Each worker's list of states, for the next breadth-first level and for the level being expanded.
 static std::vector<Log*> filling_logs, level_logs;
-static u64 most_bytes = ~u64(0), bytes_in_memory, bytes_on_disk, most_on_disk;
+static u64 plain_limit = ~u64(0), early_limit = ~u64(0), most_bytes = ~u64(0), bytes_in_memory;
 
 static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
-void limit_queue(u64 bytes) { most_bytes = bytes; }
-
-u64 peak_queue_on_disk() {
-    u64 now = __atomic_load_n(&bytes_on_disk, __ATOMIC_RELAXED);
-    return std::max(__atomic_load_n(&most_on_disk, __ATOMIC_RELAXED), now);
+void limit_queue(u64 early, u64 most) {
+    most_bytes = most;
+    early_limit = std::min(early, most);
+    plain_limit = std::min(MOST_UNPACKED, early_limit);
 }
 
-// The number of 32-bit words that record how a queued state was reached (its `Origin`). The fields `rank` and `label`
-// are always stored. The field `id` is stored only if states have ids.
-static u32 origin_words;
-
-static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u32); }
-
-static void put_origin(u32* to, const Origin& origin) {
-    std::memcpy(to, &origin.rank, sizeof(u64));
-    to[2] = origin.label;
-    if (origin_words > 3) to[3] = origin.id;
-}
-
-static Origin origin_in(const u32* from) {
-    Origin origin{0, from[2], origin_words > 3 ? from[3] : 0};
-    std::memcpy(&origin.rank, from, sizeof(u64));
-    return origin;
-}
-
-void start_frontier(u32 workers, bool keeps_ids) {
-    origin_words = keeps_ids ? 4 : 3;
-    std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a write error, like a full disk
+void start_frontier(u32 workers) {
     for (u32 i = 0; i < workers; i++) {
         filling_logs.push_back(new Log);
         level_logs.push_back(new Log);
     }
 }
 
-static u64 state_bytes(const Block& block) { return block.capacity * row_bytes(); }
-static u64 origin_bytes(const Block& block) { return bytes_of_origins(block.capacity); }
+template <class T>
+static T* allocate_part(u64 bytes) {
+    note_allocation(bytes);
+    __atomic_fetch_add(&bytes_in_memory, bytes, __ATOMIC_RELAXED);
+    return static_cast<T*>(checked_memory(std::malloc(bytes + 1)));
+}
+
+template <class T>
+static void free_part(T*& part, u64 bytes) {
+    if (part == nullptr) return;
+    std::free(std::exchange(part, nullptr));
+    __atomic_fetch_sub(&bytes_in_memory, bytes, __ATOMIC_RELAXED);
+}
+
+static void free_origins(Block& block) { free_part(block.origins, block.capacity * sizeof(Origin)); }
+
+static void free_block(Block& block) {
+    free_origins(block);
+    free_part(block.states, block.capacity * row_bytes());
+    free_part(block.packed, block.packed_bytes);
+}
+
+// Return a buffer of at least `bytes` bytes, which is valid until this worker's next call.
+static u8* packing_buffer(u64 bytes) {
+    static __thread u8* buffer;
+    static __thread u64 size;
+    if (size < bytes) buffer = static_cast<u8*>(new_rows(buffer, size = bytes, 1));
+    return buffer;
+}
 
 // --- files -----------------------------------------------------------------------------------------------------------
 
-static std::string folder_of_files() {
-    const char* chosen = std::getenv("TMPDIR");
-    return chosen != nullptr && *chosen != 0 ? chosen : "/tmp";
-}
-
-[[noreturn]] COLD static void exit_with_file_error(const char* what, int error) {
-    std::string message = "the queue of states cannot be " + std::string(what) + " a file in " + folder_of_files() +
-                          ": " + std::strerror(error);
-    for (char& letter : message)
-        // Replace the characters that would need escaping in JSON.
-        if (letter == '"' || letter == '\\' || u8(letter) < ' ') letter = '?';
-    exit_with_fault(Fault{FaultKind::DISK, message.c_str()});
-}
-
+constexpr const char* NOT_WRITTEN = "the queue of states cannot be written to";
 static int write_error;
 
 void require_stored_queue() {
-    if (int error = __atomic_load_n(&write_error, __ATOMIC_RELAXED)) exit_with_file_error("written to", error);
+    if (int error = __atomic_load_n(&write_error, __ATOMIC_RELAXED)) exit_with_file_error(NOT_WRITTEN, error);
 }
 
-// Record a failed write, and return false. With checkpoints, interrupt the search instead of ending the process: the
-// block is still in memory, so the search can be saved.
-COLD static bool fail_writing(int error) {
+// Handle a failed write beyond the queue's limit. With checkpoints, interrupt the search instead of ending the process:
+// the block is still in memory, so the search can be saved.
+COLD static void fail_writing(int error) {
     __atomic_store_n(&write_error, error, __ATOMIC_RELAXED);
     if (!is_saved) require_stored_queue();
     interrupted = true;
-    return false;
 }
 
-static bool open_file(Log& log) {
-    std::string name = folder_of_files() + "/comitia-queue-XXXXXX";
-    log.file = mkstemp(&name[0]);
-    if (log.file < 0) return fail_writing(errno);
-    unlink(name.c_str());  // unlink the open file now, so that it disappears when the process exits
-    return true;
-}
-
-static bool write_all(const Log& log, u64 offset, const void* bytes, u64 size) {
-    const char* from = static_cast<const char*>(bytes);
-    while (size > 0) {
-        ssize_t written = pwrite(log.file, from, size, off_t(offset));
+// Append to a log's file. Return an `errno` value, or 0.
+static int append(Log& log, const u8* from, u64 size) {
+    if (log.file < 0 && (log.file = open_temporary()) < 0) return errno;
+    for (u64 done = 0; done < size;) {
+        ssize_t written = pwrite(log.file, from + done, size - done, off_t(log.file_size + done));
         if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) return fail_writing(written < 0 ? errno : ENOSPC);
-        from += written;
-        offset += u64(written);
-        size -= u64(written);
+        if (written <= 0) return written < 0 ? errno : ENOSPC;
+        done += u64(written);
     }
-    return true;
+    log.file_size += size;
+    count_file_bytes(i64(size));
+    return 0;
 }
 
 static void read_all(const Log& log, u64 offset, void* bytes, u64 size) {
@@ -167,53 +152,49 @@ static void read_all(const Log& log, u64 offset, void* bytes, u64 size) {
     while (size > 0) {
         ssize_t got = pread(log.file, to, size, off_t(offset));
         if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) exit_with_file_error("read from", got < 0 ? errno : EIO);
+        if (got <= 0) exit_with_file_error("the queue of states cannot be read from", got < 0 ? errno : EIO);
         to += got;
         offset += u64(got);
         size -= u64(got);
     }
 }
 
-static void free_origins(Block& block) {
-    if (block.origins == nullptr) return;
-    std::free(block.origins);
-    block.origins = nullptr;
-    __atomic_fetch_sub(&bytes_in_memory, origin_bytes(block), __ATOMIC_RELAXED);
+// Return the bytes from `start` to `end` of a packed block. They are valid until this worker next uses the queue.
+static const u8* packed_part(const Log& log, const Block& block, u64 start, u64 end) {
+    if (block.packed != nullptr) return block.packed + start;
+    u8* buffer = packing_buffer(end - start);
+    read_all(log, block.offset + start, buffer, end - start);
+    return buffer;
 }
 
-static void free_block(Block& block) {
-    free_origins(block);
-    if (block.states == nullptr) return;
-    std::free(block.states);
-    block.states = nullptr;
-    __atomic_fetch_sub(&bytes_in_memory, state_bytes(block), __ATOMIC_RELAXED);
-}
-
-// Move a block to the file. If that fails, it stays in memory.
-static void spill(Log& log, Block& block) {
-    if (log.file < 0 && !open_file(log)) return;
-    const u64 offset = log.file_size, states = block.size * row_bytes(), origins = bytes_of_origins(block.size);
-    if (!write_all(log, offset, block.states, states) || !write_all(log, offset + states, block.origins, origins))
-        return;
-    log.file_size += states + origins;
+// Pack a full block. Move it to the file if the queue has `bytes` in memory, and that is too much.
+static void put_away(Log& log, Block& block, u64 bytes) {
+    u8* buffer = packing_buffer(most_packed_bytes(block.size, SPECIFICATION.words));
+    u8* middle = pack_states(buffer, block.states, block.size, SPECIFICATION.words);
+    block.states_bytes = u64(middle - buffer);
+    block.packed_bytes = u64(pack_origins(middle, block.origins, block.size) - buffer);
+    block.offset = log.file_size;
     free_block(block);
-    block.offset = offset;
-    __atomic_fetch_add(&bytes_on_disk, log.file_size - offset, __ATOMIC_RELAXED);
+    if (bytes > most_bytes || (bytes > early_limit && file_error() == 0)) {
+        const int error = append(log, buffer, block.packed_bytes);
+        if (error == 0) return;
+        note_file_error(error);
+        if (bytes > most_bytes) fail_writing(error);
+    }
+    block.packed = allocate_part<u8>(block.packed_bytes);
+    std::memcpy(block.packed, buffer, block.packed_bytes);
 }
 
 // --- writing ---------------------------------------------------------------------------------------------------------
 
 // Blocks start small, because many levels have only a few states.
 static void add_block(Log& log) {
-    u64 most = std::max(FIRST_BLOCK, BLOCK_BYTES / (row_bytes() + bytes_of_origins(1)));
+    u64 most = std::max(FIRST_BLOCK, BLOCK_BYTES / (row_bytes() + sizeof(Origin)));
     u64 capacity = log.blocks.empty() ? FIRST_BLOCK : std::min(log.blocks.back().capacity * 4, most);
-    Block block{log.size, 0, capacity, nullptr, nullptr, IN_MEMORY};
-    u64 bytes = __atomic_add_fetch(&bytes_in_memory, state_bytes(block) + origin_bytes(block), __ATOMIC_RELAXED);
-    if (bytes > most_bytes && !log.blocks.empty()) spill(log, log.blocks.back());
-    note_allocation(state_bytes(block) + origin_bytes(block));
-    block.states = static_cast<V*>(checked_memory(std::malloc(capacity * row_bytes() + 1)));
-    block.origins = static_cast<u32*>(checked_memory(std::malloc(origin_bytes(block))));
-    log.blocks.push_back(block);
+    u64 bytes = __atomic_load_n(&bytes_in_memory, __ATOMIC_RELAXED);
+    if (bytes > plain_limit && !log.blocks.empty()) put_away(log, log.blocks.back(), bytes);
+    log.blocks.push_back(Block{log.size, 0, capacity, allocate_part<V>(capacity * row_bytes()),
+                               allocate_part<Origin>(capacity * sizeof(Origin))});
 }
 
 void begin_segment() { filling_logs[worker_index]->is_at_start = true; }
@@ -224,7 +205,7 @@ void log_state(const Origin& origin, const V* state) {
     if (log.is_at_start) log.starts.push_back(Start{log.size, origin.rank});
     log.is_at_start = false;
     Block& block = log.blocks.back();
-    put_origin(block.origins + block.size * origin_words, origin);
+    block.origins[block.size] = origin;
     copy_values(block.states + block.size * SPECIFICATION.words, state, SPECIFICATION.words);
     block.size++;
     log.size++;
@@ -243,10 +224,9 @@ static void clear(Log& log) {
     log.is_at_start = true;
     log.superseded.clear();
     log.size = 0;
-    if (log.file_size > 0 && ftruncate(log.file, 0) != 0) exit_with_file_error("written to", errno);
-    __atomic_store_n(&most_on_disk, peak_queue_on_disk(), __ATOMIC_RELAXED);
-    __atomic_fetch_sub(&bytes_on_disk, log.file_size, __ATOMIC_RELAXED);
-    log.file_size = 0;
+    if (log.file_size == 0) return;
+    if (ftruncate(log.file, 0) != 0) exit_with_file_error(NOT_WRITTEN, errno);
+    count_file_bytes(-i64(std::exchange(log.file_size, 0)));
 }
 
 static u64 block_of(const Log& log, u64 index) {
@@ -283,7 +263,7 @@ struct Window {
 
 static __thread Window window;
 
-// The spilled block that this worker last read back from disk.
+// The packed block that this worker last unpacked.
 struct ReadBlock {
     u64 generation;
     u32 log;
@@ -303,7 +283,8 @@ static const V* read_states(u32 log, u64 number) {
         read.states = static_cast<V*>(checked_memory(std::malloc(block.size * row_bytes() + 1)));
         read.capacity = block.size;
     }
-    read_all(*level_logs[log], block.offset, read.states, block.size * row_bytes());
+    unpack_states(packed_part(*level_logs[log], block, 0, block.states_bytes), read.states, block.size,
+                  SPECIFICATION.words);
     read.generation = level_generation;
     read.log = log;
     read.block = number;
@@ -327,7 +308,7 @@ static void move_window(u64 position) {
     const Log& log = *level_logs[span.log];
     u64 index = span.start + (position - span.position), in = block_of(log, index);
     const Block& block = log.blocks[in];
-    const V* states = block.offset == IN_MEMORY ? block.states : read_states(span.log, in);
+    const V* states = block.states != nullptr ? block.states : read_states(span.log, in);
     window = Window{level_generation, position, std::min(span.end(), position + (block.first + block.size - index)),
                     states + (index - block.first) * SPECIFICATION.words, number};
 }
@@ -341,19 +322,19 @@ const V* state_at(u64 position) {
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
 // Reads how queued states were reached (their `Origin`). It caches one block of each worker's list, which may have been
-// read from disk.
+// unpacked.
 struct OriginReader {
     struct Held {
         u64 first = 0, end = 0;
-        const u32* origins = nullptr;
-        std::vector<u32> read;
+        const Origin* origins = nullptr;
+        std::vector<Origin> read;
     };
     std::vector<Held> held{level_logs.size()};
 
     Origin at(u32 log, u64 index) {
         Held& block = held[log];
         if (index < block.first || index >= block.end) enter(block, *level_logs[log], index);
-        return origin_in(block.origins + (index - block.first) * origin_words);
+        return block.origins[index - block.first];
     }
 
     static void enter(Held& held, const Log& log, u64 index) {
@@ -361,9 +342,9 @@ struct OriginReader {
         held.first = block.first;
         held.end = block.first + block.size;
         held.origins = block.origins;
-        if (block.offset == IN_MEMORY) return;
-        held.read.resize(block.size * origin_words);
-        read_all(log, block.offset + block.size * row_bytes(), held.read.data(), bytes_of_origins(block.size));
+        if (block.states != nullptr) return;
+        held.read.resize(block.size);
+        unpack_origins(packed_part(log, block, block.states_bytes, block.packed_bytes), held.read.data(), block.size);
         held.origins = held.read.data();
     }
 };

@@ -4,8 +4,9 @@
 // Each worker appends new states to its own list, called a log. The states found from a run of consecutive parents form
 // a segment of that log. The next level is the segments of all logs in order, so no state is copied.
 //
-// When the queue exceeds its memory limit, full blocks are spilled to a file per worker and read back when needed. An
-// I/O error ends the process without a verdict. With checkpoints, a failed write first interrupts and saves the search.
+// A large queue is written and read once, in order, so it need not be at hand. Its full blocks are packed, and beyond a
+// few megabytes they are spilled to a file per worker. If that fails, they stay in memory, up to the queue's limit.
+// Beyond it, an I/O error ends the process without a verdict. With checkpoints, a failed write first saves the search.
 #pragma once
 
 #include <vector>
@@ -31,10 +32,10 @@ struct Origin {
     StateId id;
 };
 
-// Initialise the queue. Without `keeps_ids`, state ids are not stored, and every `Origin::id` reads back as 0.
-void start_frontier(u32 workers, bool keeps_ids);
-void limit_queue(u64 bytes);  // Set the memory limit, above which states are spilled to disk.
-u64 peak_queue_on_disk();     // Return the most bytes that were spilled at any time.
+void start_frontier(u32 workers);
+// Spill the states beyond `early` bytes of memory if possible, and those beyond `most` in any case. Without this call,
+// the queue stays in memory, and is not packed.
+void limit_queue(u64 early, u64 most);
 void require_stored_queue();  // End the process if a write has failed.
 void begin_segment();         // Tell the queue that this worker's next states come from a new range of parent states.
 void log_state(const Origin& origin, const V* state);  // Append a state to the next level.

@@ -42,14 +42,14 @@ u64 state_count;
 CompressedStates recorded_states, images;
 Labels parent_labels;
 
-static Rows<u32> state_numbers;  // maps each state's temporary id to its final number
-static Rows<StateId> level_ids;  // the ids of the states of the level to expand, by position
-static u64 level_start;          // the number of the first state of the level to expand
-static u64 expanded_count;       // all steps are recorded for the states whose numbers are below this
+static LargeArray<u32> state_numbers;  // maps each state's temporary id to its final number
+static LargeArray<StateId> level_ids;  // the ids of the states of the level to expand, by position
+static u64 level_start;                // the number of the first state of the level to expand
+static u64 expanded_count;             // all steps are recorded for the states whose numbers are below this
 
 // For each state, a bit mask of the labels of its steps that violate a constraint. The array ends with the last level
 // that has such a step.
-static Rows<u64> lost;
+static LargeArray<u64> lost;
 
 void start_graph(bool wants_all_steps) {
     is_recorded = true;
@@ -132,9 +132,9 @@ private:
 
 // The log of one worker: the steps that it has found in this level. `targets` and `labels` are indexed by cell.
 struct alignas(64) StepLog {
-    Rows<StateId> targets{};
+    LargeArray<StateId> targets;
     Labels labels;
-    std::vector<V> images;
+    LargeArray<V> images;
     std::vector<StepSegment> segments;
     RecentSteps recent;
 
@@ -157,7 +157,7 @@ StateId id_at(u64 position) { return level_ids[position]; }
 
 static void log_images(StepLog& log, u64 count, const StateId* targets, const V* states) {
     for (u64 i = 0; i < count; i++, states += SPECIFICATION.words)
-        if (targets[i] != NO_ID) log.images.insert(log.images.end(), states, states + SPECIFICATION.words);
+        if (targets[i] != NO_ID) log.images.append(states, states + SPECIFICATION.words);
 }
 
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* states) {
@@ -199,7 +199,7 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
 static std::vector<StepSegment> segments;  // those of all logs, in search order
 // The real successor of each step of the level just explored. Under SYMMETRY or VIEW, it may differ from the
 // representative state that the graph stores.
-static std::vector<const V*> level_images;
+static LargeArray<const V*> level_images;
 static u64 next_segment;     // the first one that no worker has taken
 static bool has_lost_steps;  // true if a step of the level just explored violates a constraint
 
@@ -328,7 +328,7 @@ static void clear(StepLog& log, bool is_too_large) {
     if (!is_too_large) return;
     log.targets.release();
     log.labels.release();
-    log.images.shrink_to_fit();
+    log.images.release();
 }
 
 void record_level(u64 last_rank, u32 workers) {
@@ -347,37 +347,58 @@ void record_level(u64 last_rank, u32 workers) {
         if (log != nullptr) clear(*log, found < explored / 2);
 }
 
+void end_recording() {
+    constexpr u64 WORTH_RETURNING = 1 << 18;  // states
+    release_states();
+    state_numbers.release();
+    level_ids.release();
+    level_images.release();
+    for (StepLog* log : step_logs)
+        if (log != nullptr) clear(*log, true);
+    if (state_count >= WORTH_RETURNING) return_free_memory();
+}
+
 // --- export as columns -----------------------------------------------------------------------------------------------
 
 template <class Of>
-static std::vector<u32> by_step(Of of) {
-    std::vector<u32> column;
-    column.reserve(edges.size());
+static LargeArray<u32> by_step(Of of) {
+    LargeArray<u32> column;
     for_steps([&](u64 state, u64 edge) { column.push_back(u32(of(state, edge))); });
     return column;
 }
 
 template <class Of>
-static std::vector<u32> by_state(Of of) {
-    std::vector<u32> column(state_count);
+static LargeArray<u32> by_state(Of of) {
+    LargeArray<u32> column;
+    column.resize(state_count);
     for (u64 state = 0; state < state_count; state++) column[state] = of(state);
     return column;
 }
 
-std::vector<u32> step_origins() {
+LargeArray<u32> step_origins() {
     return by_step([](u64 state, u64) { return state; });
 }
-std::vector<u32> step_targets() {
+LargeArray<u32> step_targets() {
     return by_step([](u64, u64 edge) { return edges.targets[edge]; });
 }
-std::vector<u32> step_labels() {
+LargeArray<u32> step_labels() {
     return by_step([](u64, u64 edge) { return edges.labels[edge]; });
 }
-std::vector<u32> state_parents() {
+LargeArray<u32> state_parents() {
     return by_state([](u64 state) { return links[state].parent; });
 }
-std::vector<u32> state_labels() {
+LargeArray<u32> state_labels() {
     return by_state([](u64 state) { return parent_labels[state]; });
+}
+
+std::vector<u32> ancestors_of(const std::vector<u32>& states) {
+    std::vector<bool> is_chosen(state_count);
+    for (u64 state : states)
+        for (; state < state_count && !is_chosen[state]; state = links[state].parent) is_chosen[state] = true;
+    std::vector<u32> found{u32(state_count)};
+    for (u64 state = 0; state < state_count; state++)
+        if (is_chosen[state]) found.insert(found.end(), {u32(state), links[state].parent});
+    return found;
 }
 
 Components::Components(u32 first_word, u32 words) : values(words) {
@@ -397,9 +418,11 @@ Components::Components(u32 first_word, u32 words) : values(words) {
 void save_graph(Saver& saver) {
     saver.put(level_start);
     saver.put(state_count);
-    std::vector<const u64*> known(state_count);
+    LargeArray<const u64*> known;
+    known.resize(state_count);
     for_earlier_states([&](const u64* words, StateId id) { known[state_numbers[id]] = words; });
     for (const u64* words : known) save_key(saver, words);
+    known.release();
     for (u32 word = 0; word < SPECIFICATION.words; word++) {
         Components components(word, 1);
         saver.put(components.values.count);
@@ -412,14 +435,14 @@ void save_graph(Saver& saver) {
         saver.put_items(column());
 }
 
-static std::vector<u32> loaded_column(Loader& loader) {
-    std::vector<u32> column;
+static LargeArray<u32> loaded_column(Loader& loader) {
+    LargeArray<u32> column;
     loader.get_items(column);
     return column;
 }
 
-static std::vector<u32> loaded_labels(Loader& loader) {
-    std::vector<u32> labels = loaded_column(loader);
+static LargeArray<u32> loaded_labels(Loader& loader) {
+    LargeArray<u32> labels = loaded_column(loader);
     for (u32& label : labels) label = current_label(label);
     return labels;
 }
@@ -439,7 +462,7 @@ static void restore_ids(Loader& loader) {
 static void restore_states(Loader& loader) {
     const u32 words = SPECIFICATION.words;
     std::vector<std::vector<V>> values(words);
-    std::vector<std::vector<u32>> of_states, of_images;
+    std::vector<LargeArray<u32>> of_states, of_images;
     for (std::vector<V>& of_word : values) {
         of_word.resize(loader.get());
         loader.get_values(of_word.data(), of_word.size());
@@ -447,7 +470,7 @@ static void restore_states(Loader& loader) {
         of_images.push_back(loaded_column(loader));
     }
     std::vector<V> state(words);
-    auto restore = [&](CompressedStates& states, u64 count, const std::vector<std::vector<u32>>& columns) {
+    auto restore = [&](CompressedStates& states, u64 count, const std::vector<LargeArray<u32>>& columns) {
         states.grow(count);
         states.fill([&](u64 number) {
             for (u32 word = 0; word < words; word++) state[word] = values[word][columns[word][number]];
@@ -461,8 +484,8 @@ static void restore_states(Loader& loader) {
 // The file lists only the steps, so add each state's stuttering edge. Only the states before `level_start` are
 // expanded.
 static void restore_edges(Loader& loader) {
-    const std::vector<u32> origins = loaded_column(loader), targets = loaded_column(loader),
-                           labels = loaded_labels(loader);
+    const LargeArray<u32> origins = loaded_column(loader), targets = loaded_column(loader),
+                          labels = loaded_labels(loader);
     resize_edges(level_start, origins.size() + level_start);
     for (u64 state = 0, step = 0; state < level_start; state++) {
         u32 loop_label = no_label();
@@ -489,7 +512,7 @@ void restore_graph(Loader& loader) {
     restore_states(loader);
     restore_edges(loader);
     loaded_column(loader);  // skip the array of each state's parent; it was already restored into `links`
-    const std::vector<u32> labels = loaded_labels(loader);
+    const LargeArray<u32> labels = loaded_labels(loader);
     parent_labels.resize(labels.size());
     for (u64 state = 0; state < labels.size(); state++) parent_labels.set(state, labels[state]);
 }

@@ -6,6 +6,8 @@
 //
 // Every state may stutter, so each has one more edge than it has steps. That explains an idiom: the edge `edge` of the
 // state `state` is step number `edge - state`, because each earlier state has one edge that is no step.
+//
+// Everything that grows with the graph is a `LargeArray`, so it moves to files when memory is short.
 #pragma once
 
 #include "compressed.hpp"
@@ -42,7 +44,7 @@ public:
     void release() { bytes.release(); }
 
 private:
-    Rows<u8> bytes{};
+    LargeArray<u8> bytes;
 
     static u64 width() { return SPECIFICATION.labels <= 0xff ? 1 : sizeof(u32); }
 };
@@ -62,6 +64,7 @@ StateId id_at(u64 position);  // Return the id of a state of the level being exp
 void expect_states(u64 count);
 void record_state(u64 position, const Origin& origin);
 void record_level(u64 last_rank, u32 workers);
+void end_recording();  // Free what only the search needed, to make room for the queries.
 
 void save_graph(Saver& saver);
 void restore_graph(Loader& loader);
@@ -74,8 +77,8 @@ bool audit_steps(u64 state, const std::vector<StateId>& targets, const std::vect
 // The edges in compressed sparse row form. A state's edges are its steps, followed by one stuttering edge. Without
 // SYMMETRY or VIEW, the stuttering edge carries the label of the state's first self-loop, if it has one.
 struct Edges {
-    Rows<u64> starts;  // the first edge of each state, followed by the total number of edges
-    Rows<u32> targets;
+    LargeArray<u64> starts;  // the first edge of each state, followed by the total number of edges
+    LargeArray<u32> targets;
     Labels labels;
 
     u64 size() const { return targets.size(); }
@@ -105,7 +108,11 @@ void for_steps(Take take) {
 
 // Export the behaviour graph as arrays. The `step_` functions return each step's source, target or action label. The
 // `state_` functions return each state's parent, or the label of the action that first reached the state.
-std::vector<u32> step_origins(), step_targets(), step_labels(), state_parents(), state_labels();
+LargeArray<u32> step_origins(), step_targets(), step_labels(), state_parents(), state_labels();
+
+// Return the number of states in the graph, and then the states on the shortest paths to `states`, in ascending order,
+// each followed by its parent.
+std::vector<u32> ancestors_of(const std::vector<u32>& states);
 
 // The top bit of a mask of action labels. Labels 0 to 62 have a bit each, and all higher labels share this one. It is
 // also set for an unexpanded state, whose labels are unknown.
@@ -140,7 +147,7 @@ inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
 // each step.
 struct Components {
     Numbering values;
-    std::vector<u32> of_states, of_images;
+    LargeArray<u32> of_states, of_images;
 
     Components(u32 first_word, u32 words);
 };

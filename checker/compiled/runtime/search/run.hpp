@@ -6,6 +6,7 @@
 
 #include "../values/rows.hpp"
 #include "checkpoint.hpp"
+#include "large_array.hpp"
 #include "successor_checks.hpp"
 
 struct Options {
@@ -34,7 +35,7 @@ extern u64 initial;       // the number of distinct initial states
 extern std::vector<u64> generated_by, found_by;
 // How each state was first reached, indexed by state number. If evaluation order matters (`is_ordered`), `ordinal`
 // holds the action label instead of the position among the parent's successors.
-extern Rows<Link> links;
+extern LargeArray<Link> links;
 // All states, by number. They are kept only if evaluation order matters (`is_ordered`).
 extern std::vector<V> kept_states;
 // The position in its level of the state being expanded. It is set only if evaluation order matters (`is_ordered`).

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "../values/closures.hpp"
+#include "../values/outgrown.hpp"
 #include "budget.hpp"
 #include "fingerprints.hpp"
 #include "graph.hpp"
@@ -68,7 +69,7 @@ FLATTENED void found(const V* state, const u32* step, V* values) {
 Options options;
 u64 level_base, level_number, distinct, initial;
 std::vector<u64> generated_by, found_by;
-Rows<Link> links;
+LargeArray<Link> links(Use::SELDOM_READ);
 std::vector<V> kept_states;
 u64 current_position;
 ProgressBase progress_base;
@@ -186,6 +187,7 @@ Counts counts_so_far() {
 }
 
 static void expand_chunk(u64 start) {
+    TableUser user;
     u64 end = std::min(start + chunk_size, level_count);
     // A batch would go on evaluating after a violation, and exact coverage would show that.
     u64 most = SPECIFICATION.counts_all ? 1 : BATCH;

@@ -12,8 +12,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include "../values/locks.hpp"
+#include "../values/outgrown.hpp"
 #include "fingerprints.hpp"
 
 // The seen set's two hash tables are each split into partitions by the top bits of the fingerprint. Within a partition,
@@ -100,15 +102,17 @@ INLINED static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerpri
 
 static bool is_full(u64 size, u64 capacity) { return size * 4 >= capacity * 3; }
 
+// A large table of earlier levels grows in small steps, because it holds most of the memory of a long search.
 static u64 capacity_for(u64 size, u64 capacity) {
-    while (is_full(size, capacity)) capacity = capacity == 0 ? FIRST_SLOTS : capacity + capacity / 2;
+    while (is_full(size, capacity))
+        capacity = capacity == 0 ? FIRST_SLOTS : capacity + capacity / (capacity < SOME_SLOTS ? 2 : 4);
     return capacity;
 }
 
-// Return the next capacity for the hash table of the level being filled. The table grows in large steps, because other
+// Return the next capacity for the hash table of the level being filled. The table grows in larger steps, because other
 // workers wait while it grows.
 static u64 next_level_capacity(u64 capacity) {
-    return capacity == 0 ? FIRST_SLOTS : capacity < SOME_SLOTS ? capacity * 4 : capacity * 2;
+    return capacity == 0 ? FIRST_SLOTS : capacity < SOME_SLOTS ? capacity * 4 : capacity + capacity / 2;
 }
 
 // --- earlier levels --------------------------------------------------------------------------------------------------
@@ -302,13 +306,12 @@ u64 table_bytes() {
 // writing the rank word, and writes the fingerprint last. The rank can only decrease afterwards.
 //
 // When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a slot retries in the
-// larger table. The old table stays allocated for threads that may still be reading it.
+// larger table. The old table stays allocated while a thread may still be reading it (values/outgrown.hpp).
 struct LevelTable {
     u64 capacity;
     // A serial number that is unique to this hash table and level. Workers reserve free slots in advance, and use this
     // number to detect that a reservation belongs to an older table.
     u64 serial;
-    LevelTable* smaller;       // the table that this one replaced; it is freed at the end of the level
     alignas(64) u64 reserved;  // the number of slots that workers have reserved, whether filled yet or not
     alignas(64) u64 slots[8];  // the allocation continues for `capacity` slots
 };
@@ -343,7 +346,7 @@ void start_states(u32 workers, bool gives_ids) {
     payload_words = gives_ids ? extra + 1 : extra;
     __atomic_store_n(&adders, workers, __ATOMIC_RELAXED);
     while (part_count() < u64(workers) * 8 && part_bits < MAX_PART_BITS) part_bits++;
-    start_frontier(workers, gives_ids);
+    start_frontier(workers);
 }
 
 static u64 level_slot_width() { return 2 + payload_words; }
@@ -384,8 +387,8 @@ static bool grow_level_table(u64 part, LevelTable* table) {
     for (u64 i = 0; i < capacity; i++)
         if (move_slot(table->slots + i * level_slot_width(), made)) size++;
     made->reserved = size;
-    made->smaller = table;
     __atomic_store_n(&level_tables[part], made, __ATOMIC_RELEASE);
+    retire_table(table);
     return true;
 }
 
@@ -591,10 +594,6 @@ constexpr u64 MUCH_LARGER = 8;
 // the `size` states that it held.
 static void renew_level_table(u64 part, u64 size) {
     LevelTable* table = level_tables[part];
-    while (LevelTable* smaller = table->smaller) {
-        table->smaller = smaller->smaller;
-        std::free(smaller);
-    }
     if (table->capacity > FIRST_SLOTS && size * MUCH_LARGER < table->capacity) {
         level_tables[part] = new_level_table(std::max(FIRST_SLOTS, size * 2));
         std::free(table);
@@ -624,9 +623,17 @@ static void merge_part(u64 part) {
 }
 
 void begin_merging_level(u64 last_rank) {
+    free_retired_tables();
     last_merged_rank = last_rank;
     next_part = 0;
     for (u32 worker = 0; worker < adders; worker++) __atomic_store_n(&added[worker].states, 0, __ATOMIC_RELAXED);
 }
 
 void merge_level() { for_parts(merge_part); }
+
+void release_states() {
+    for (u64 part = 0; part < part_count(); part++) {
+        std::free(std::exchange(seen[part], Seen{}).slots);
+        std::free(std::exchange(level_tables[part], nullptr));
+    }
+}

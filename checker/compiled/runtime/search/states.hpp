@@ -61,6 +61,7 @@ std::vector<RankedKey> sorted_level_keys(u64 part);  // Return one partition of 
 // workers.
 void begin_merging_level(u64 last_rank);
 void merge_level();
+void release_states();  // Free both tables, when the search has ended.
 
 // Save or load the key that identifies a state: its fingerprint, and any further words for 128-bit or exact comparison.
 void save_key(Saver& saver, const u64* known);

@@ -7,10 +7,12 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "functions.hpp"
 #include "locks.hpp"
+#include "outgrown.hpp"
 #include "sets.hpp"
 #include "specification.hpp"
 
@@ -19,14 +21,18 @@
 constexpr int SHARD_BITS = 5;  // the intern table has few shards, so that each is large enough for huge pages
 constexpr u64 FIRST_CAPACITY = 64;
 
-struct Slot {
-    u64 hash;
-    Object* object;
-};
+// A slot is 0, or holds an object's address below a tag. The tag is a part of the object's hash that neither chooses
+// the shard nor the slot, so it rules out nearly all other objects without reading them.
+using Slot = u64;
+constexpr int ADDRESS_BITS = 48;
+constexpr u64 ADDRESS_MASK = (u64(1) << ADDRESS_BITS) - 1;
 
-// The hash table of one shard of the interned values. Readers need no lock, for three reasons: slots are never cleared,
-// a slot's hash is written before its object pointer, and an outgrown table stays allocated for threads that may still
-// be reading it.
+static u64 slot_tag(u64 hash) { return hash << SHARD_BITS & ~ADDRESS_MASK; }
+static bool has_tag_of(Slot slot, u64 hash) { return (slot & ~ADDRESS_MASK) == slot_tag(hash); }
+static Object* object_in(Slot slot) { return reinterpret_cast<Object*>(slot & ADDRESS_MASK); }
+
+// The hash table of one shard of the interned values. Readers need no lock, because slots are never cleared, and an
+// outgrown table stays allocated while a thread may still be reading it (outgrown.hpp).
 struct Slots {
     u64 capacity;
     Slot slots[1];  // the allocation continues for `capacity` slots
@@ -45,35 +51,34 @@ static Slots* tables[1 << SHARD_BITS];
 
 static Slots*& table_of(u64 hash) { return tables[hash >> (64 - SHARD_BITS)]; }
 
-static Object* object_in(const Slot& slot) { return __atomic_load_n(&slot.object, __ATOMIC_ACQUIRE); }
+static Slot slot_at(const Slots* table, u64 at) { return __atomic_load_n(&table->slots[at], __ATOMIC_ACQUIRE); }
 
 // Return the interned object equal to `v`, or null. Set `at` to the object's slot, or to the empty slot that ended the
 // probe. Do not read an empty slot again: another worker may fill it with a different value at any time.
 static Object* find_in(Slots* table, V v, u64 hash, u64& at) {
     at = hash & (table->capacity - 1);
     for (;; at = (at + 1) & (table->capacity - 1)) {
-        Object* object = object_in(table->slots[at]);
-        if (object == nullptr || (table->slots[at].hash == hash && equal_values(value_of(object), v))) return object;
+        const Slot slot = slot_at(table, at);
+        if (slot == 0 || (has_tag_of(slot, hash) && equal_values(value_of(object_in(slot)), v))) return object_in(slot);
     }
-}
-
-static void fill(Slot& slot, u64 hash, Object* object) {
-    slot.hash = hash;
-    __atomic_store_n(&slot.object, object, __ATOMIC_RELEASE);
 }
 
 static void grow(Slots*& table) {
-    u64 capacity = table == nullptr ? FIRST_CAPACITY : table->capacity * 2;
+    constexpr u64 AHEAD = 32;  // the hashes are read from the objects, which are scattered
+    Slots* const smaller = table;
+    const u64 before = smaller == nullptr ? 0 : smaller->capacity, capacity = std::max(FIRST_CAPACITY, before * 2);
     auto* larger = static_cast<Slots*>(zeroed(sizeof(Slots) + capacity * sizeof(Slot)));
     larger->capacity = capacity;
-    for (u64 i = 0; table != nullptr && i < table->capacity; i++) {
-        Slot slot = table->slots[i];
-        if (slot.object == nullptr) continue;
-        u64 at = slot.hash & (capacity - 1);
-        while (larger->slots[at].object != nullptr) at = (at + 1) & (capacity - 1);
+    for (u64 i = 0; i < before; i++) {
+        if (i + AHEAD < before) prefetch_line(object_in(smaller->slots[i + AHEAD]));
+        const Slot slot = smaller->slots[i];
+        if (slot == 0) continue;
+        u64 at = hash_of(value_of(object_in(slot))) & (capacity - 1);
+        while (larger->slots[at] != 0) at = (at + 1) & (capacity - 1);
         larger->slots[at] = slot;
     }
     __atomic_store_n(&table, larger, __ATOMIC_RELEASE);
+    retire_table(smaller);
 }
 
 static Object* find_interned(V v, u64 hash) {
@@ -84,6 +89,8 @@ static Object* find_interned(V v, u64 hash) {
 
 // Add a permanent object, and return it. If another worker has just added an equal one, return that instead.
 static Object* add_interned(Object* made, u64 hash) {
+    // Systems hand out higher addresses only on request.
+    if (u64(made) > ADDRESS_MASK) exit_with_fault(Fault{FaultKind::MEMORY, "an address has more than 48 bits"});
     Shard& shard = shards[hash >> (64 - SHARD_BITS)];
     SpinGuard held(shard.lock);
     Slots*& table = table_of(hash);
@@ -94,7 +101,7 @@ static Object* add_interned(Object* made, u64 hash) {
     shard.size++;
     interned_count++;
     __atomic_store_n(&made->flags, made->flags | INTERNED, __ATOMIC_RELEASE);
-    fill(table->slots[at], hash, made);
+    __atomic_store_n(&table->slots[at], slot_tag(hash) | u64(made), __ATOMIC_RELEASE);
     return made;
 }
 
@@ -145,8 +152,8 @@ V interned_with_element(const Object* base, V element) {
     Slots* table = __atomic_load_n(&table_of(hash), __ATOMIC_ACQUIRE);
     if (table == nullptr) return UNSET;
     u64 at = hash & (table->capacity - 1);
-    while (const Object* object = object_in(table->slots[at])) {
-        if (table->slots[at].hash == hash && has_one_more(object, base, element)) return value_of(object);
+    while (const Slot slot = slot_at(table, at)) {
+        if (has_tag_of(slot, hash) && has_one_more(object_in(slot), base, element)) return value_of(object_in(slot));
         at = (at + 1) & (table->capacity - 1);
     }
     return UNSET;
