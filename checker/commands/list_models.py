@@ -26,7 +26,8 @@ class Entry(NamedTuple):
 
 def _entries(suites: list[Suite]) -> Iterator[Entry]:
     for model in (one for suite in suites for one in suite.models):
-        yield Entry(model.name, str(model.verdict), model.violated, model.distinct, model.module, model.default)
+        verdict = "undecided" if model.undecided else "skipped" if model.skip else str(model.verdict)
+        yield Entry(model.name, verdict, model.violated, model.distinct, model.module, model.default)
     for proof in (one for suite in suites for one in suite.proofs):
         yield Entry(proof.name, "proved", (*proof.implies, proof.invariant)[0], None, proof.module, False)
     for suite in suites:

@@ -1,24 +1,32 @@
-"""`comitia new`: creates a project from the template, or from the specifications of a bundled protocol."""
+"""`comitia new`: creates a project from the template or from a bundled protocol, or adopts existing models."""
 
 from __future__ import annotations
 
 import os
 import shlex
+from contextlib import chdir
 from pathlib import Path
 
 import click
+from click.core import ParameterSource
 
-from ...model.diagnostics import InputError
+from ...model.diagnostics import InputError, quantity
+from ...model.files import is_folder
 from .. import suite
-from ..targets.catalog import bundled_protocols, specs_folder
-from .output import write_files
+from ..engine.workers import AUTO
+from ..targets.catalog import MODELS, bundled_protocols, specs_folder
+from .check_options import Amount
+from .output import require_output_folder, write_files
+from .workers_option import workers_option_with
 
 TEMPLATE = Path(suite.__path__[0], "template")
 WORKFLOW = ".github/workflows/comitia.yml"
+AGENTS = "AGENTS.md"
+ADOPTION_SECONDS = 20
 PYTEST_STEP = "      - run: python -m pytest\n"
 
 
-@click.command(short_help="Create a project with a suite that passes.")
+@click.command(short_help="Create a project, or a suite for existing models.")
 @click.argument("folder", type=click.Path(path_type=Path, file_okay=False))
 @click.option(
     "--from",
@@ -27,20 +35,78 @@ PYTEST_STEP = "      - run: python -m pytest\n"
     metavar="PROTOCOL",
     help="Copy the specifications and the suite of a bundled protocol, such as `raft`.",
 )
+@click.option("--adopt", is_flag=True, help=f"Only draft a {MODELS} for the models that FOLDER already has.")
+@click.option(
+    "--stop-after",
+    type=Amount(min=0, min_open=True),
+    default=ADOPTION_SECONDS,
+    show_default=True,
+    metavar="SECONDS",
+    help="With --adopt, the time for each check.",
+)
+@workers_option_with("With --adopt, the number of models that are checked at the same time.", AUTO)
 @click.pass_context
-def new(ctx: click.Context, folder: Path, protocol: str | None) -> None:
+def new(ctx: click.Context, folder: Path, protocol: str | None, adopt: bool, stop_after: float, workers: int) -> None:
     """Create a small specification with its Python implementation, a mapping, tests and a CI workflow in FOLDER.
 
     FOLDER may exist. If that would change one of its files, nothing is written.
+
+    With --adopt, find the configurations and Toolbox models in FOLDER, pair each with its module, check it, and record
+    the result. Whatever does not simply pass is marked as `undecided`. No specification may write a file or run a
+    program meanwhile.
     """
+    if adopt and protocol is not None:
+        raise click.UsageError("--adopt and --from exclude each other")
+    if adopt:
+        _adopt(ctx, folder, stop_after, workers)
+    elif any(ctx.get_parameter_source(name) is not ParameterSource.DEFAULT for name in ("stop_after", "workers")):
+        raise click.UsageError("--stop-after and --workers have no effect without --adopt")
+    else:
+        _create(ctx, folder, protocol)
+
+
+def _adopt(ctx: click.Context, folder: Path, seconds: float, workers: int) -> None:
+    from ..suite.adoption import Draft, draft_suite
+
+    def require_no_suite() -> None:
+        if os.path.lexists(folder / MODELS):
+            hint = "`comitia test` names the models that it lacks; for a new draft, move it away"
+            raise InputError(f"will not overwrite {folder / MODELS}", hint=hint)
+
+    def show(draft: Draft) -> None:
+        mark = click.style("DECIDE", fg="yellow") if draft.undecided else click.style("ok    ", fg="green")
+        click.echo(f"{mark} {draft.name}: {draft.files}\n         {draft.undecided or draft.result}")
+        for warning in draft.warnings:
+            click.echo(f"         warning: {warning}")
+
+    if not is_folder(folder):
+        raise InputError(f"there is no folder {folder}")
+    require_no_suite()
+    require_output_folder(folder)
+    with chdir(folder):
+        drafted = draft_suite(seconds, workers, show)
+    require_no_suite()
+    write_files(folder, {MODELS: drafted.text}, is_edit=True)
+    models = [one.fields for one in drafted.drafts]
+    ctx.meta["report"] = {"files": [str(folder / MODELS)], "models": models, "notes": drafted.notes}
+    undecided = sum("undecided" in one for one in models)
+    step = f"settle the {undecided} marked `undecided`, and run " if undecided else ""
+    click.echo("\n".join(["", *drafted.notes, f"Wrote {quantity(len(models), 'model')} to {folder / MODELS}."]))
+    click.echo(f"Next: {step}comitia test {shlex.quote(str(folder))}")
+
+
+def _create(ctx: click.Context, folder: Path, protocol: str | None) -> None:
     texts = {path.stem: path.read_text(encoding="utf-8") for path in sorted(TEMPLATE.glob("*.in"))}
     workflow = texts.pop(Path(WORKFLOW).name)
     if protocol is not None:
         # code.toml describes searches of the bundled implementation, which would not test the copy.
         paths = sorted(path for path in (specs_folder() / protocol).glob("[!.]*.*") if path.name != "code.toml")
-        texts = {path.name: path.read_text(encoding="utf-8") for path in paths}
+        texts = {path.name: path.read_text(encoding="utf-8") for path in paths} | {AGENTS: texts[AGENTS]}
         workflow = workflow.replace(PYTEST_STEP, "")
     texts[WORKFLOW] = workflow
+    if os.path.lexists(folder / AGENTS):  # a repository's own instructions are no reason to refuse the rest
+        del texts[AGENTS]
+        click.echo(f"{folder / AGENTS} exists, and stays as it is.")
     existing = (name for name in texts if os.path.lexists(folder / name))
     if edited := [name for name in existing if (folder / name).read_bytes() != texts[name].encode()]:
         message = f"will not overwrite {', '.join(edited)} in {folder}, which may hold your edits"

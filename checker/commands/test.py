@@ -17,17 +17,20 @@ from ..api import ENGINES
 from ..engine.interrupts import exit_code_of
 from ..engine.workers import AUTO
 from ..results.outcome import Outcome
-from ..suite.cases import Collection
+from ..suite.cases import Case, Collection
 from ..suite.recording import record
-from ..suite.running import COUNTS, RunOptions, Tested, error_outcome, run_cases
+from ..suite.running import COUNTS, UNDECIDED, RunOptions, Tested, error_outcome, run_cases
 from ..targets.catalog import MODELS
 from .check_options import Amount
 from .ci_options import ci_options, write_ci_reports
 from .conventions import as_spec_error, json_option
 from .output import STANDARD_OUTPUT, naming_errors, require_distinct, require_report, write_json
+from .target_options import deadlock_option
 from .workers_option import workers_option_with
 
 MARKS = {"passed": "ok", "failure": "FAILED", "error": "ERROR"}
+SUITE = "suite"
+"""The name of the outcome of a run that fails as a whole."""
 UNFINISHED = "not finished"
 
 
@@ -37,6 +40,7 @@ UNFINISHED = "not finished"
 @click.option("--quick", is_flag=True, help="Run the small tests, the defaults, and those with `quick = true`.")
 @click.option("--record", "records", is_flag=True, help=f"Write counts and warnings into {MODELS}; never verdicts.")
 @click.option("--strict", is_flag=True, help="Treat unexpected warnings as errors.")
+@deadlock_option
 @click.option("--engine", type=click.Choice(ENGINES), default=AUTO, show_default=True, help="The engine for models.")
 @click.option(
     "--stop-after", type=Amount(min=0, min_open=True), metavar="SECONDS", help="Fail each test that takes longer."
@@ -52,6 +56,7 @@ def test(
     quick: bool,
     records: bool,
     strict: bool,
+    no_deadlock: bool,
     engine: str,
     stop_after: float | None,
     workers: int,
@@ -72,19 +77,20 @@ def test(
     for file in (json_file, junit_file):
         require_report(file, [], None, has_any_name=True)
     # A killed run must not leave the reports of an earlier one, which may have passed.
-    unfinished = _Run(is_quiet=True, results=[(Outcome("suite", "error", UNFINISHED, UNFINISHED, (MODELS, 1)), {})])
+    unfinished = _Run(is_quiet=True, results=[(Outcome(SUITE, "error", UNFINISHED, UNFINISHED, (MODELS, 1)), {})])
     unfinished.write(exit_codes.REFUTED, _if_replaceable(json_file), _if_replaceable(junit_file), github=False)
     run, code = _Run(is_quiet=STANDARD_OUTPUT in (json_file, junit_file)), exit_codes.SUCCESS
     try:
         for text in folders or ["."]:
             run.collection.add(text)
-        run.run(run.collection.select(only, is_quick=quick), RunOptions(engine, workers, strict, records, stop_after))
+        options = RunOptions(engine, workers, strict, records, stop_after, deadlock=not no_deadlock)
+        run.run(run.collection.select(only, is_quick=quick), options)
     except BrokenPipeError:
         raise
     except Exception as cause:
         error = as_spec_error(cause)
         click.echo(str(error), err=True)
-        run.results.append((error_outcome("suite", error, (MODELS, 1)), {}))
+        run.results.append((error_outcome(SUITE, error, (MODELS, 1)), {}))
         code = error.exit_code
     except KeyboardInterrupt as interrupt:
         code = exit_code_of(interrupt)
@@ -110,15 +116,21 @@ class _Run:
     collection: Collection = field(default_factory=Collection)
     results: list[Tested] = field(default_factory=list)
     """A result for each test. A selected test counts as an error until it has ended."""
+    skipped: list[Case] = field(default_factory=list)
 
     def run(self, indices: list[int], options: RunOptions) -> None:
-        selected = {index: self.collection.cases[index] for index in indices}
+        cases = self.collection.cases
+        self.skipped = [cases[index] for index in indices if cases[index].skip]
+        if not (selected := {index: cases[index] for index in indices if not cases[index].skip}):
+            hint = f"`comitia check {self.skipped[0].entry.name}` checks such a model"
+            raise InputError("every selected test has the field `skip`", hint=hint)
         for case in selected.values():
             if options.records and (case.suite is None or case.suite.is_bundled):
-                hint = "`comitia new FOLDER` creates one, and --from copies that of a bundled protocol"
+                hint = "`comitia new FOLDER --adopt` drafts one, and --from copies that of a bundled protocol"
                 raise InputError(f"cannot record {case.entry.name}: it is in no {MODELS} of your own", hint=hint)
-        for index, case in enumerate(self.collection.cases):
-            status, text = ("error", UNFINISHED) if index in selected else ("skipped", "not selected")
+        for index, case in enumerate(cases):
+            omitted = "skipped" if index in indices else "not selected"
+            status, text = ("error", UNFINISHED) if index in selected else ("skipped", omitted)
             self.results.append((Outcome(case.label, status, text, text, case.place), {}))
         for path in self.collection.unlisted if options.is_strict else ():
             text = f"no entry uses it; add one, or list it under `unused` in {MODELS}"
@@ -138,8 +150,10 @@ class _Run:
 
     def write(self, code: int, json_file: str | None, junit_file: str | None, github: bool | None) -> None:
         if json_file is not None:
-            tests, unlisted = [_test_object(*one) for one in self.results], list(map(str, self.collection.unlisted))
-            write_json(json_file, {"exit_code": code, "tests": tests, "unlisted": unlisted})
+            files = {name: list(map(str, getattr(self.collection, name))) for name in ("unlisted", "unused")}
+            error = next((one.error for one, _ in self.results if one.name == SUITE), None)
+            tests = [_test_object(*one) for one in self.results]
+            write_json(json_file, {"exit_code": code, "error": error, "tests": tests, **files})
         write_ci_reports("test", (outcome for outcome, _ in self.results), junit_file, github)
 
     def summarise(self) -> None:
@@ -152,10 +166,14 @@ class _Run:
             self._print_line(outcome, outcome.title)
         if waiting := [one.name for one, _ in self.results if one.verdict == UNFINISHED]:
             self._print(f"first unfinished test: {waiting[0]}")
+        for case in self.skipped:
+            self._print(f"not run: {case.label}: {case.skip}")
+        if self.collection.unused:
+            self._print(f"not run, because `unused` lists them: {', '.join(map(str, self.collection.unused))}")
         if self.collection.unlisted:
             self._print(f"not run, because no entry uses them: {', '.join(map(str, self.collection.unlisted))}")
         counts = Counter(
-            one.verdict if one.text == one.verdict else "failed" if one.has_failed else "passed"
+            one.verdict if one.verdict in (one.text, UNDECIDED) else "failed" if one.has_failed else "passed"
             for one, _ in self.results
         )
         self._print(", ".join(f"{count} {word}" for word, count in sorted(counts.items())))

@@ -256,11 +256,11 @@ def find_models(texts: Sequence[str], library: tuple[Path, ...]) -> list[Named]:
 
 def _matches(pattern: str, library: tuple[Path, ...]) -> Iterator[Named]:
     suites, wanted = suites_for(pattern)
-    known = (model for suite in suites for model in suite.models)
+    known = (model for suite in suites for model in suite.models if not (model.undecided or model.skip))
     models = [one for one in known if fnmatchcase(one.name, wanted) and one.verdict in NOTHING_VIOLATED]
     if not models:
         raise InputError(f"no passing model of `comitia list` matches {pattern}")
-    return (Named(replace(one.target(), library=(*library, *one.library)), is_matched=True) for one in models)
+    return (Named(one.target(library), is_matched=True) for one in models)
 
 
 def find_module(targets: Sequence[Target], name: str) -> ResolvedModule:
@@ -276,11 +276,18 @@ def find_module(targets: Sequence[Target], name: str) -> ResolvedModule:
 
 
 def action_modules(target: Target) -> list[str]:
-    """Name the modules that define the actions of a model, that with most actions first."""
+    """Name the modules that define the actions of a model, that with most actions first.
+
+    Modules in which nothing can be changed, such as one that only renames Next, are left out if there are others.
+    """
     problem = load_problem(target)
     used = reached([] if problem.next is None else [problem.next], problem.resolve)
     spans = {one.body.span for one in used if isinstance(one, ir.Definition) and one.level is ir.Level.ACTION}
     if not spans and problem.next is not None:
         spans = {problem.next.span}
     counts = Counter(span.source.path.stem for span in spans if span.source.path is not None)
-    return sorted(counts, key=lambda name: (-counts[name], name)) or [target.module.stem]
+    names, usage = sorted(counts, key=lambda name: (-counts[name], name)), Usage(target.module)
+    if problem.next is not None:
+        usage.add(problem)
+    changeable = {path.stem for path, _ in usage.changeable}
+    return [name for name in names if name in changeable] or sorted(changeable) or names or [target.module.stem]

@@ -19,6 +19,8 @@ class Outcome(Struct, eq=True):
     place: tuple[str, int]
     seconds: float = 0.0
     warnings: tuple[str, ...] = ()
+    error: dict[str, object] | None = None
+    """The error that kept a test of a suite from running, as JSON data."""
 
     @property
     def has_failed(self) -> bool:

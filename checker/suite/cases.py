@@ -4,18 +4,18 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from ...model.config import holds_config
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file, is_folder, read_source
 from ..results.check_result import Verdict
 from ..targets.catalog import (
     MODELS,
     SUFFIX,
+    TOOLBOX_SUFFIX,
     CatalogModel,
     CatalogProof,
     CatalogSearch,
@@ -24,12 +24,12 @@ from ..targets.catalog import (
     bundled_protocols,
     find_suite,
 )
+from .discovery import folders_below, is_aside, model_files
 
+ADOPT_HINT = f"`comitia new FOLDER --adopt` drafts a {MODELS} for the models that are there"
 QUICK_STATES = 5_000
 QUICK_SECONDS = 5
 MISNAMED = re.compile(r"(models?|suite|comitia)\.toml(\.txt)?", re.I)
-CONFIG_KEYWORD = re.compile(r"\b(?:SPECIFICATION|INIT|NEXT|CONSTANTS?|INVARIANTS?|PROPERTY|PROPERTIES)\b")
-"""Tells the configuration of a model from other .cfg files, such as setup.cfg."""
 
 
 @dataclass(frozen=True)
@@ -44,6 +44,11 @@ class Case:
     def label(self) -> str:
         """The name in reports. It includes the kind, because a model and a search may share their name."""
         return f"{self.entry.KIND} {self.entry.name}"
+
+    @property
+    def skip(self) -> str | None:
+        """The reason why the test is not to be run, if there is one."""
+        return self.entry.skip if isinstance(self.entry, CatalogModel) else None
 
     def matches(self, pattern: str) -> bool:
         name = self.entry.name
@@ -69,6 +74,8 @@ class Collection:
 
     cases: list[Case] = field(default_factory=list)
     unlisted: list[Path] = field(default_factory=list)
+    unused: list[Path] = field(default_factory=list)
+    """Like `unlisted`, but the field `unused` of a suite says that this is intended."""
 
     def add(self, text: str) -> None:
         """Add the tests of a folder and its subfolders, a protocol, or one name. Raise SpecError if there are none."""
@@ -83,10 +90,20 @@ class Collection:
             if not found and not is_folder(path):
                 hint = did_you_mean(text, [*bundled_protocols(), *(case.entry.name for case in known)])
                 raise InputError(f"no such folder, protocol or test: {text}", hint=hint)
+        if not found and self.unlisted:
+            message = f"{text} has no {MODELS}, which is needed to run {', '.join(map(str, self.unlisted))}"
+            raise InputError(message, hint=ADOPT_HINT)
         if not found:
             raise InputError(f"{text} has no {MODELS} and no .cfg file", hint="`comitia new FOLDER` creates a project")
         labels = {case.label for case in self.cases}
         self.cases += [case for case in found if case.label not in labels]
+        # Another of the folders that the user has named may run a model that this one leaves out.
+        run = {
+            *map(_config_of, self.cases),
+            *((one.suite.folder / MODELS).resolve() for one in self.cases if one.suite),
+        }
+        self.unlisted = [path for path in dict.fromkeys(self.unlisted) if path.resolve() not in run]
+        self.unused = [path for path in dict.fromkeys(self.unused) if path.resolve() not in run]
 
     def select(self, patterns: Sequence[str], *, is_quick: bool) -> list[int]:
         """Return the indices of the tests to run. Raise InputError if a pattern selects none."""
@@ -104,27 +121,34 @@ class Collection:
     def _below(self, root: Path) -> list[Case]:
         """Return the tests of all suites below a folder, and one for each configuration that lies outside them.
 
-        A file that looks like a test must not be skipped silently. So a misnamed suite is an error, and a configuration
-        that a suite does not list goes to `unlisted`.
+        A file that looks like a test must not be skipped silently. So a misnamed suite is an error, and `unlisted` gets
+        the models that no entry uses: those in a suite's folder, in a hidden folder, and of the Toolbox.
         """
-        folders = list(_folders(root, set()))
+        every = folders_below(root)
+        folders = dict.fromkeys(one for one in every if not is_aside(one, root))
         suites = {one: suite for one in folders if os.path.lexists(one / MODELS) and (suite := find_suite(str(one)))}
         for path in (path for one in folders if one not in suites for path in one.iterdir()):
             if MISNAMED.fullmatch(path.name) and is_file(path) and "[[model]]" in read_source(path).text:
                 raise InputError(f"{path} looks like a suite, but would not be run", hint=f"rename it to {MODELS}")
         cases = [case for suite in suites.values() for case in _cases(suite)]
-        configured = (one for suite in suites.values() for one in (*suite.models, *suite.proofs))
-        used = {one.target().config.resolve() for one in configured}
-        for suite in suites.values():
-            used.update((suite.folder / name).resolve() for name in suite.file.document.get("unused", ()))
-        for config in (one for folder in folders for one in _configurations(folder) if one.resolve() not in used):
-            if any(folder in suites for folder in config.parents):
-                self.unlisted.append(config)
+        files = [path for folder in every for path in model_files(folder)]
+        files += [one / MODELS for one in every if one not in folders and os.path.isfile(one / MODELS)]
+        files += [path for one in suites.values() if not one.is_bundled for path in one.folder.glob("code.toml")]
+        used = {_config_of(case) for case in cases}
+        unused = {(one.folder / name).resolve() for one in suites.values() for name in one.unused}
+        for path in (one for one in files if one.resolve() not in used):
+            if not unused.isdisjoint([path.resolve(), *path.resolve().parents]):
+                self.unused.append(path)
+            elif path.parent not in folders or path.suffix == TOOLBOX_SUFFIX or suites.keys() & path.parents:
+                self.unlisted.append(path)
             else:
-                cases.append(_plain_case(config))
-        cores = (path for one in suites.values() if not one.is_bundled for path in one.folder.glob("code.toml"))
-        self.unlisted += [path for path in cores if path.resolve() not in used]
+                cases.append(_plain_case(path))
         return cases
+
+
+def _config_of(case: Case) -> Path | None:
+    entry = case.entry
+    return (entry.root / entry.config).resolve() if isinstance(entry, CatalogModel | CatalogProof) else None
 
 
 def _cases(suite: Suite) -> list[Case]:
@@ -132,27 +156,6 @@ def _cases(suite: Suite) -> list[Case]:
     if not entries:
         raise InputError(f"{suite.folder / MODELS} lists no test")
     return [Case(one, (suite.file.source.name, suite.file.line(suite.address(one))), suite) for one in entries]
-
-
-def _folders(folder: Path, seen: set[Path]) -> Iterator[Path]:
-    """Yield a folder and those below it, except for hidden ones and installed packages."""
-    seen.add(folder.resolve())
-    yield folder
-    for inner in sorted(folder.iterdir()):
-        if inner.name.startswith(".") or inner.name in ("node_modules", "site-packages") or inner.suffix == ".toolbox":
-            continue
-        if is_folder(inner) and inner.resolve() not in seen:
-            yield from _folders(inner, seen)
-
-
-def _configurations(folder: Path) -> Iterator[Path]:
-    """Yield the .cfg files of models, and the modules that hold their own configuration."""
-    for path in sorted(one for one in folder.iterdir() if not one.name.startswith(".") and not is_folder(one)):
-        if path.suffix == ".cfg":
-            if is_file(path.with_suffix(SUFFIX)) or CONFIG_KEYWORD.search(read_source(path).text):
-                yield path
-        elif path.suffix == SUFFIX and "_TTrace_" not in path.name and holds_config(read_source(path)):
-            yield path
 
 
 def _plain_case(config: Path) -> Case:

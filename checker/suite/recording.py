@@ -31,7 +31,7 @@ def with_results(source: Source, entry: Entry, measured: dict[str, Any]) -> tupl
     if not found:
         raise InputError(f"{source.name} no longer has the entry {name}")
     ((address, table),) = found
-    changes = {key: value for key, value in measured.items() if table.get(key, {}) != value}
+    changes = {key: value for key, value in measured.items() if table.get(key) != value}
     warnings = changes.pop("warnings", None)
     # `source` says which tool measured the counts. A twin's counts are stored in the entry of its seeded bug.
     if changes and "source" not in measured and table.get("source") not in (None, "Comitia"):
@@ -39,9 +39,9 @@ def with_results(source: Source, entry: Entry, measured: dict[str, Any]) -> tupl
     if changes and "twin_of" in table:
         changes = {"twin": suite.document["model"][address[1]]["twin"] | changes}
     assignments = {key: [f"{key} = {_toml(value)}"] for key, value in changes.items()}
-    if warnings is not None:
+    if warnings or (warnings is not None and table.get("warnings")):
         key = "twin_warnings" if "twin_of" in table else "warnings"
-        assignments[key] = [f"{key}.{kind} = {_toml(names)}" for kind, names in warnings.items()]
+        assignments[key] = field_lines(key, warnings)
     text = source.text
     for key, lines in assignments.items():
         text = _with_field(text, address, key, lines)
@@ -59,6 +59,13 @@ def _with_field(text: str, address: Address, key: str, new: list[str]) -> str:
     comments = [lines[index][lines[index].index("#") :] for index in old if "#" in lines[index]]
     after = [line for index, line in enumerate(lines) if index >= position and index not in old]
     return "\n".join([*lines[:position], *comments, *new, *after])
+
+
+def field_lines(key: str, value: object) -> list[str]:
+    """Write a field, with a line for each item of a table. An empty table or list needs none."""
+    if isinstance(value, dict):
+        return [f"{key}.{name} = {_toml(item)}" for name, item in value.items()]
+    return [] if value == [] else [f"{key} = {_toml(value)}"]
 
 
 def _toml(value: object) -> str:

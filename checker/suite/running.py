@@ -7,8 +7,8 @@ import glob
 import io
 import os
 import time
-from collections.abc import Iterator, Mapping
-from contextlib import redirect_stdout
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -21,15 +21,17 @@ from ...model.structs import replace
 from ..api import Request, run_check
 from ..engine.forks import Stopped, run_each
 from ..engine.interface import Limits
+from ..report.json_report import error_object
 from ..report.terminal import print_result
 from ..results.check_result import CheckResult, Verdict
 from ..results.outcome import Outcome
-from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
+from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace, Entry
 from ..targets.expected_warnings import UNCHECKED_ALGORITHM, count_topics, topic_of, topics_table
 from ..targets.loading import locate_in_suite
-from .cases import Case
+from .cases import ADOPT_HINT, Case
 
 COUNTS = ("generated", "distinct", "depth")
+UNDECIDED = "undecided"
 
 
 @dataclass(frozen=True)
@@ -39,6 +41,8 @@ class RunOptions:
     is_strict: bool
     records: bool
     stop_after: float | None = None
+    deadlock: bool = True
+    """False to allow deadlocks in all models but those that expect one."""
 
 
 @dataclass(frozen=True)
@@ -51,6 +55,8 @@ class Finding:
     measured: dict[str, Any] = field(default_factory=dict)
     """The values of the entry's fields that can be recorded."""
     place: tuple[str, int] | None = None
+    unexpected: tuple[Verdict, str | None] | None = None
+    """The verdict of a model and the violated formula, if they are not the expected ones."""
 
 
 Tested = tuple[Outcome, dict[str, Any]]
@@ -60,6 +66,7 @@ Tested = tuple[Outcome, dict[str, Any]]
 def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[int, Tested]]:
     """Yield each test's key and result as soon as it ends."""
     threads = max(1, options.workers // len(cases))
+    prepare_forks(case.entry for case in cases.values())
     checks = {key: partial(_test, case, options, threads) for key, case in cases.items()}
     for key, end in run_each(checks, options.workers, None, options.stop_after):
         verdict, text, seconds = "error", "its process ended without a result; it may have run out of memory", 0.0
@@ -68,19 +75,34 @@ def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[
         yield key, end.result or (Outcome(cases[key].label, "error", verdict, text, cases[key].place, seconds), {})
 
 
+def prepare_forks(entries: Iterable[Entry]) -> None:
+    """Make this process responsible for the files that its children generate from Toolbox models."""
+    if any(isinstance(one, CatalogModel) and one.is_toolbox for one in entries):
+        from ..targets.toolbox import scratch_folder
+
+        scratch_folder()
+
+
+@contextmanager
+def silenced() -> Iterator[None]:
+    """Discard what a forked process prints, which must not mix with the report."""
+    with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null):
+        os.dup2(null.fileno(), 1)
+        yield
+
+
 def error_outcome(name: str, error: SpecError, place: tuple[str, int]) -> Outcome:
     """Return the outcome of a test that could not run. `place` applies unless the error has one in a file."""
     if error.span is not None and error.span.source.path is not None:
         place = error.span.source.name, error.span.line
-    return Outcome(name, "error", "error", str(error), place)
+    return Outcome(name, "error", "error", str(error), place, error=error_object(error))
 
 
 def _test(case: Case, options: RunOptions, threads: int) -> Tested:
     """Run one test, in its own process. Any exception becomes its outcome, so that the other tests go on."""
     start = time.monotonic()
     try:
-        with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null):
-            os.dup2(null.fileno(), 1)  # what a test prints must not mix with the report
+        with silenced():
             found = _run(case, options, threads)
     except SpecError as error:
         if isinstance(case.entry, CatalogModel | CatalogProof):
@@ -108,16 +130,22 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
 
 def _run(case: Case, options: RunOptions, threads: int) -> Finding:
     match entry := case.entry:
+        case CatalogModel(undecided=str(question)):
+            return Finding(UNDECIDED, f"{UNDECIDED}: {' '.join(question.split())}")
         case CatalogModel():
             if case.suite is None and not is_file(Path(entry.module)):
-                raise InputError(f"cannot tell which module {entry.config} belongs to", hint=f"list it in a {MODELS}")
-            return _check(entry, Request(options.engine, 1 if entry.simulate else threads), records=options.records)
+                raise InputError(f"cannot tell which module {entry.config} belongs to", hint=ADOPT_HINT)
+            if not options.deadlock and entry.verdict is not Verdict.DEADLOCK:
+                entry = replace(entry, deadlock=False)
+            return check_model(
+                entry, Request(options.engine, 1 if entry.simulate else threads), records=options.records
+            )
         case CatalogProof():
             return _prove(entry, threads)
         case CatalogTrace():
             return _validate(entry)
         case CatalogSearch():
-            return _search(entry)
+            return _search(entry, records=options.records)
 
 
 def _phrase(one: CatalogModel | CatalogSearch | CheckResult) -> str:
@@ -130,7 +158,8 @@ def _difference(expected: CatalogModel | CatalogSearch, result: CheckResult, rep
     return f"{_phrase(result)}; expected: {_phrase(expected)}\n{report.getvalue()}"
 
 
-def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
+def check_model(model: CatalogModel, request: Request, *, records: bool) -> Finding:
+    """Check a model, and compare the result with the expected one. Raise SpecError if the check ends in an error."""
     problems: list[Problem] = []
     result, report = run_check(model.target(), request, loaded=problems.append), io.StringIO()
     if result.error is not None:
@@ -138,7 +167,7 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
     print_result(report, result, model.name)
     stats, verdict = result.stats, _phrase(result)
     if failure := _difference(model, result, report):
-        return Finding(verdict, failure)
+        return Finding(verdict, failure, unexpected=(result.verdict, result.violated))
     # The expected verdict is not enough: a test must not pass because it has checked less than it claims.
     if result.unchecked:
         return Finding(verdict, "\n".join(result.unchecked))
@@ -217,7 +246,7 @@ def _validate(entry: CatalogTrace) -> Finding:
     return Finding(f"{expected}, {count}", warnings=tuple(dict.fromkeys(warnings)))
 
 
-def _search(entry: CatalogSearch) -> Finding:
+def _search(entry: CatalogSearch, *, records: bool) -> Finding:
     from ..verify.targets import system_of_entry
     from ..verify.verification import Verification
 
@@ -226,5 +255,7 @@ def _search(entry: CatalogSearch) -> Finding:
     verification.run(Limits())
     verification.print(report)
     result = verification.result
-    measured = {"distinct": result.stats.distinct}
-    return Finding(_phrase(result), _difference(entry, result, report), result.warnings, measured)
+    new = [one for one in result.warnings if one not in entry.warnings]
+    gone = [f"the expected warning `{one}` is gone" for one in entry.warnings if one not in result.warnings]
+    measured = {"distinct": result.stats.distinct, "warnings": list(result.warnings)}
+    return Finding(_phrase(result), _difference(entry, result, report), () if records else (*new, *gone), measured)

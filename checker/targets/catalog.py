@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import re
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -67,6 +67,17 @@ class Settings(Struct, eq=True):
             self.action_invariants or other.action_invariants,
         )
 
+    def following(self, properties: Collection[str]) -> Settings:
+        """Check a lone invariant as a property if it is among the model's `properties`.
+
+        A property `[]P` is reported as a violated invariant, so that is the verdict which its entry expects.
+        """
+        if not self.is_alone:
+            return self
+        moved = tuple(one for one in self.invariants if one in properties)
+        kept = tuple(one for one in self.invariants if one not in properties)
+        return replace(self, invariants=kept, properties=moved + self.properties)
+
 
 NO_SETTINGS = Settings()
 
@@ -123,10 +134,26 @@ class CatalogModel(Struct, eq=True):
     root: Path = Path()
     sets_deadlock: bool = False
     """True if `deadlock` is given, and so overrides the configuration."""
+    undecided: str | None = None
+    """A question that the user has yet to settle. Until then, `comitia test` fails the model without running it."""
+    skip: str | None = None
+    """The reason why `comitia test` does not run the model."""
 
-    def target(self) -> Target:
+    @property
+    def is_toolbox(self) -> bool:
+        """True if `module` and `config` are the `.launch` file of a Toolbox model."""
+        return self.module.endswith(TOOLBOX_SUFFIX)
+
+    def target(
+        self, library: tuple[Path, ...] = (), settings: Settings = NO_SETTINGS, *, simulates: bool = False
+    ) -> Target:
+        """Return the model to check, with further folders and settings. Raise SpecError for a bad Toolbox model."""
         module, config = self.root / self.module, self.root / self.config
-        return Target(self.name, module, config, self.deadlock, self, self.library, self.settings)
+        library, settings = (*library, *self.library), self.settings.combined_with(settings)
+        if self.is_toolbox:
+            target = _toolbox_target(module, library, settings, simulates or self.simulate is not None)
+            return replace(target, name=self.name, check_deadlock=self.deadlock, model=self)
+        return Target(self.name, module, config, self.deadlock, self, library, settings)
 
     @property
     def settings(self) -> Settings:
@@ -228,6 +255,8 @@ class CatalogSearch(Struct, eq=True):
     default: bool = False
     quick: bool | None = None
     root: Path = Path()
+    warnings: tuple[str, ...] = ()
+    """The texts of the expected warnings."""
 
 
 Entry = CatalogModel | CatalogProof | CatalogTrace | CatalogSearch
@@ -260,10 +289,15 @@ class Target(Struct, eq=True):
         return replace(self, check_deadlock=False)
 
     @property
+    def has_own_config(self) -> bool:
+        """True if the target is a suite's model, with the configuration that its entry names."""
+        return self.model is not None and (self.generated_from or self.config) == self.model.root / self.model.config
+
+    @property
     def expected_warnings(self) -> Counter[Topic]:
         """The warnings that the catalog expects. It expects none with another configuration or other constants."""
         model = self.model
-        if model is None or self.config != model.root / model.config:
+        if model is None or not self.has_own_config:
             return Counter()
         return model.warnings if self.settings.constants == model.settings.constants else Counter()
 
@@ -280,6 +314,7 @@ class Suite:
         self.models = [CatalogModel(**fields) for fields in self._entries("model")]
         self.proofs = [CatalogProof(**fields) for fields in self._entries("proof")]
         self.traces = [CatalogTrace(**fields) for fields in self._entries("trace")]
+        self.unused: list[str] = self.file.document.get("unused", [])
 
     @property
     def searches(self) -> list[CatalogSearch]:
@@ -300,7 +335,9 @@ class Suite:
     def _fields(self, address: Address, table: dict[str, Any]) -> dict[str, Any]:
         """Convert an entry to fields: add the defaults, qualify names and paths, and make lists tuples."""
         fields: dict[str, Any] = {key: tuple(one) if isinstance(one, list) else one for key, one in table.items()}
-        if "module" in table and "config" not in table:
+        if table.get("module", "").endswith(TOOLBOX_SUFFIX):
+            fields["config"] = table["module"]
+        elif "module" in table and "config" not in table:
             config = _config_of(self.folder / self._file(address, "module", table["module"]))
             fields["config"] = table["module"].removesuffix(SUFFIX) + config.suffix
         for key in ("module", "config", "mapping", "spec"):
@@ -313,7 +350,7 @@ class Suite:
         fields |= {key: f"{self.name}/{table[key]}" for key in ("name", "twin_of") if key in table}
         if "library" in table:
             fields["library"] = tuple(self._library(address, name) for name in table["library"])
-        if "warnings" in table:
+        if "warnings" in table and address[0] == "model":
             fields["warnings"] = read_topics(table["warnings"])
         if address[0] in ("model", "search"):
             fields["verdict"] = Verdict(table.get("verdict", "incomplete" if "simulate" in table else "pass"))
@@ -444,15 +481,19 @@ def _named_target(
     text: str, config: Path | None, library: tuple[Path, ...], settings: Settings, simulates: bool
 ) -> Target:
     path = Path(text)
-    if path.suffix == TOOLBOX_SUFFIX:
+    entry = None if path.suffix in (SUFFIX, TOOLBOX_SUFFIX) else find_entry(text, _checkable)
+    launched = entry if isinstance(entry, CatalogModel) and entry.is_toolbox else None
+    if launched or path.suffix == TOOLBOX_SUFFIX:
         if config is not None:
             raise InputError(f"{text} is a Toolbox model, which has its own configuration")
+        if launched:
+            return launched.target(library, settings, simulates=simulates)
         return _toolbox_target(path, library, settings, simulates)
     if config is not None and not is_file(config):
         for model in catalog():
             if model.had_file(config):
                 config, settings = specs_folder() / model.config, model.settings.combined_with(settings)
-    if path.suffix != SUFFIX and (entry := find_entry(text, _checkable)) is not None:
+    if entry is not None:
         target = entry.target()
         settings = settings if config is not None else target.settings.combined_with(settings)
         return replace(target, config=config or target.config, library=(*library, *target.library), settings=settings)
@@ -472,7 +513,9 @@ def _toolbox_target(path: Path, library: tuple[Path, ...], settings: Settings, s
 
     model = write_model(path, library, retranslates=settings.retranslates, simulates=simulates)
     # As settings, the formulas keep their own text as their names in the report.
-    settings = Settings(invariants=model.invariants, properties=model.properties).combined_with(settings)
+    settings = settings.following(model.properties)
+    if not settings.is_alone:
+        settings = Settings(invariants=model.invariants, properties=model.properties).combined_with(settings)
     folders = (model.home, *library)
     target = Target(path.stem, model.module, model.config, library=folders, settings=settings)
     return replace(target, data_folder=model.home, generated_from=path)

@@ -117,7 +117,7 @@ def model_values_of(target: Target) -> list[str]:
 def _read_configuration(target: Target) -> Source:
     """Read the configuration file. The field `deadlock` of a suite's entry overrides its CHECK_DEADLOCK."""
     source, model = read_source(target.config), target.model
-    if model is None or not model.sets_deadlock or target.config != model.root / model.config:
+    if model is None or not model.sets_deadlock or not target.has_own_config:
         return source
     config = read_config(source)
     if config.check_deadlock_span is None or config.check_deadlock == model.deadlock:

@@ -39,6 +39,7 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     Raise ConfigError if the module lacks one of the constants.
     """
     config = read_config(source)
+    settings = settings.following([one.name for one in config.properties])
     _require_definitions("--invariant", settings.invariants, module)
     _require_definitions("--property", settings.properties, module)
     postconditions = [text.partition("!")[2] for text in settings.postconditions]

@@ -70,7 +70,8 @@ FIELDS: dict[str, Mapping[str, Any]] = {
     "model": {
         **CONFIGURED,
         **RUN,
-        **dict.fromkeys(("violated", "invariant", "temporal_property", "bug", "file"), TEXT),
+        "module": Shape("the path of a .tla or .launch file", lambda one: _matches(r"[^\0]*(\w\.tla|\.launch)", one)),
+        **dict.fromkeys(("violated", "invariant", "temporal_property", "bug", "file", "undecided", "skip"), TEXT),
         "verdict": _one_of("pass", *NAMED_VERDICTS, "deadlock", "assert", "assumption", "incomplete"),
         "default": FLAG,
         "deadlock": FLAG,
@@ -103,6 +104,7 @@ FIELDS: dict[str, Mapping[str, Any]] = {
         "violated": TEXT,
         "distinct": COUNT,
         "default": FLAG,
+        "warnings": TEXTS,
     },
 }
 """For each kind of entry, the shape of each field. A dictionary stands for a nested table."""
@@ -170,6 +172,8 @@ class SuiteFile:
         defaults = {key: self.document[key] for key in keys if key in self.document}
         if (kind, table.get("verdict")) == ("model", "deadlock"):
             defaults["deadlock"] = True
+        if str((defaults | table).get("module")).endswith(".launch"):
+            defaults.pop("config", None)
         entry = defaults | table
         self._check(entry, FIELDS[kind], REQUIRED[kind], address)
         if "constants" in entry:
@@ -207,6 +211,10 @@ def _conflicts(kind: str, entry: Table) -> Iterator[tuple[str, str]]:
         yield "violated", '`violated` needs a verdict such as "invariant"'
     if verdict == ("pass" if "simulate" in entry else "incomplete"):
         yield "verdict", 'without a violation, the verdict is "incomplete" with `simulate`, and otherwise "pass"'
+    if "config" in entry and entry["module"].endswith(".launch"):
+        yield "config", "a Toolbox model has its own configuration"
+    if "skip" in entry and "undecided" in entry:
+        yield "undecided", "an entry with `skip` is decided; delete `undecided`"
     if "bug" in entry and not verdict:
         yield "bug", "a seeded bug needs a verdict"
     for key in ("invariant", "temporal_property"):
@@ -223,7 +231,8 @@ def _twin_entry(bug: Table, given: Table) -> Table:
 
     The twin checks everything in its configuration, and the property that the bug violates. `given` holds its counts.
     """
-    entry = {key: bug[key] for key in ("module", "config", "deadlock", "simulate", "library") if key in bug} | given
+    shared = "module", "config", "deadlock", "simulate", "library", "undecided", "skip"
+    entry = {key: bug[key] for key in shared if key in bug} | given
     return entry | {
         "name": bug["name"].replace("without-", "with-"),
         "twin_of": bug["name"],

@@ -6,6 +6,7 @@ import atexit
 import re
 import shutil
 import tempfile
+from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 from xml.etree import ElementTree
@@ -117,6 +118,14 @@ class Written(NamedTuple):
     properties: tuple[str, ...]
 
 
+@cache
+def scratch_folder() -> str:
+    """Create the folder for generated files. A forked process cannot clean up, so its parent must call this first."""
+    folder = tempfile.mkdtemp(prefix="comitia-toolbox-")
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    return folder
+
+
 def write_model(path: Path, library: tuple[Path, ...], *, retranslates: bool, simulates: bool) -> Written:
     """Write the module and the configuration of a Toolbox model.
 
@@ -150,8 +159,7 @@ def write_model(path: Path, library: tuple[Path, ...], *, retranslates: bool, si
     lines = [f"---- MODULE {name} ----", f"EXTENDS {spec}, TLC", *(f"CONSTANT {one}" for one in model.model_values)]
     lines += [model.text("modelParameterNewDefinitions"), "----", *model.definitions, "===="]
     config = [*(f"CONSTANT {one} = {one}" for one in model.model_values), *model.config]
-    folder = Path(tempfile.mkdtemp(prefix="comitia-toolbox-"))
-    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    folder = Path(tempfile.mkdtemp(dir=scratch_folder()))
     checks = [model.ticked(key) if kind != "0" else () for key in ("Invariants", "Properties")]
     written = Written(folder / f"{name}.tla", folder / f"{name}.cfg", home, *checks)
     written.module.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")

@@ -45,7 +45,7 @@ class Specification:
         trace = self._trace(["{}"])
         self.subject = self._validator.subject_for(trace)
         with self.subject.active():
-            self._binder = Binder(self.subject, trace)
+            self._binder = Binder(self.subject, trace, has_lines=False)
             search = self._new_search(None)
             self.start = self._position(search.beginnings())
         if self.start == REFUSED:

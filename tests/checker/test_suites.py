@@ -472,3 +472,21 @@ def test_reports_show_a_failure_until_the_run_has_ended() -> None:
 def test_a_proof_states_its_claim_and_its_bounds() -> None:
     result = run_suite(PROOF + "invariant = 'Small'\nassume = ['NotTwo']")
     assert "proved (Small is inductive; bound: the first state of each step satisfies NotTwo)" in result.stdout
+
+
+@pytest.mark.slow
+def test_the_warnings_of_a_search_are_recorded() -> None:
+    run("new", "p")
+    edit("p/election.py", '"voted", c=sender', '"voted"')
+    result = run("test", "p/code", "--strict")
+    assert result.exit_code == 1 and "`c` of Vote is not given (a call of `trace` for voted)" in result.stdout
+    assert run("test", "p/code", "--record").exit_code == run("test", "p/code", "--strict").exit_code == 0
+    edit("p/election.py", '"voted"', '"voted", c=sender')
+    assert "is gone" in run("test", "p/code", "--strict").stdout
+    assert "recorded: no warnings" in run("test", "p/code", "--record").stdout
+
+
+def test_the_json_of_an_error_has_its_hint() -> None:
+    assert "`name`" in json.loads(run_suite(MODEL + "nam = 1", "--json", "-").stdout)["error"]["hint"]
+    (test,) = json.loads(run_suite(MODEL + "invariant = 'Smal'", "--json", "-").stdout)["tests"]
+    assert "`Small`" in test["error"]["hint"]

@@ -51,6 +51,8 @@ class Binder:
 
     subject: Subject
     trace: Trace
+    has_lines: bool = True
+    """False if the events come from running code, and so are in no file."""
     messages: Messages = field(default_factory=Messages)
     observed: set[str] = field(default_factory=set)
     """Variables of the specification that some event observes."""
@@ -161,6 +163,8 @@ class Binder:
 
     def _line(self, event: Event) -> str:
         """Return `line N` for an event, or `file:N` if the trace spans several files."""
+        if not self.has_lines:
+            return f"a call of `trace` for {' or '.join(event.actions)}" if event.actions else "a call of `trace`"
         return f"line {event.line}" if event.source.name == self.trace.source.name else event.where
 
     def silent(self) -> list[tuple[Step, Budget]]:

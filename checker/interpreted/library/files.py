@@ -30,6 +30,7 @@ _PLACEHOLDER = re.compile(r"%(?:([1-9]\d{0,5})\$|(<))?(-?[1-9]\d{0,5})?(?:\.(\d{
 _EXISTING, _IN_PLACE = "e", "p"
 """Letters after the mode of `open`: do not create the file; do not truncate it."""
 _OPEN_OPTIONS = {"APPEND", "CREATE", "CREATE_NEW", "DSYNC", "SPARSE", "SYNC", "TRUNCATE_EXISTING", "WRITE"}
+_has_effects = True
 
 
 def _text(operator: str, value: Value) -> str:
@@ -58,6 +59,21 @@ def _reading(operator: Callable[..., Value]) -> Callable[..., Value]:
         return self._journal.read((operator, *arguments), lambda: operator(self, *arguments))
 
     return read
+
+
+def forbid_effects() -> None:
+    """Let no specification write a file or run a program for the rest of this process, despite COMITIA_IOEXEC."""
+    global _has_effects
+    _has_effects = False
+
+
+def _require_effects(effect: str) -> None:
+    if not _has_effects:
+        raise ForbiddenEffect(f"the specification would {effect}")
+
+
+class ForbiddenEffect(UnsupportedError):
+    """A specification has tried to write a file or run a program after `forbid_effects`."""
 
 
 class Files:
@@ -140,6 +156,7 @@ class Files:
 
     def write_all(self, operator: str, name: str, texts: Sequence[str], mode: str, encoding: str = "utf-8") -> Value:
         """Write several texts in turn. Unless they are appended, only the last one remains in a regular file."""
+        _require_effects(f"write the file {name}")
 
         def opener(path: str, flags: int) -> int:
             omitted = (os.O_CREAT if _EXISTING in mode else 0) | (os.O_TRUNC if _IN_PLACE in mode else 0)
@@ -286,6 +303,7 @@ class Files:
         return record({ranked(name): ranked(text) for name, text in os.environ.items()})
 
     def _execute(self, operator: str, command: list[str], variables: dict[str, str] | None = None) -> Value:
+        _require_effects(f"run {brief(sequence(command))}")
         self._programs.update(command[:1])
         key = (*command, *(variables or {}).items())
         return self._journal.execute(key, lambda: _execute(operator, command, variables))

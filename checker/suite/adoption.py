@@ -1,0 +1,219 @@
+"""Drafts a `models.toml` for the models below the working directory.
+
+Each model is checked once, in a process that lets no specification write a file or run a program. Only a pass of a pair
+that is not in doubt becomes an expected result. Every other entry gets the field `undecided`, which fails the suite
+until the user has read and deleted it.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ...model.diagnostics import InputError, InternalError, SpecError
+from ...model.structs import replace
+from ...model.values.order import isolated
+from ..api import Request
+from ..engine.forks import Stopped, run_each
+from ..interpreted.library.files import ForbiddenEffect, forbid_effects
+from ..results.check_result import Verdict
+from ..targets.catalog import MODELS, CatalogModel
+from ..targets.suite_file import NAMED_VERDICTS
+from .discovery import TOOLBOX_FOLDER, files_in, folders_below, model_files
+from .pairing import Pairing, Repository
+from .recording import field_lines
+from .running import check_model, prepare_forks, silenced
+
+HEADER = """\
+# Drafted by `comitia new --adopt`. `comitia test` runs these entries, and `comitia check ./NAME` shows one in full.
+# An entry with `undecided` fails until you delete that line. First correct the model or the entry, or take the
+# lines that are offered below it. Then `comitia test --record` fills in the counts.
+"""
+
+
+@dataclass
+class Draft:
+    """An entry of the suite, and what its check has found."""
+
+    name: str
+    pairing: Pairing
+    result: str = ""
+    """A phrase that describes the result."""
+    has_passed: bool = False
+    measured: dict[str, Any] = field(default_factory=dict)
+    warnings: tuple[str, ...] = ()
+    """The warnings that an entry cannot expect."""
+    offer: dict[str, Any] = field(default_factory=dict)
+    """The fields that would accept the result."""
+
+    @property
+    def files(self) -> str:
+        module, config = self.pairing[:2]
+        return _one_line(str(module) if module == config else f"{module} with {config}")
+
+    @property
+    def undecided(self) -> str:
+        doubt = _one_line(self.pairing.doubt)
+        return f"{doubt}; result: {self.result}" if doubt else "" if self.has_passed else self.result
+
+    @property
+    def fields(self) -> dict[str, Any]:
+        pairing = self.pairing
+        fields: dict[str, Any] = {"name": self.name, "module": str(pairing.module)}
+        if pairing.config != pairing.module:
+            fields["config"] = str(pairing.config)
+        if pairing.library:
+            fields["library"] = list(map(str, pairing.library))
+        if pairing.allows_deadlock:
+            fields["deadlock"] = False
+        return fields | self.measured | ({"undecided": self.undecided} if self.undecided else {})
+
+    def lines(self) -> Iterator[str]:
+        pairing = self.pairing
+        flag = pairing.allows_deadlock and f"{pairing.allows_deadlock} passes -deadlock, which allows deadlocks"
+        yield ""
+        for comment in (pairing.reason, flag, *(f"warning: {one}" for one in self.warnings)):
+            if comment:
+                yield f"# {_one_line(comment)}"
+        yield "[[model]]"
+        for prefix, fields in (("", self.fields), ("# ", self.offer)):
+            yield from (prefix + line for key, value in fields.items() for line in field_lines(key, value))
+
+
+class DraftedSuite(NamedTuple):
+    """The text of a suite, its entries, and sentences about the files that it leaves out."""
+
+    text: str
+    drafts: list[Draft]
+    notes: list[str]
+
+
+def draft_suite(seconds: float, workers: int, show: Callable[[Draft], None]) -> DraftedSuite:
+    """Pair and check the models, and pass each to `show` as soon as it ends. Raise InputError if there is none."""
+    folders = folders_below(Path())
+    suites = [one for one in folders if os.path.lexists(one / MODELS)]
+    own = [one for one in folders if not any(map(one.is_relative_to, suites))]
+    configs = [path for folder in own for path in model_files(folder)]
+    missing = [path for path in configs if not os.path.isfile(path)]
+    with isolated():
+        repository = Repository([path for folder in folders for path in files_in(folder)], configs)
+        pairings = [one for config in configs if config not in missing for one in repository.pair(config)]
+    notes = [f"{one} is left out, since it has a {MODELS} of its own." for one in suites]
+    notes += [f"{one} is left out, since it is a link to no file." for one in missing]
+    if not pairings:
+        hint = " ".join(notes) or "a model is a .tla file with a .cfg file, or a .launch file of the Toolbox"
+        raise InputError(f"there is no model to adopt in {Path.cwd()}", hint=hint)
+    drafts = [Draft(name, one) for name, one in zip(_names(pairings), pairings, strict=True)]
+    for draft in _run(drafts, seconds, workers):
+        show(draft)
+    notes = list(map(_one_line, notes))
+    lines = [*(f"# {note}" for note in notes), *(line for draft in drafts for line in draft.lines())]
+    return DraftedSuite(HEADER + "".join(f"{line}\n" for line in lines), drafts, notes)
+
+
+def _names(pairings: Sequence[Pairing]) -> list[str]:
+    """Name each model after its configuration, and add its module and its folders as far as that tells them apart."""
+    uses = Counter(one.config for one in pairings)
+
+    def name(pairing: Pairing, depth: int) -> str:
+        config = pairing.config
+        folders = [part.removesuffix(TOOLBOX_FOLDER) for part in config.parent.parts]
+        if config.parent.suffix == TOOLBOX_FOLDER:  # the model's name starts with that of its folder
+            folders.pop()
+        parts = [*folders[max(0, len(folders) - depth) :], *[pairing.module.stem] * (uses[config] > 1), config.stem]
+        return re.sub(r"(?:[^\w]|___)+", "-", "-".join(parts)).strip("-") or "model"
+
+    names = [name(one, 0) for one in pairings]
+    for depth in range(1, max(len(one.config.parts) for one in pairings)):
+        counts = Counter(names)
+        names = [old if counts[old] == 1 else name(one, depth) for old, one in zip(names, pairings, strict=True)]
+    for index in range(len(names)):
+        while names[index] in names[:index]:
+            names[index] += f"-{index + 1}"
+    return names
+
+
+def _run(drafts: Sequence[Draft], seconds: float, workers: int) -> Iterator[Draft]:
+    """Check the models, and yield each draft with its result. A deadlock may hide more, so look behind it too."""
+    deadlocked: list[Draft] = []
+    for draft, found in _check_each(drafts, seconds, workers, deadlock=True):
+        vars(draft).update(vars(found))
+        if found.offer.get("verdict") == Verdict.DEADLOCK:
+            deadlocked.append(draft)
+        else:
+            yield draft
+    for draft, found in _check_each(deadlocked, seconds, workers, deadlock=False):
+        draft.result += f"; if deadlocks are allowed: {found.result}"
+        draft.offer = {"deadlock": False} | found.offer
+        yield draft
+
+
+def _check_each(
+    drafts: Sequence[Draft], seconds: float, workers: int, *, deadlock: bool
+) -> Iterator[tuple[Draft, Draft]]:
+    """Yield each draft together with a copy that has the result of its check."""
+    models = [_model(one, deadlock) for one in drafts]
+    request = Request(workers=max(1, workers // max(1, len(drafts))))
+    prepare_forks(models)
+    checks = {key: partial(_check, drafts[key], model, request) for key, model in enumerate(models)}
+    for key, end in run_each(checks, workers, None, seconds):
+        draft = drafts[key]
+        result = f"no result within {seconds:g} s" if isinstance(end, Stopped) else "no result; memory may have run out"
+        yield draft, end.result or Draft(draft.name, draft.pairing, result, offer={"skip": "too large"})
+
+
+def _model(draft: Draft, deadlock: bool) -> CatalogModel:
+    pairing = draft.pairing
+    model = CatalogModel(draft.name, str(pairing.module), str(pairing.config), Verdict.PASS, library=pairing.library)
+    return replace(model, deadlock=deadlock and not pairing.allows_deadlock)
+
+
+def _check(draft: Draft, model: CatalogModel, request: Request) -> Draft:
+    """Check a model, in its own process. Any exception becomes its result, so that the other checks go on."""
+    forbid_effects()
+    new = partial(Draft, draft.name, draft.pairing)
+    try:
+        with silenced():
+            found = check_model(model, request, records=True)
+    except ForbiddenEffect as error:
+        return new(_one_line(f"not checked, since {error.message}; read it before you let it run"))
+    except MemoryError:
+        raise
+    except Exception as cause:
+        error = cause if isinstance(cause, SpecError) else InternalError(cause)
+        # An absolute path is that of a generated or bundled module.
+        place = f"{error.span.place}: " if error.span and not os.path.isabs(error.span.source.name) else ""
+        return new(_one_line(f"{place}{error.kind} error: {error.message}"), offer={"skip": "does not run"})
+    if found.unexpected is not None:
+        verdict, violated = found.unexpected
+        if verdict is Verdict.INCOMPLETE:
+            return new("the specification ends the search early", offer={"skip": "does not finish"})
+        offer = {"verdict": str(verdict)} | ({"violated": violated} if verdict in NAMED_VERDICTS else {})
+        return new(_one_line(_VIOLATIONS[verdict].format(violated)), offer=offer)
+    if found.failure:
+        return new(_one_line(found.failure))
+    expected = [f"{kind} {', '.join(names)}" for kind, names in found.measured["warnings"].items()]
+    result = f"{found.verdict}, {found.measured['distinct']:,} states"
+    result += f"; recorded warnings: {'; '.join(expected)}" if expected else ""
+    return new(result, True, found.measured, tuple(map(_one_line, found.warnings)))
+
+
+_VIOLATIONS = {
+    Verdict.INVARIANT: "the invariant {} is violated",
+    Verdict.ACTION: "the action property {} is violated",
+    Verdict.PROPERTY: "the property {} is violated",
+    Verdict.DEADLOCK: "the model deadlocks",
+    Verdict.ASSERT: "an assertion fails",
+    Verdict.ASSUMPTION: "an assumption or a postcondition is false",
+}
+
+
+def _one_line(text: str) -> str:
+    """Make a text that quotes the repository safe for a comment and for the terminal."""
+    return "".join(one if one.isprintable() else "?" for one in " ".join(text.split()))

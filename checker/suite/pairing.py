@@ -1,0 +1,256 @@
+"""Decides which module a configuration belongs to.
+
+A module *fits* a configuration if the two load together: it defines the names that the configuration uses, and each of
+its constants gets a value. Nothing is evaluated. The evidence counts in this order:
+
+1. A command in the repository runs the two together, or the module has the configuration's name and place, and fits.
+2. Of the modules that fit, the repository's documents name only one beside the configuration.
+3. Of the nearest modules that fit, only one is left, or the configuration's name singles it out. A module that merely
+   extends another, and adds nothing that the configuration uses, is no rival: it gives the same model.
+
+Where that leaves a choice, the pairing is a guess, and carries a doubt for the user to settle.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Sequence
+from functools import cache
+from itertools import groupby
+from pathlib import Path
+from typing import NamedTuple
+
+from ...model.build import build_problem
+from ...model.config import ModelConfig, read_config
+from ...model.diagnostics import SpecError
+from ...model.files import read_source
+from ...model.semantics.resolved import ResolvedModule
+from ..targets.catalog import SUFFIX, TOOLBOX_SUFFIX, find_target
+from ..targets.loading import load_root_module
+from .discovery import TOOLBOX_FOLDER
+from .mentions import Mention, common_length, distance, find_mentions
+
+NAME_PART = re.compile(r"^MC|[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+")
+TRANSLATED = {"Spec", "Init", "Next", "Termination", "TRUE", "FALSE"}
+"""The names that a module may have without containing them, as it does if its PlusCal algorithm is not translated."""
+MAX_LISTED = 5
+
+
+class Pairing(NamedTuple):
+    """A model. `config` is `module` if that is a Toolbox model or holds its configuration."""
+
+    module: Path
+    config: Path
+    library: tuple[Path, ...] = ()
+    reason: str = ""
+    """The evidence for the pairing, if it needs any."""
+    doubt: str = ""
+    allows_deadlock: str = ""
+    """The place of a command that runs the model with TLC's `-deadlock`, if all its commands do."""
+
+
+class _Loaded(NamedTuple):
+    """A module, or None if it cannot be loaded, and the folders of the modules that it uses."""
+
+    module: ResolvedModule | None
+    library: tuple[Path, ...]
+    doubt: str
+
+
+class _Fit(NamedTuple):
+    path: Path
+    module: ResolvedModule
+    meaning: frozenset[object]
+    """The definitions that the configuration names. Modules with the same ones give the same model."""
+    ignored: int
+    """The number of values in the configuration for names that the module lacks. TLC accepts those."""
+
+
+class _Likeness(NamedTuple):
+    """How a module's path resembles that of a configuration."""
+
+    is_contained: bool
+    """True if the configuration's path has the module's name, with or without the prefix MC."""
+    shared: frozenset[int]
+    """The positions of the letters in the configuration's path that belong to words of the module's path."""
+
+    def beats(self, other: _Likeness) -> bool:
+        is_closer = other.shared < self.shared or (other.shared == self.shared and not other.is_contained)
+        return self.is_contained and is_closer
+
+
+class Repository:
+    """The files of a repository, by paths relative to the working directory."""
+
+    def __init__(self, files: Sequence[Path], configs: Sequence[Path]) -> None:
+        self._modules = [path for path in files if re.search(r"\w\.tla$", path.name) and os.path.isfile(path)]
+        self._mentions = find_mentions(files, configs, self._modules)
+        self._load, self._vocabulary = cache(self._load_with_library), cache(self._read_vocabulary)
+        self._words = cache(lambda path: set(re.findall(r"\w+", _text(path))))
+
+    def pair(self, config: Path) -> list[Pairing]:
+        """Return the models of a configuration: several if scripts run it with several modules, none without any."""
+        if config.suffix in (SUFFIX, TOOLBOX_SUFFIX):
+            return [self._pairing(config, config)]
+        namesake, mentions = config.with_suffix(SUFFIX), self._mentions.get(config, [])
+        commands = {one.modules[0]: one.place for one in reversed(mentions) if one.is_command}
+        found = [self._pairing(one, config, f"{commands[one]} runs this pair") for one in sorted(commands)]
+        try:
+            parsed = read_config(read_source(config))
+        except SpecError:  # the run of the model reports the error
+            return found or self._nearest(config, set())
+        meanings = {fit.meaning for module in commands if (fit := self._fit(module, parsed))}
+        if namesake in self._modules and (own := self._fit(namesake, parsed)) and own.meaning not in meanings:
+            found.insert(0, self._pairing(namesake, config))
+        return found or self._search(config, parsed, mentions)
+
+    def _pairing(self, module: Path, config: Path, reason: str = "", doubt: str = "") -> Pairing:
+        loaded = self._load(module)
+        commands = [one for one in self._mentions.get(config, ()) if one.is_command and one.modules == (module,)]
+        place = commands[0].place if commands and all(one.allows_deadlock for one in commands) else ""
+        return Pairing(module, config, loaded.library, reason, doubt or loaded.doubt, place)
+
+    def _search(self, config: Path, parsed: ModelConfig, mentions: Sequence[Mention]) -> list[Pairing]:
+        """Choose among the modules that fit a configuration that has no command and no fitting namesake."""
+        names = {part for name in _used_names(parsed) for part in re.findall(r"\w+", name)} - TRANSLATED
+        if (namesake := config.with_suffix(SUFFIX)) in self._modules and self._load(namesake).module is None:
+            return [self._pairing(namesake, config)]
+        places = {module: one.place for one in reversed(mentions) for module in one.modules}
+        mentioned = [fit for path in places if (fit := self._fit(path, parsed))]
+        if len({fit.meaning for fit in mentioned}) == 1:
+            path = min(mentioned, key=lambda fit: _rank(fit, config)).path
+            return [self._pairing(path, config, f"{places[path]} names this module for the configuration")]
+        unloadable: list[Path] = []
+        for _, tier in groupby(self._candidates(config), key=lambda path: distance(config, path)):
+            plausible = [path for path in tier if names <= self._vocabulary(path)]
+            unloadable += [path for path in plausible if self._load(path).module is None]
+            if fits := [fit for path in plausible if (fit := self._fit(path, parsed))]:
+                return [self._choose(config, fits, unloadable)]
+        return self._nearest(config, names)
+
+    def _choose(self, config: Path, fits: list[_Fit], unloadable: list[Path]) -> Pairing:
+        # A module that adds variables to a model leaves them without a value.
+        fewest = {
+            one.meaning: len(one.module.variables) for one in sorted(fits, key=lambda f: -len(f.module.variables))
+        }
+        fits = [one for one in fits if len(one.module.variables) == fewest[one.meaning]]
+        best = min(fits, key=lambda fit: _rank(fit, config))
+        likeness, others = _likeness(config, best.path), [one for one in fits if one.meaning != best.meaning]
+        rivals = [
+            one.path
+            for one in others
+            if not likeness.beats(theirs := _likeness(config, one.path))
+            and (one.ignored <= best.ignored or not theirs.shared <= likeness.shared)
+        ]
+        broken = [path for path in unloadable if not likeness.beats(_likeness(config, path))]
+        beside = [path for path in self._modules if path.parent == config.parent]
+        namesake, doubt = config.with_suffix(SUFFIX), ""
+        if rivals:
+            doubt = f"the module is a guess, since the configuration also fits {_listed(rivals)}"
+        elif broken:
+            doubt = f"the module is a guess, since the configuration may be for {_listed(broken)}, which does not load"
+        elif namesake in beside and namesake.stem not in best.module.module_names:
+            doubt = f"the module is a guess, since the configuration is named after {namesake}, which does not fit"
+        elif not likeness.is_contained and (best.ignored or (beside and best.path not in beside)):
+            why = "gives values to constants that it lacks" if best.ignored else "fits no module of its own folder"
+            doubt = f"the module is a guess, since the configuration {why}"
+        reason = "no other module nearby defines what the configuration names"
+        if others:
+            reason = (
+                "" if rivals else f"the names suggest this module, but {_listed([o.path for o in others])} would fit"
+            )
+        return self._pairing(best.path, config, reason, doubt)
+
+    def _nearest(self, config: Path, names: set[str]) -> list[Pairing]:
+        """Pair a configuration that fits no module with the likeliest one, whose error then says what is missing."""
+        if (namesake := config.with_suffix(SUFFIX)) in self._modules:
+            return [self._pairing(namesake, config)]
+
+        def rank(path: Path) -> tuple[bool, int, int, int]:
+            likeness, missing = _likeness(config, path), names - self._vocabulary(path)
+            return not likeness.is_contained, distance(config, path), len(missing), -len(likeness.shared)
+
+        best = min(self._candidates(config), key=rank, default=None)
+        return [] if best is None else [self._pairing(best, config, doubt="no module fits, so this one is a guess")]
+
+    def _candidates(self, file: Path) -> list[Path]:
+        """List the modules that a file may refer to, nearest first. The Toolbox's copies count only in their folder."""
+        paths = (one for one in self._modules if one.parent == file.parent or TOOLBOX_FOLDER not in str(one.parent))
+        return sorted(paths, key=lambda path: distance(file, path))
+
+    def _fit(self, path: Path, config: ModelConfig) -> _Fit | None:
+        if (module := self._load(path).module) is None:
+            return None
+        try:
+            build_problem(module, config)
+        except SpecError:
+            return None
+        used = [module.definitions[name] for name in _used_names(config) if name in module.definitions]
+        meaning = {(one.name, path if one.is_instanced else one.body.span.source.name) for one in used}
+        known = {*module.constants, *module.definitions, *module.operators, *config.model_values}
+        ignored = sum(one.module is None and one.name not in known for one in config.assignments)
+        return _Fit(path, module, frozenset(meaning or [path]), ignored)
+
+    def _load_with_library(self, path: Path) -> _Loaded:
+        """Load a module. Add the nearest folder that has a module that is missing, until none is."""
+        library: tuple[Path, ...] = ()
+        doubt = ""
+        while True:
+            try:
+                return _Loaded(load_root_module(find_target(str(path), library=library)), library, doubt)
+            except SpecError as error:
+                missing = re.fullmatch(r"there is no module `(\w+)`", error.message)
+            homes = [one for one in self._candidates(path) if missing and one.stem == missing[1]]
+            if not homes or homes[0].parent in library:
+                return _Loaded(None, library, doubt)
+            library += (homes[0].parent,)
+            nearest = [one for one in homes if distance(path, one) == distance(path, homes[0])]
+            if others := [one for one in nearest if _text(one) != _text(homes[0])]:
+                doubt = f"the library is a guess, since {homes[0]} differs from {_listed(others)}"
+
+    def _read_vocabulary(self, path: Path) -> frozenset[str]:
+        """Return the words of a module and of those that it may use. That rules out most modules without parsing."""
+        words, files = set[str](), [path]
+        for file in files:
+            new = self._words(file) - words
+            words |= new
+            files += [one for one in self._modules if one.stem in new]
+        return frozenset(words)
+
+
+def _text(path: Path) -> str:
+    try:
+        return read_source(path).text
+    except SpecError:
+        return ""  # loading the module reports the error
+
+
+def _used_names(config: ModelConfig) -> set[str]:
+    """Return the names that a module must define."""
+    return {one.name for one in config.names() if one is not config.alias} | {r.definition for r in config.replacements}
+
+
+def _rank(fit: _Fit, config: Path) -> tuple[bool, int, int, int]:
+    likeness = _likeness(config, fit.path)
+    return not likeness.is_contained, fit.ignored, -len(likeness.shared), len(fit.module.module_names)
+
+
+def _likeness(config: Path, module: Path) -> _Likeness:
+    """Compare the words of two paths, apart from the folders that they have in common."""
+    common = common_length(config.parent.parts, module.parent.parts)
+    ours, theirs = ([*_parts(path.stem), *_parts(*path.parent.parts[common:])] for path in (config, module))
+    letters, name = [word for word in ours for _ in word], _parts(module.stem)
+    shared = {position for position, word in enumerate(letters) if word in theirs}
+    if is_prefix := "".join(ours).startswith("".join(name)):
+        shared.update(range(len("".join(name))))
+    return _Likeness(bool(shared) and (is_prefix or set(name) <= {"mc", *ours}), frozenset(shared))
+
+
+def _parts(*names: str) -> list[str]:
+    return [part.lower() for name in names for part in NAME_PART.findall(name)]
+
+
+def _listed(paths: Sequence[Path]) -> str:
+    more = f" and {len(paths) - MAX_LISTED} more" if len(paths) > MAX_LISTED else ""
+    return ", ".join(map(str, paths[:MAX_LISTED])) + more

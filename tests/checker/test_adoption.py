@@ -1,0 +1,203 @@
+"""Tests `comitia new --adopt`. Above all, no guess and no failure may become an expected result silently."""
+
+import json
+import re
+import tomllib
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner, Result
+from comitia.checker.commands.cli import main
+from comitia.checker.suite.discovery import files_in, folders_below, model_files
+from comitia.checker.suite.pairing import Repository
+from comitia.model.values.order import isolated
+
+CLOCK = "VARIABLE n\nInit == n = 0\nNext == n' = (n + 1) % 3\nSmall == n < 3\nTiny == n < 2\n"
+CONFIG = "INIT Init NEXT Next INVARIANT Small\n"
+STOPS = CLOCK.replace("n' = (n + 1) % 3", "n < 2 /\\ n' = n + 1")
+
+
+def launch(invariant: str) -> str:
+    return f"""<launchConfiguration><stringAttribute key="specName" value="A"/>
+<intAttribute key="modelBehaviorSpecType" value="2"/>
+<stringAttribute key="modelBehaviorInit" value="Init"/><stringAttribute key="modelBehaviorNext" value="Next"/>
+<listAttribute key="modelCorrectnessInvariants"><listEntry value="1{invariant}"/></listAttribute>
+</launchConfiguration>"""
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("GITHUB_ACTIONS", raising=False)
+
+
+def write(files: dict[str, str]) -> None:
+    for name, text in files.items():
+        path = Path(name)
+        if path.suffix == ".tla":
+            extends = "" if text.startswith("EXTENDS") else "EXTENDS Naturals\n"
+            text = f"---- MODULE {path.stem} ----\n{extends}{text}\n====\n"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+
+
+def run(*arguments: str) -> Result:
+    return CliRunner().invoke(main, arguments, catch_exceptions=False)
+
+
+def adopt(*options: str) -> dict[str, dict]:
+    result = run("new", ".", "--adopt", "--workers", "1", *options)
+    assert result.exit_code == 0, result.output
+    return {one["name"]: one for one in tomllib.loads(Path("models.toml").read_text())["model"]}
+
+
+def accept_offers() -> None:
+    text = re.sub(r"(?m)^undecided.*\n|^# (?=\w+ = )", "", Path("models.toml").read_text())
+    Path("models.toml").write_text(text)
+
+
+TWO = {"A.tla": CLOCK, "B.tla": CLOCK}
+PAIRINGS = {
+    "by the names used": ({"A.tla": CLOCK, "B.tla": STOPS.replace("Small", "Other")}, "B-1.cfg", "A.tla"),
+    "by the constants": ({"A.tla": CLOCK, "B.tla": "CONSTANT K\n" + CLOCK}, "x.cfg", "A.tla"),
+    "the namesake": (TWO, "B.cfg", "B.tla"),
+    "by a word": (TWO, "MCsafety-B.cfg", "B.tla"),
+    "by a folder": ({"spec/A.tla": CLOCK, "spec/B.tla": CLOCK}, "models/b/small.cfg", "spec/B.tla"),
+    "the longer name": ({"Raft.tla": CLOCK, "RaftPreVote.tla": CLOCK}, "raft-prevote-3.cfg", "RaftPreVote.tla"),
+    "the nearest": ({"a/A.tla": CLOCK, "b/B.tla": CLOCK}, "b/models/x.cfg", "b/B.tla"),
+    "an extension is no rival": ({"A.tla": CLOCK, "B.tla": "EXTENDS A"}, "x.cfg", "A.tla"),
+    "no added variable": ({"A.tla": CLOCK, "B.tla": "EXTENDS A\nVARIABLE h"}, "B-1.cfg", "A.tla"),
+    "a command": (TWO | {"Makefile": "all:\n\t$(TLC) -config A-1 \\\n B\n"}, "A-1.cfg", "B.tla"),
+    "two commands": (TWO | {"run.sh": "tlc -config x.cfg A.tla && tlc B -config x.cfg"}, "x.cfg", "A.tla B.tla"),
+    "a table": (TWO | {"README.md": "| `x.cfg` | `B.tla` |"}, "x.cfg", "B.tla"),
+    "prose about a namesake": (TWO | {"README.md": "A.cfg is like B.tla"}, "A.cfg", "A.tla"),
+    "two fit": (TWO, "x.cfg", "A.tla?"),
+    "a variable of a script": (TWO | {"run.sh": "tlc -config x.cfg ${B}"}, "x.cfg", "A.tla?"),
+    "each has a word": ({"Raft.tla": CLOCK, "BuggyLog.tla": CLOCK}, "Raft-buggy.cfg", "Raft.tla?"),
+    "a broken rival": ({"A.tla": CLOCK, "B.tla": CLOCK + "("}, "x.cfg", "A.tla?"),
+    "a broken namesake": ({"A.tla": CLOCK, "B.tla": CLOCK + "("}, "B.cfg", "B.tla"),
+    "a namesake that does not fit": ({"A.tla": CLOCK, "B.tla": "VARIABLE n"}, "B.cfg", "A.tla?"),
+    "another folder's module": ({"a/A.tla": CLOCK, "b/B.tla": "VARIABLE n"}, "b/x.cfg", "a/A.tla?"),
+    "none fits": ({"A.tla": "VARIABLE n"}, "x.cfg", "A.tla?"),
+    "two libraries": ({"m/M.tla": "EXTENDS A", "a/A.tla": CLOCK, "b/A.tla": STOPS}, "m/M.cfg", "m/M.tla?"),
+}
+
+
+@pytest.mark.parametrize(("files", "config", "expected"), PAIRINGS.values(), ids=PAIRINGS)
+def test_a_configuration_is_paired_or_doubted(files: dict[str, str], config: str, expected: str) -> None:
+    write(files | {config: CONFIG})
+    with isolated():
+        repository = Repository([path for one in folders_below(Path()) for path in files_in(one)], [Path(config)])
+        found = repository.pair(Path(config))
+    assert " ".join(f"{one.module}{'?' if one.doubt else ''}" for one in found) == expected
+
+
+def test_only_models_are_found() -> None:
+    copies = ("One/MC.cfg", "One_SnapShot_17/MC.cfg", "Orphan/MC.cfg")
+    write({f"A.toolbox/{name}": CONFIG for name in copies} | {".design/x.cfg": CONFIG, ".git/x.cfg": CONFIG})
+    write({"A.toolbox/A___One.launch": launch("Small"), "A.toolbox/A___One_SnapShot_17.launch": launch("Small")})
+    write({"setup.cfg": "[metadata]", "robot.launch": "<launch/>"})
+    found = {str(path) for one in folders_below(Path()) for path in model_files(one)}
+    assert found == {".design/x.cfg", "A.toolbox/A___One.launch", "A.toolbox/Orphan/MC.cfg"}
+
+
+@pytest.mark.slow
+def test_only_passes_are_accepted_and_the_offers_accept_the_rest() -> None:
+    more = "\nLate == n = 1\nGrows == [][n' > n]_n"
+    write(
+        {
+            "lib/A.tla": CLOCK + "Ends == <>(n = 5)\nAlways == [](n < 2)" + more,
+            "m/M.tla": "EXTENDS A",
+            "m/M.cfg": CONFIG,
+        }
+    )
+    write({"lib/tiny.cfg": CONFIG + "Tiny", "lib/ends.cfg": CONFIG + "PROPERTY Ends", "lib/bad.cfg": "INIT ("})
+    write({f"lib/{name.lower()}.cfg": f"{CONFIG}PROPERTY {name}" for name in ("Always", "Late", "Grows")})
+    write({"lib/A.toolbox/A___ok.launch": launch("Small"), "lib/A.toolbox/A___no.launch": launch("n # 2")})
+    write({"s/S.tla": STOPS, "s/S.cfg": CONFIG, "s/told.cfg": CONFIG, "run.sh": "tlc -deadlock -config s/told.cfg s/S"})
+    before = {path: path.read_bytes() for path in Path().rglob("*.*") if path.is_file()}
+    entries = adopt()
+    assert {path: path.read_bytes() for path in before} == before
+    assert {name for name, one in entries.items() if "undecided" not in one} == {"M", "A-ok", "told"}
+    assert entries["M"]["library"] == ["lib"] and entries["A-ok"]["distinct"] == 3 and not entries["told"]["deadlock"]
+    assert not any("verdict" in one or "skip" in one for one in entries.values()) and "deadlock" not in entries["S"]
+    result = run("test", "--workers", "1")
+    assert result.exit_code == 1 and result.stdout.endswith("\n3 passed, 8 undecided\n")
+    assert run("check", "./A-no").exit_code == 12
+    accept_offers()
+    result = run("test", "--record", "--workers", "1")
+    assert result.exit_code == 0 and result.stdout.endswith(
+        "not run: model ./bad: does not run\n10 passed, 1 skipped\n"
+    )
+    assert "will not overwrite models.toml" in run("new", ".", "--adopt").stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "effect",
+    [
+        'IOExec(<<"touch", "out/file">>).exitValue = 0',
+        'JsonSerialize("out/file", <<n>>)',
+        'Serialize("x", "out/file", [format |-> "TXT", charset |-> "UTF-8", openOptions |-> <<>>]).exitValue >= 0',
+    ],
+)
+def test_a_specification_has_no_effects(effect: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COMITIA_IOEXEC", "1")
+    write(
+        {"A.tla": f"EXTENDS Naturals, IOUtils, Json\n{CLOCK}Effect == n >= 0 /\\ {effect}", "A.cfg": CONFIG + "Effect"}
+    )
+    assert "the specification would" in adopt()["A"]["undecided"]
+    assert sorted(map(str, Path().iterdir())) == ["A.cfg", "A.tla", "models.toml"]
+
+
+@pytest.mark.slow
+def test_a_slow_model_is_undecided() -> None:
+    write({"A.tla": CLOCK.replace("(n + 1) % 3", "n + 1"), "A.cfg": "INIT Init NEXT Next"})
+    assert adopt("--stop-after", "0.1")["A"]["undecided"] == "no result within 0.1 s"
+
+
+@pytest.mark.slow
+def test_names_are_unique_and_texts_stay_text() -> None:
+    odd = 'b "x"\n[[model]]'
+    write({f"{one}/{name}": text for one in ("a", odd) for name, text in (("A.tla", CLOCK), ("A-1.cfg", CONFIG))})
+    write({"a/A 1.cfg": CONFIG, "own/models.toml": "", "own/A.cfg": CONFIG})
+    assert list(adopt()) == ["a-A-1", "a-A-1-2", "b-x-model-A-1"]
+    assert "# own is left out" in Path("models.toml").read_text()
+
+
+def test_a_folder_without_models_is_refused() -> None:
+    write({"A.tla": CLOCK})
+    assert "no model to adopt" in run("new", ".", "--adopt").stderr and not Path("models.toml").exists()
+    assert "there is no folder" in run("new", "other", "--adopt").stderr
+
+
+def test_models_that_are_not_run_are_named() -> None:
+    write({"A.tla": CLOCK, "A.cfg": CONFIG, ".old/A.tla": CLOCK, ".old/A.cfg": CONFIG})
+    write({"A.toolbox/A___One.launch": launch("Tiny")})
+    result = run("test", "--strict", "--json", "-")
+    assert result.exit_code == 1 and json.loads(result.stdout)["unlisted"] == [".old/A.cfg", "A.toolbox/A___One.launch"]
+    assert json.loads(run("test", ".", ".old", "--json", "-").stdout)["unlisted"] == ["A.toolbox/A___One.launch"]
+    write({"models.toml": "unused = ['.old', 'A.toolbox']\n[[model]]\nname = 'a'\nmodule = 'A.tla'"})
+    result = run("test", "--strict")
+    assert result.exit_code == 0 and "`unused` lists them: .old/A.cfg, A.toolbox/A___One.launch" in result.stdout
+
+
+def test_a_run_of_only_skipped_models_fails() -> None:
+    write({"A.tla": CLOCK, "A.cfg": CONFIG, "models.toml": "[[model]]\nname = 'a'\nmodule = 'A.tla'\nskip = 'slow'"})
+    assert run("test").exit_code == 255 and run("check", "./a").exit_code == 0
+
+
+def test_deadlocks_can_be_allowed() -> None:
+    write({"A.tla": STOPS, "A.cfg": CONFIG})
+    assert (run("test").exit_code, run("test", "--no-deadlock").exit_code) == (1, 0)
+
+
+def test_a_module_that_only_renames_next_is_not_mutated() -> None:
+    write({"Tick.tla": CLOCK, "MC.tla": "EXTENDS Tick\nnext_1 == Next", "MC.cfg": "INIT Init NEXT next_1"})
+    assert json.loads(run("mutate", "MC.tla", "--count", "1", "--json", "-").stdout)["module"] == "Tick"
+
+
+def test_existing_instructions_for_agents_stay() -> None:
+    write({"p/AGENTS.md": "ours"})
+    assert run("new", "p").exit_code == 0 and Path("p/AGENTS.md").read_text() == "ours"
+    assert run("new", "q", "--from", "paxos").exit_code == 0 and "vacuous" in Path("q/AGENTS.md").read_text()
