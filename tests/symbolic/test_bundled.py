@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -52,11 +53,6 @@ NEEDED_GUARDS = {
 """For the large proofs, the guards that each lemma needs. A seeded bug is tested against that lemma alone."""
 OPEN_SPEC = ("raft/open-any-size", "raft/refinement-any-size")
 """These proofs have lemmas about all integers. test_other_rafts.py and test_raft_refinement.py break them."""
-SAME_STEPS = r"""---- MODULE Same ----
-EXTENDS RaftSafetyProof
-Plain == GeneralNext /\ UNCHANGED history
-Small == Cardinality(messages) <= 2 /\ \A i \in Server : currentTerm[i] <= 1 /\ Len(log[i]) <= 1
-===="""
 
 
 class Refuted(BaseException):
@@ -148,18 +144,18 @@ def test_a_seeded_bug_breaks_its_lemma(proof: CatalogProof, bug: CatalogModel) -
 
 
 @pytest.mark.slow
-def test_the_history_of_the_raft_proof_excludes_no_step(tmp_path: Path) -> None:
-    """Count the states and the steps of RaftGeneral, with and without the history."""
-    (tmp_path / "Same.tla").write_text(SAME_STEPS, encoding="utf-8")
-    constants = "Server = {a, b} Value = {v} Nil = Nil NoOp = NoOp Lossy = TRUE DroppedGuards = {} Term = {0, 1, 2}"
-    counts = []
-    for step in ("Step", "Plain"):
-        config = f"INIT Start NEXT {step} VIEW vars CONSTRAINT Small CONSTANTS {constants}"
-        (tmp_path / "Same.cfg").write_text(config, encoding="utf-8")
-        result = comitia.check(tmp_path / "Same.tla", library=[specs_folder() / "raft"], engine="interpreted")
-        assert result.verdict == "pass", result.report
-        counts.append((result.generated, result.distinct))
-    assert counts[0] == counts[1]
+def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_path: Path) -> None:
+    raft = specs_folder() / "raft"
+    for suffix in (".tla", ".cfg"):
+        shutil.copy(raft / f"RaftSafetyProof{suffix}", tmp_path)
+    text = (raft / "RaftPipelined.tla").read_text(encoding="utf-8")
+    wider = text.replace("1..commitIndex[i] : CrashCommitted", "1..Len(log[i]) : CrashCommitted")
+    (tmp_path / "RaftPipelined.tla").write_text(wider, encoding="utf-8")
+    [original] = (one.original for one in proofs() if one.name == "raft/safety-any-size")
+    result = comitia.prove_inductive(
+        tmp_path / "RaftSafetyProof.tla", "Types", any_size=True, original=original, lemmas=[original], library=[raft]
+    )
+    assert [one["action"] for one in result.details["obligations"] if one["answer"] != "proved"] == ["CrashCommitted"]
 
 
 @pytest.mark.slow

@@ -62,8 +62,10 @@ def test_an_edit_has_one_place(name):
 @pytest.mark.parametrize("name", EDITS)
 def test_an_unsafe_edit_breaks_the_refinement(name, tmp_path):
     old, new, cell = EDITS[name]
-    for suffix in (".tla", ".cfg"):
-        shutil.copy(RAFT / f"RaftExtendedProof{suffix}", tmp_path)
+    shutil.copy(RAFT / "RaftExtendedProof.tla", tmp_path)
+    config = (RAFT / "RaftExtendedProof.cfg").read_text(encoding="utf-8")
+    # The cell gets the same queries without the other actions, whose translation would take a minute.
+    (tmp_path / "RaftExtendedProof.cfg").write_text(config.replace("NEXT Step", f"NEXT {cell[1]}"), encoding="utf-8")
     text = (RAFT / "RaftExtended.tla").read_text(encoding="utf-8")
     (tmp_path / "RaftExtended.tla").write_text(text.replace(old, new), encoding="utf-8")
     result = comitia.prove_inductive(
