@@ -9,7 +9,7 @@ import resource
 import signal
 import time
 import traceback
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import redirect_stderr, suppress
 from multiprocessing import Pipe
 from multiprocessing.connection import wait
@@ -41,7 +41,7 @@ def run_one(check: Check[T], cpu_seconds: float | None = None) -> Finished[T]:
 
 def run_each(
     checks: Mapping[int, Check[T]], workers: int, cpu_seconds: float | None, wall_seconds: float | None = None
-) -> Iterator[tuple[int, Finished[T]]]:
+) -> Generator[tuple[int, Finished[T]], None, None]:
     """Run at most `workers` checks at a time, and yield each one's key and result when it ends."""
     waiting = list(checks.items())[::-1]
     running: dict[Any, tuple[int, int, float]] = {}

@@ -141,6 +141,7 @@ def failure_text(failure: Obligation, invariant: str) -> str:
         Goal.EVALUATION: (f"{subject} can be evaluated", f"{subject} cannot be evaluated"),
         Goal.SATISFIABILITY: ("the hypotheses are satisfiable", "the hypotheses are unsatisfiable"),
         Goal.BOUNDS: (f"{action} keeps to the default bounds", f"{action} exceeds the default bounds"),
+        Goal.REST: ("the remaining obligations hold", "a remaining obligation fails"),
     }[failure.goal]
     if failure.answer is Answer.ERROR and failure.goal is not Goal.EVALUATION:
         return f"an evaluation failed while checking that {claim}"
@@ -156,8 +157,10 @@ def _table(proof: ProofResult, width: int) -> Iterator[Text]:
         if one.goal in goals
     }
     lemmas = [one for one in (*proof.lemmas, *filter(None, [proof.refined])) if one in proof.only or not proof.only]
+    if not lemmas or not answers:
+        return
     rows = [[answers.get((lemma, action)) for action in (None, *proof.actions)] for lemma in lemmas]
-    margin = max(map(len, lemmas), default=0)
+    margin = max(map(len, lemmas))
     titles = [INITIAL_COLUMN, *proof.actions]
     if is_numbered := margin + sum(size + 2 for size in _widths(titles, rows)) > width:
         titles[1:] = map(str, range(1, len(titles)))

@@ -31,7 +31,7 @@ from .finite.shrinking import small_assignment
 from .parts import lemmas_of
 from .replay import Replay, confirm, failure_of
 from .results import Answer, Goal, Obligation, ProofResult
-from .solver import Solver, SolverOptions
+from .solver import Solver, SolverOptions, TimeLimit
 from .specifications import Specification
 
 GAVE_UP = "the solver reached its limit"
@@ -64,19 +64,22 @@ def prove_inductive(
     """
     if problem.init is None or problem.next is None:
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
-    started = time.monotonic()
+    started, options = time.monotonic(), options or SolverOptions()
     with prepared(problem) as program:
-        proof = _Proof(Encoder(program, bounds), lemmas_of(problem, invariant), options, only_evaluation)
+        proof = _Proof(Encoder(program, bounds, options.poll), lemmas_of(problem, invariant), options, only_evaluation)
         proof.refined, proof.goals = refined, [one for one in proof.lemmas if one.name not in inherited]
         actions = actions_of(problem, problem.next)
         chosen = [] if problem.constant_init is None else [problem.constant_init]
         obligations: list[Obligation] = []
-        for obligation in proof.obligations(problem.init, actions, implies, chosen, assume):
-            obligations.append(obligation)
-            if on_obligation is not None:
-                on_obligation(obligation)
-        if not only_evaluation and all(one.answer is Answer.PROVED for one in obligations):
-            obligations += proof.default_bounds()
+        try:
+            for obligation in proof.obligations(problem.init, actions, implies, chosen, assume):
+                obligations.append(obligation)
+                if on_obligation is not None:
+                    on_obligation(obligation)
+            if not only_evaluation and all(one.answer is Answer.PROVED for one in obligations):
+                obligations += proof.default_bounds()
+        except TimeLimit as limit:
+            obligations.append(Obligation(Goal.REST, None, None, Answer.UNDECIDED, reason=str(limit)))
         assumptions = [*model_assumptions(problem), *(f"the other constants satisfy {one.name}" for one in chosen)]
         roots = (problem.init, problem.next, *(one.expr for one in (invariant, *implies, *assume, *chosen)))
         roots += (refined.init, refined.step) if refined else ()
@@ -170,14 +173,14 @@ class _Path:
 
 class _Proof:
     def __init__(
-        self, encoder: Encoder, lemmas: Sequence[NamedExpr], options: SolverOptions | None, only_evaluation: bool
+        self, encoder: Encoder, lemmas: Sequence[NamedExpr], options: SolverOptions, only_evaluation: bool
     ) -> None:
         self.encoder = encoder
         self.circuit = encoder.circuit
         self.lemmas = self.goals = lemmas
         """The premises of a step, and those of them that it must preserve."""
         self.refined: Specification | None = None
-        self.options = options or SolverOptions()
+        self.options = options
         self.only_evaluation = only_evaluation
         self.warnings: list[str] = []
         self.queries = self.counterexamples = 0

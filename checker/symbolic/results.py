@@ -43,6 +43,8 @@ class Goal(StrEnum):
     """Some state satisfies Init, or the invariant. This obligation is listed only if it is not proved."""
     BOUNDS = "bounds"
     """The bounds that the user has not chosen exclude no behaviour. This is listed only if it is not proved."""
+    REST = "rest"
+    """The obligations that were not even translated within the time limit. This is listed only if there are any."""
 
 
 @dataclass(frozen=True)

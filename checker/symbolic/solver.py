@@ -17,6 +17,12 @@ from .circuit import NO, YES, Assignment, Circuit, Lit
 
 MAX_RESOURCES = 2**32 - 1
 """z3 stores its limits in 32 bits."""
+COMMANDS_AT_ONCE = 10_000
+"""z3 cannot be interrupted while it reads text, so a large circuit is passed in pieces of this size."""
+
+
+class TimeLimit(Exception):
+    """Raised to abandon a translation when the user's time limit has passed."""
 
 
 @dataclass(frozen=True)
@@ -37,6 +43,11 @@ class SolverOptions:
     @property
     def is_expired(self) -> bool:
         return self.deadline is not None and time.monotonic() >= self.deadline
+
+    def poll(self) -> None:
+        """Raise TimeLimit if the deadline has passed."""
+        if self.is_expired:
+            raise TimeLimit("the time limit was reached")
 
     @property
     def is_audited(self) -> bool:
@@ -157,11 +168,17 @@ class Solver:
         self._loaded.update(dict.fromkeys(nodes, self.queries))
         if not self._has_integers and not self.circuit.ranges.keys().isdisjoint(nodes):
             self._solver = TextSolver(self._options)
-            self._solver.add("".join(self._history))
+            self._pass(self._history)
             self._has_integers = True
-        if text := "\n".join([*map(self._definition, nodes), *commands]):
-            self._solver.add(text)
-            self._history.append(text)
+        lines = [*map(self._definition, nodes), *commands]
+        texts = ["\n".join(lines[i : i + COMMANDS_AT_ONCE]) for i in range(0, len(lines), COMMANDS_AT_ONCE)]
+        self._pass(texts)
+        self._history += texts
+
+    def _pass(self, texts: Sequence[str]) -> None:
+        for text in texts:
+            if not self._options.is_expired:  # no query is answered after that, so z3 needs no more
+                self._solver.add(text)
 
     def _definition(self, node: int) -> str:
         circuit = self.circuit

@@ -1,10 +1,19 @@
-"""Tests for named premises, the cache, the workers, the second solver and the export of queries."""
+"""Tests for named premises, the cache, the workers, time limits, the second solver and the export of queries."""
+
+import gc
+import math
+import os
+import signal
+import time
 
 import comitia
 import pytest
 import z3
-from comitia.checker.symbolic import audit
-from comitia.checker.symbolic.anysize import schedule, search
+from comitia.checker.engine import forks
+from comitia.checker.engine.interrupts import interruptible
+from comitia.checker.symbolic import audit, solver
+from comitia.checker.symbolic.anysize import schedule, search, terms
+from comitia.model.gc_pause import gc_paused
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_cross_check")]
 
@@ -97,6 +106,56 @@ def test_a_time_limit_leaves_no_failure_in_the_cache(prove):
     assert not prove(stop_after=1e-9) and prove()
 
 
+@pytest.mark.parametrize("any_size", [False, True])
+def test_a_time_limit_ends_the_translation(prove, any_size):
+    proof = prove(any_size=any_size, stop_after=1e-9)
+    assert [one["goal"] for one in proof.details["obligations"]] == ["rest"]
+    assert proof.exit_code == 3 and "the time limit was reached" in proof.report
+
+
+def stall_in_solver(monkeypatch, first=lambda: None):
+    """Make every query large, and let the solver ignore all requests to stop, as z3 does while it reads one."""
+    refute = search._refute
+
+    def stalled(formulas, label, *others):
+        if label != "constants":
+            interruptible(lambda: (first(), time.sleep(3600)), lambda: None)
+        return refute(formulas, label, *others)
+
+    monkeypatch.setattr(search, "_refute", stalled)
+    monkeypatch.setattr(search, "LARGE_TERMS", 0)
+    monkeypatch.setattr(forks, "GRACE_SECONDS", 3600)
+
+
+def test_a_time_limit_ends_a_large_query(prove, monkeypatch):
+    stall_in_solver(monkeypatch)
+    monkeypatch.setattr(search, "LATE_SECONDS", 0.01)
+    assert prove(stop_after=1.5).exit_code == 3
+
+
+def test_an_interrupt_ends_a_large_query(prove, monkeypatch):
+    parent = os.getpid()
+    stall_in_solver(monkeypatch, lambda: (time.sleep(0.2), os.kill(parent, signal.SIGINT)))
+    with pytest.raises(KeyboardInterrupt):
+        prove()
+
+
+def test_a_circuit_may_reach_the_solver_in_pieces(prove, monkeypatch):
+    monkeypatch.setattr(solver, "COMMANDS_AT_ONCE", 3)
+    assert prove(any_size=False) and open_in(prove(k=-1, any_size=False)) == {("Y", "Add"), ("Sum", "Add")}
+
+
+def test_unused_terms_are_freed_during_a_proof(prove, monkeypatch):
+    def terms_at_the_end(threshold):
+        monkeypatch.setattr(terms, "GARBAGE_OBJECTS", threshold)
+        gc.collect()
+        with gc_paused():
+            assert prove()
+            return len(terms._interned)
+
+    assert terms_at_the_end(0) < terms_at_the_end(math.inf)
+
+
 @pytest.mark.parametrize("by_z3", [False, True])
 def test_each_method_gives_the_same_answers_in_workers(prove, monkeypatch, by_z3):
     monkeypatch.setattr(schedule, "ROUNDS", [(1000, by_z3)])
@@ -120,9 +179,9 @@ def test_the_exported_queries_have_the_stated_answers(prove, tmp_path, any_size)
         prove(k=-1, any_size=any_size, smtlib=folder)
     answers = set()
     for path in (tmp_path / "queries").iterdir():
-        solver = z3.Solver()
-        solver.from_file(str(path))
-        answers.add(answer := str(solver.check()))
+        reader = z3.Solver()
+        reader.from_file(str(path))
+        answers.add(answer := str(reader.check()))
         assert f":status {answer})" in path.read_text(encoding="utf-8")
     assert answers == {"sat", "unsat"}
     with pytest.raises(comitia.SpecError, match="cannot write"):

@@ -138,6 +138,61 @@ def test_hidden_calls_match_however_their_sets_were_drawn(tmp_path, field, is_pr
     assert open_goals(proof) == ([] if is_proved else [("Goal", None)])
 
 
+ABORTS = r"""VARIABLES messages, done
+Message == [type : {"vote"}, from : Node, quorum : SUBSET Node] \cup [type : {"abort"}, from : Node]
+Accepts(type, Q) == type = "vote" => Q = Node
+Passes(type, Q) == Accepts(type, Q)
+Init == messages = {} /\ done = {}
+Send == \E m \in Message : messages' = messages \cup {m} /\ UNCHANGED done
+Receive == \E m \in messages : %s /\ done' = done \cup {m.from} /\ UNCHANGED messages
+Next == Send \/ Receive
+Voted == \A n \in done : \E m \in messages : m.type = "vote" /\ m.from = n
+Inv == messages \subseteq Message /\ done \subseteq Node /\ Voted
+HIDE DEF Accepts
+LEMMA Next => Voted'"""
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize(
+    ("guard", "is_proved"),
+    [
+        ("Accepts(m.type, m.quorum)", False),
+        ("Passes(m.type, m.quorum)", False),
+        (r"Accepts(m.type, m.quorum \cup done)", False),
+        (r'Accepts(m.type, m.quorum) /\ m.type # "abort"', True),
+    ],
+    ids=["direct", "passed on", "within an expression", "guarded"],
+)
+def test_an_unused_argument_of_a_hidden_call_may_have_no_value(tmp_path, guard, is_proved):
+    proof = prove(tmp_path, ABORTS % guard)
+    assert open_goals(proof) == ([] if is_proved else [("Voted", "Receive")])
+    assert is_proved or "with Accepts hidden" in proof.report
+
+
+COPIES = r"""VARIABLES x, y
+Set(a, b) == a = b
+Either(c) == IF c THEN x ELSE y
+Second == y
+Init == x = 0 /\ y = 0
+Next == %s
+Same == x = y
+Inv == x \in Nat /\ y \in Nat /\ Same
+HIDE DEF Set, Either, Second
+LEMMA Next => Same'"""
+
+
+@pytest.mark.parametrize(
+    ("step", "is_proved"),
+    [
+        (r"Set(x', x + 1) /\ Second' = x'", True),
+        (r"Set(x', x + 1) /\ UNCHANGED Second", False),
+        (r"x' = x + 1 /\ y' = Either(TRUE)'", True),
+    ],
+)
+def test_a_hidden_call_is_expanded_if_it_assigns_or_reads_an_unassigned_variable(tmp_path, step, is_proved):
+    assert open_goals(prove(tmp_path, COPIES % step)) == ([] if is_proved else [("Same", "Next")])
+
+
 COUNTER = r"""VARIABLES x, owner, most
 Init == x \in 0..1 /\ owner \in Node
 Add(n, k) == x' = x + k /\ owner' = n

@@ -38,7 +38,7 @@ Binding = dict[Term, tuple[Element, Term]]
 
 
 class _Exhausted(Exception):
-    """The resources are used up."""
+    """The resources or the time are used up."""
 
 
 @dataclass
@@ -88,7 +88,7 @@ class Refutation:
 
     def __init__(self, formulas: Mapping[Term, int], options: SolverOptions) -> None:
         """`formulas` gives each formula a first generation. The search turns to a later one only if it has to."""
-        self._ground, self._formulas = Ground(options), formulas
+        self._ground, self._formulas, self._options = Ground(options), formulas, options
         for formula in sorted(formulas, key=formulas.__getitem__):
             self._ground.add(formula, formulas[formula])
         self._instances: list[_Instance] = []
@@ -146,6 +146,8 @@ class Refutation:
 
     def _violations(self, quantifier: Term, present: set[tuple[object, ...]]) -> Iterator[_Instance]:
         """Yield a few new instances of a universal formula that may be false in the structure."""
+        if self._options.is_expired:
+            raise _Exhausted
         compiled, generations = self._compiled(quantifier), self._ground.generations
         self._horizon = self._level - compiled.has_witnesses
         if generations[quantifier] > self._horizon:

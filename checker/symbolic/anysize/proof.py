@@ -11,11 +11,12 @@ from dataclasses import replace
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ...analysis.actions import actions_of
 from ..assumptions import check_assumptions
 from ..finite import prepared
 from ..parts import conjuncts_of, lemmas_of
 from ..results import Answer, Generality, Goal, Obligation, ProofResult
-from ..solver import SolverOptions
+from ..solver import SolverOptions, TimeLimit
 from .context import Context
 from .obligations import Encoding, Goals, own_variables
 from .schedule import Schedule, attempts_of
@@ -35,11 +36,23 @@ def prove_for_any_size(
     """
     if problem.init is None or problem.next is None:
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
-    started, options = time.monotonic(), options or SolverOptions()
+    try:
+        return _prove(problem, goals, keep, options or SolverOptions())
+    except TimeLimit as limit:
+        lemmas = tuple(one.name for one in lemmas_of(problem, goals.invariant))
+        actions = tuple(one.name for one in actions_of(problem, problem.next))
+        rest = Obligation(Goal.REST, None, None, Answer.UNDECIDED, reason=str(limit))
+        return ProofResult(goals.invariant.name, lemmas, actions, (rest,))
+
+
+def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: SolverOptions) -> ProofResult:
+    started = time.monotonic()
     with prepared(problem) as program:
         violation, unchecked = check_assumptions(program)
         search = Search(options)
-        translator = Translator(problem, keep, lambda one: program.constant_value(one.body), search.follows)
+        translator = Translator(
+            problem, keep, lambda one: program.constant_value(one.body), search.follows, options.poll
+        )
         warnings = _add_assumptions(translator, search)
         encodings = _encodings(translator, goals)
         search.facts, search.laws = [*translator.choices, *translator.counting.facts()], translator.counting.laws

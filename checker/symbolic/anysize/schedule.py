@@ -124,5 +124,6 @@ class Schedule:
             return outcome.value
         used = f"the lemmas named at {statement.place}"
         used = used if statement.lemmas else f"only the types, because {statement.place} names no lemma"
+        used += f", with {', '.join(statement.hidden_names)} hidden" if statement.hidden else ""
         step = ". The statement may also name the wrong abstract step" if task.goal is Goal.REFINEMENT else ""
         return f"{outcome.value}; it used {used}{step}"

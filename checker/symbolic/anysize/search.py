@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import signal
+import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import closing
 from dataclasses import dataclass, replace
 from enum import Enum
 from functools import cache, partial
@@ -15,6 +18,7 @@ import z3
 from ....model.cache_limit import PROOFS
 from ....model.caching import cache_folders, is_writable, read_entry, write_entry
 from ...engine.forks import run_each
+from ...engine.interrupts import END_CHILD
 from .. import audit
 from ..solver import SolverOptions, TextSolver
 from . import terms
@@ -27,6 +31,13 @@ OPTIONAL_GENERATION, EXISTENCE_GENERATION = 1, 3
 """The generations at which the search turns to optional premises, and to facts that merely say that a quorum exists."""
 BATCH_RESOURCES = 8_000_000
 """A worker process gets as many queries as have this limit in all, because starting it costs as much as an easy one."""
+LARGE_TERMS = 1000
+"""A query with more subterms always runs in a worker process, which can be ended at once.
+
+z3 cannot be interrupted while it reads or prepares a query, nor cvc5 at all, and for a large one that can take minutes.
+"""
+LATE_SECONDS = 1.0
+"""The time after the deadline in which a worker may still report."""
 
 
 class Attempt(NamedTuple):
@@ -95,25 +106,42 @@ class Search:
     def decide(self, queries: Iterable[Query], attempt: Attempt) -> Iterator[tuple[Query, Outcome]]:
         """Yield each query with its outcome, in any order. No outcome depends on another query."""
         waiting: list[Query] = []
+        has_large = False
         for query in queries:
             if query.goal is TRUE or FALSE in (*query.types, *query.given):
                 yield query, Outcome.PROVED
-                continue
-            self.queries += 1
-            if (outcome := self._stored(query, attempt)) is None:
+            elif self._options.is_expired:
+                yield query, Outcome.GAVE_UP
+            elif (outcome := self._stored(formulas := self._formulas(query, attempt), attempt)) is None:
                 waiting.append(query)
+                has_large = has_large or len(terms.subterms(*formulas)) > LARGE_TERMS
             else:
-                self.cached += 1
+                self.queries, self.cached = self.queries + 1, self.cached + 1
                 yield query, outcome
+        self.queries += len(waiting)
         size = max(1, BATCH_RESOURCES // attempt.resources)
-        if self._options.workers == 1 or len(waiting) <= size:
+        if has_large or (self._options.workers > 1 and len(waiting) > size):
+            yield from self._in_workers([waiting[i : i + size] for i in range(0, len(waiting), size)], attempt)
+        else:
             yield from ((query, self._solve(query, attempt)) for query in waiting)
-            return
-        jobs = {i: partial(self._solve_all, waiting[i : i + size], attempt) for i in range(0, len(waiting), size)}
-        for i, finished in run_each(jobs, self._options.workers, None):
-            yield from zip(waiting[i : i + size], finished.result or [Outcome.GAVE_UP] * size, strict=False)
 
-    def _solve_all(self, queries: Sequence[Query], attempt: Attempt) -> list[Outcome]:
+    def _in_workers(self, batches: Sequence[Sequence[Query]], attempt: Attempt) -> Iterator[tuple[Query, Outcome]]:
+        jobs = {i: partial(self._work, batch, attempt) for i, batch in enumerate(batches)}
+        unanswered = dict(enumerate(batches))
+        with closing(run_each(jobs, self._options.workers, None)) as results:
+            for i, finished in results:
+                if finished.result is not None:
+                    yield from zip(unanswered.pop(i), finished.result, strict=True)
+                if self._options.is_expired:
+                    break
+        yield from ((query, Outcome.GAVE_UP) for batch in unanswered.values() for query in batch)
+
+    def _work(self, queries: Sequence[Query], attempt: Attempt) -> list[Outcome]:
+        """Decide queries in a worker process. It has nothing to clean up, so a signal may end it within the solver."""
+        for number in (END_CHILD, signal.SIGALRM):
+            signal.signal(number, signal.SIG_DFL)
+        if (deadline := self._options.deadline) is not None:
+            signal.setitimer(signal.ITIMER_REAL, min(max(0, deadline - time.monotonic()) + LATE_SECONDS, 2**31 - 1))
         return [self._solve(query, attempt) for query in queries]
 
     def _solve(self, query: Query, attempt: Attempt) -> Outcome:
@@ -126,10 +154,10 @@ class Search:
             write_entry(self._cache / key.hex(), key, outcome.name.encode())
         return outcome
 
-    def _stored(self, query: Query, attempt: Attempt) -> Outcome | None:
+    def _stored(self, formulas: Mapping[Term, int], attempt: Attempt) -> Outcome | None:
         if self._cache is None or self._options.smtlib is not None:
             return None
-        key = self._key(self._formulas(query, attempt), attempt)
+        key = self._key(formulas, attempt)
         name = read_entry(self._cache / key.hex(), key)
         return None if name is None else Outcome[name.decode()]
 
@@ -142,6 +170,7 @@ class Search:
 
     def _formulas(self, query: Query, attempt: Attempt) -> dict[Term, int]:
         """Map each formula of a query, and each fact about their symbols, to its generation."""
+        terms.collect_garbage()
         formulas = dict.fromkeys(query.optional, OPTIONAL_GENERATION)
         background = [*self.assumptions, *query.types]
         if attempt.is_lean:

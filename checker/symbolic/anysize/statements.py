@@ -41,6 +41,7 @@ class Statement:
     r"""The statement's own names, from its outer `\A`."""
     hidden: frozenset[ir.Expr]
     """The bodies of the definitions that are not expanded."""
+    hidden_names: tuple[str, ...]
     premises: frozenset[str]
     """The lemmas that are premises as a whole."""
     applications: tuple[Selection, ...]
@@ -144,6 +145,7 @@ class Statements:
             place=theorem.span.place,
             bounds=bounds,
             hidden=frozenset(self._hidden(theorem)),
+            hidden_names=tuple(sorted(theorem.hidden)),
             premises=frozenset(filter(None, owners.values())),
             applications=tuple(applied.values()),
             actions=frozenset(action.name for step in steps for action in actions_of(problem, step)),

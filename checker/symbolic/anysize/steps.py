@@ -24,7 +24,7 @@ class Steps:
     """Splits Init (if `is_initial`) or an action into cases.
 
     A case is a context. Its `path` is the guard, and the assigned values are in `state` for Init and in `successor` for
-    an action.
+    an action. HIDE DEF does not apply to a call that assigns, as `Set(x', 1)` does for `Set(a, b) == a = b`.
     """
 
     def __init__(self, translator: Translator, variables: Sequence[ir.Variable], is_initial: bool) -> None:
@@ -61,7 +61,7 @@ class Steps:
 
     def _may_assign(self, expr: ir.Expr, context: Context) -> bool:
         """Test whether `expr` mentions a variable that has no value yet."""
-        if (inlined := self._translator.inlined(expr, context)) is not None:
+        if (inlined := self._translator.inlined(expr, context, hides=False)) is not None:
             return self._may_assign(*inlined)
         match expr:
             case ir.Junction():
@@ -82,7 +82,7 @@ class Steps:
             # Record the call, so that a statement about this action can find the case and its arguments.
             taken = Taken(definition, tuple(Argument(arg, context.names) for arg in expr.args))
             context = replace(context, calls=(*context.calls, taken))
-        if (inlined := translator.inlined(expr, context)) is not None:
+        if (inlined := translator.inlined(expr, context, hides=False)) is not None:
             return list(self.cases(*inlined))
         match expr:
             case ir.Junction(is_and=True):
@@ -102,7 +102,7 @@ class Steps:
                 return self._assign(expr, context)
 
     def _unchanged(self, expr: ir.Expr, context: Context) -> list[Context] | None:
-        while (inlined := self._translator.inlined(expr, context)) is not None:
+        while (inlined := self._translator.inlined(expr, context, hides=False)) is not None:
             expr, context = inlined
         if isinstance(expr, ir.Tuple):
             parts = tuple(ir.Unchanged(element.span, element) for element in expr.elements)
@@ -120,7 +120,7 @@ class Steps:
         # Look through definitions and parameters for a variable without a value. In an action it must be primed.
         needs_prime, inner = not self._is_initial, context
         while True:
-            if (inlined := self._translator.inlined(left, inner)) is not None:
+            if (inlined := self._translator.inlined(left, inner, hides=False)) is not None:
                 left, inner = inlined
             elif isinstance(left, ir.Prime) and needs_prime:
                 left, needs_prime = left.expr, False

@@ -7,6 +7,7 @@ an equation determines, which turns `∃x. x = t ∧ P(x)` into `P(t)`.
 
 from __future__ import annotations
 
+import gc
 import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
@@ -75,6 +76,17 @@ class Term:
 
 _interned: WeakValueDictionary[tuple[object, ...], Term] = WeakValueDictionary()
 _serial = count()
+GARBAGE_OBJECTS = 200_000
+"""The number of new objects from which a collection pays."""
+
+
+def collect_garbage() -> None:
+    """Free the recent terms that are no longer used, which is most of them. Call this between two pieces of work.
+
+    Python's collector is paused while a model is open, and a variable or a negated term is part of a reference cycle.
+    """
+    if gc.get_count()[0] > GARBAGE_OBJECTS:
+        gc.collect(0)
 
 
 def unique(terms: Iterable[Term]) -> tuple[Term, ...]:

@@ -36,7 +36,10 @@ MAX_STEPS = 300_000
 
 
 class Translator:
-    """Translates the expressions of one problem. `follows` tests whether a formula follows from the assumptions."""
+    """Translates the expressions of one problem. `follows` tests whether a formula follows from the assumptions.
+
+    `poll` is called for each expression, and may raise an exception to abandon the translation.
+    """
 
     def __init__(
         self,
@@ -44,8 +47,9 @@ class Translator:
         keep: Collection[str],
         evaluate: Callable[[ir.Definition], object],
         follows: Callable[[Term], bool],
+        poll: Callable[[], None],
     ) -> None:
-        self.problem = problem
+        self.problem, self._poll = problem, poll
         self.constants = Constants(problem, keep, evaluate, self._exact_constant)
         self.counting = Counting(follows)
         self.parameters: set[Term] = set()
@@ -59,7 +63,11 @@ class Translator:
         self.follows = follows
         self._recursion = Recursion(self)
         self._dead_ends: list[Context] = []
-        """The contexts in which the innermost formula asked a record for a field that it lacks."""
+        """The contexts in which the innermost formula asked a record for a field that it lacks.
+
+        `formula` takes such a context for unreachable. So whatever is translated although TLA+ may not evaluate it,
+        and no requirement is collected for it, must be translated `tentatively`.
+        """
         self._steps = 0
         self._numbers: dict[object, int] = {}
         self._calls: dict[tuple[object, ...], tuple[Value, object]] = {}
@@ -112,8 +120,10 @@ class Translator:
     def restart_count(self) -> None:
         self._steps = 0
         self._calls.clear()
+        terms.collect_garbage()
 
     def count_step(self, span: Span) -> None:
+        self._poll()
         self._steps += 1
         if self._steps > MAX_STEPS:
             raise unsupported(f"a specification that expands to more than {MAX_STEPS:,} expressions", span)
@@ -180,11 +190,12 @@ class Translator:
 
     # --- names --------------------------------------------------------------------------------------------------------
 
-    def inlined(self, expr: ir.Expr, context: Context) -> tuple[ir.Expr, Context] | None:
+    def inlined(self, expr: ir.Expr, context: Context, *, hides: bool = True) -> tuple[ir.Expr, Context] | None:
         """Return the expression that a LET, a parameter or a call stands for, and its context. Otherwise return None.
 
         A LET binds nothing: the names that its definitions use are still in scope wherever they are called.
         If a recursion enters it again, those names may have changed, so its recursive definitions start afresh.
+        A call of a hidden definition stands for nothing, unless `hides` is False.
         """
         if isinstance(expr, ir.Let):
             names = {name: meaning for name, meaning in context.names.items() if name not in expr.definitions}
@@ -202,7 +213,8 @@ class Translator:
             if not isinstance(target.node, ir.OperatorRef):
                 return target.node, context
             target = self._meaning(passed := target.node.target, context)
-        if isinstance(target, ir.Definition) and is_inlinable(target) and not _is_hidden(target, args, context):
+        is_plain = isinstance(target, ir.Definition) and is_inlinable(target)
+        if is_plain and not (hides and _is_hidden(target, args, context)):
             return target.body, context.binding(dict(zip(target.params, args, strict=True)))
         if passed is not None:
             params = [ir.Local("argument") for _ in args]
@@ -271,19 +283,27 @@ class Translator:
             return _hooked(target, expr, context)
         assert isinstance(target, ir.Definition) and isinstance(expr, ir.Call)
         if _is_hidden(target, [Argument(arg, context.names) for arg in expr.args], context):
-            return self._hidden(target, expr, context)
+            return self._hidden(target, expr, context, branches)
         if target.is_recursive and native_of(target) is None:
             return self._or_abstract(
                 f"`{target.name}`", expr, context, lambda: self._recursion.call(target, expr, context, branches)
             )
         return self._library(target, expr, context)
 
-    def _hidden(self, target: ir.Definition, expr: ir.Call, context: Context) -> Value:
-        """Translate a call without its definition. The expanded call has shown elsewhere that it has a value."""
+    def _hidden(self, target: ir.Definition, expr: ir.Call, context: Context, branches: bool) -> Value:
+        """Translate a call without its definition. The expanded call has shown elsewhere that it has a value.
+
+        That shows nothing about an argument or a variable that the body does not use. If one of them has no value, the
+        call is expanded after all.
+        """
+        opened = replace(context, hidden=context.hidden - {target.body})
         with self.tentatively():
-            expanded = self.value(expr, replace(context, hidden=context.hidden - {target.body}, requirements=None))
-        args = [self.value(arg, context) for arg in expr.args if isinstance(arg, ir.Expr)]
-        return self._unexpanded(target, args, expanded, context)
+            expanded = self.value(expr, replace(opened, requirements=None))
+        with self.tentatively(), suppress(UnsupportedError):
+            args = [self.value(arg, context) for arg in expr.args if isinstance(arg, ir.Expr)]
+            if not self._dead_ends:
+                return self._unexpanded(target, args, expanded, context)
+        return self.value(expr, opened, branches)
 
     def _unexpanded(self, target: ir.Definition, args: Sequence[Value], expanded: Value, context: Context) -> Value:
         inputs = [*self._inputs([target], Context(context.state), target.body.span)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import math
 import time
 from collections.abc import Sequence
 from functools import partial
@@ -63,7 +62,7 @@ def infer(
     violation = found.violation
     if violation is not None:
         violation = replace(violation, explanation=explain_violation(Program(safety), violation))
-    elif found.answer in (Answer.UNDECIDED, Answer.ERROR) and time.monotonic() < (options.deadline or math.inf):
+    elif found.answer in (Answer.UNDECIDED, Answer.ERROR) and not options.is_expired:
         result = check_bounded(safety, Limits(max_depth=DEPTH), None, dataclasses.replace(options, resources=RESOURCES))
         violation = next(iter(result.violations), None)
         if result.error is not None and result.counterexample is not None:

@@ -24,7 +24,8 @@ def prove_any_size(load: Loader, keep: Sequence[str], bounds: Bounds, options: S
     if proof.generality and not proof.generality.generalised:
         warning = "no constant is generalised: the model has no set of model values, and no ASSUME has a number"
         proof = replace(proof, warnings=(*proof.warnings, warning))
-    if not claim.only and proof.answer in (Answer.PROVED, Answer.UNDECIDED):
+    may_be_refuted = proof.answer is Answer.UNDECIDED and not options.is_expired
+    if not claim.only and (proof.answer is Answer.PROVED or may_be_refuted):
         proof = cross_checked(proof, problem, claim, load, bounds, options)
     return replace(proof, seconds=time.monotonic() - started)
 

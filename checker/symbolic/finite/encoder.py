@@ -77,10 +77,10 @@ class Encoder:
     A tuple of the interpreter's values is also a valid `State`.
     """
 
-    def __init__(self, program: Program, bounds: Bounds | None = None) -> None:
+    def __init__(self, program: Program, bounds: Bounds | None = None, poll: Callable[[], None] = lambda: None) -> None:
         self.program = program
         self._bounds = bounds or Bounds()
-        self.space = SetSpace(replace(self._bounds, max_integer=None))
+        self.space = SetSpace(replace(self._bounds, max_integer=None), poll)
         self.circuit = self.space.circuit
         self._evaluator = Evaluator(program, self.space)
         self._blank: State = (None,) * program.variable_count

@@ -90,6 +90,7 @@ class Expressions(Calls):
         return evaluate(node, scope)
 
     def test(self, node: ir.Expr, scope: Scope) -> Lit:
+        self.space.poll()
         if (most := self.space.bounds.max_nodes) is not None and self.space.circuit.size > most:
             self.space.refuse("so large a model in a cross-check")
         evaluate = self._tests.get(type(node))

@@ -51,9 +51,11 @@ KIND_NAMES = {int: "an integer", Bool: "TRUE or FALSE", frozenset: "a set", tupl
 class Space(Faults):
     """Operates on the symbolic values of one circuit."""
 
-    def __init__(self, bounds: Bounds) -> None:
+    def __init__(self, bounds: Bounds, poll: Callable[[], None] = lambda: None) -> None:
         super().__init__()
         self.bounds = bounds
+        self.poll = poll
+        """Is called for each formula, and may raise an exception to abandon the encoding."""
         self.bounds_used: dict[str, None] = {}
         """The bounds that have cut off some value, as phrases, in the order of their first use."""
         self.defaults_used: dict[str, str] = {}

@@ -24,7 +24,7 @@ from ..finite import Bounds, Encoder, prepared
 from ..parts import conjuncts_of, lemmas_of
 from ..replay import Replay, failure_of
 from ..results import Answer, Goal, Obligation, ProofResult, exit_code_of
-from ..solver import Solver, SolverOptions
+from ..solver import Solver, SolverOptions, TimeLimit
 from .atoms import GIVEN, Atoms
 from .clauses import Clause
 from .given import GivenAtom, atom_texts
@@ -216,7 +216,7 @@ class _Inferrer:
     def run(self, given: Sequence[GivenAtom], bounds: Bounds | None, effort: int) -> Inference:
         if check_assumptions(self._program).violation is not None:
             return self._without_lemmas()
-        encoder = Encoder(self._program, bounds)
+        encoder = Encoder(self._program, bounds, self._options.poll)
         search, changes = None, dict[str, object]()
         try:
             self._sampler.start()
@@ -230,7 +230,7 @@ class _Inferrer:
             changes |= {"text": self._text(lemmas), "lemmas": len(lemmas)}
         except Violated as violated:
             changes |= {"answer": Answer.REFUTED, "violation": self._violation(violated)}
-        except Exhausted as exhausted:
+        except (Exhausted, TimeLimit) as exhausted:
             changes |= {"reason": str(exhausted), "obstacle": search and self._obstacle(search)}
         if search is not None:
             changes |= {"atoms": len(search.vocabulary.atoms), "counterexamples": search.counterexamples}

@@ -8,7 +8,6 @@ refutes the candidate. If it violates the invariant itself, these clauses do not
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -62,7 +61,7 @@ class Search:
     ) -> None:
         program, problem = encoder.program, encoder.program.problem
         assert problem.init is not None and problem.next is not None and layout.state is not None
-        self.encoder, self._circuit, self._deadline, self._steps = encoder, encoder.circuit, options.deadline, steps
+        self.encoder, self._circuit, self._steps = encoder, encoder.circuit, steps
         self.sampler = sampler
         self._init = encoder.initial(problem.init)
         self.before = layout.state
@@ -97,8 +96,7 @@ class Search:
         self._steps -= steps
         if self._steps < 0:
             raise Exhausted("the search reached its limit of effort")
-        if self._deadline is not None and time.monotonic() > self._deadline:
-            raise Exhausted("the search reached its time limit")
+        self.encoder.space.poll()
 
     def _check(self, solver: Solver, *lits: Lit) -> bool:
         answer = solver.check(*lits, resources=MAX_RESOURCES)
