@@ -35,6 +35,8 @@ class BaseEmitter(Binder[T]):
     AND: ClassVar[str]
     OR: ClassVar[str]
     NOT: ClassVar[str]
+    MEMBER: ClassVar[str]
+    """The name of the runtime's test of membership in any set."""
     NO_CASE: T
     """The code that fails because no arm of a CASE applies."""
 
@@ -221,6 +223,15 @@ class BaseEmitter(Binder[T]):
 
     def passed_arguments(self, definition: ir.Definition, args: Arguments, context: Context) -> list[Expr]:
         return [self.passed_argument(definition, index, arg, context) for index, arg in enumerate(args)]
+
+    def native_arguments(self, args: Arguments, arities: Sequence[int], context: Context) -> list[Expr]:
+        """Return the arguments for a function of the runtime. Those with a nonzero arity are operators."""
+        return [
+            self.callable(self.argument(arg, context), arity, primed=context.primed)
+            if arity
+            else self.value(arg, context).boxed
+            for arg, arity in zip(args, arities, strict=True)
+        ]
 
     def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
         """Return the code for one argument of the function generated from a definition.

@@ -36,8 +36,7 @@ def stand_in(library: str) -> str:
 def _declared(row: Operator) -> str:
     if not row.arity:
         return row.name
-    arities = dict(row.operator_params)
-    names = [f"a{i + 1}({', '.join('_' * arities[i])})" if arities.get(i) else f"a{i + 1}" for i in range(row.arity)]
+    names = [f"a{i}({', '.join('_' * arity)})" if arity else f"a{i}" for i, arity in enumerate(row.arities, 1)]
     return f"{row.name}({', '.join(names)})"
 
 

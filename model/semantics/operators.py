@@ -17,6 +17,12 @@ class Operator(Struct):
     arity: int
     operator_params: tuple[tuple[int, int], ...] = ()
 
+    @property
+    def arities(self) -> list[int]:
+        """The arity of each parameter, which is 0 for an ordinary value."""
+        operators = dict(self.operator_params)
+        return [operators.get(index, 0) for index in range(self.arity)]
+
     def __repr__(self) -> str:
         return f"Operator({self.module or 'language'}!{self.name}/{self.arity})"
 

@@ -54,6 +54,7 @@ class Emitter(BaseEmitter[Cpp]):
     OPERATOR_TYPE = "Op*"
     TRUTH_TYPE = "bool"
     TRUE, FALSE = TRUE, FALSE
+    MEMBER = "member"
     NO_CASE = Cpp(failure("no_case"))
     AND, OR, NOT = " && ", " || ", "!({})"
     writer: Writer

@@ -8,14 +8,15 @@ from ....model.semantics import ir
 from ....model.values.core import BOOLEANS, Value
 from ....model.values.sets import FunctionSet, Infinite, Interval, RecordSet, Subset, as_frozenset
 from ...codegen.context import Context
+from ...codegen.membership import member_by_parts
 from ...codegen.tree import Expr, call, join, prim
 from ..notation import INTEGER_LIMIT
-from ..optimise.expression_layouts import UNION, known_value, layout_of, layout_of_enumerated_sets
+from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets
 from ..optimise.layout_facts import is_comparable_with, is_within, members_of
 from ..optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Layout
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_constant, has_bit, is_empty, word_literal
-from .cpp import FALSE, TRUE, Cpp, atom, layout_name
+from .cpp import FALSE, TRUE, Cpp, layout_name
 from .elements import try_index_of
 from .emitter import Emitter
 from .enumerations import converted
@@ -24,16 +25,6 @@ from .packed import encoded, field_at, packed_constant, source_word
 
 def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
     return isinstance(node, ir.Builtin) and (node.operator.module, node.operator.name) == ("Naturals", "..")
-
-
-def superset(emitter: Emitter, node: ir.Expr, context: Context) -> Expr:
-    """Emit a set that is only tested for membership.
-
-    For `UNION S`, the union is not built. Each membership test checks and searches the sets in S instead.
-    """
-    if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
-        return call("united", emitter.value(node.args[0], context).boxed)
-    return emitter.value(node, context).boxed
 
 
 def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, value: Value | None = None) -> Expr:
@@ -57,7 +48,7 @@ def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, va
     constant = emitter.unit.constant(node)
     if constant is not None:
         return call("member", item.boxed, constant.boxed)
-    test = _by_set_operator(emitter, item, node, context)
+    test = member_by_parts(emitter, item, node, context, member_test, _in_interval)
     if test is not None:
         return test
     item = emitter.keep(item)
@@ -175,47 +166,9 @@ def _integer_in_constant(number: Expr, values: Value) -> Expr | None:
 # --- set operators ---------------------------------------------------------------------------------------------------
 
 
-def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) -> Expr | None:
-    """Emit a membership test for `a..b`, `S \\cup T` or a lazy `{x \\in S : p}`, without building the set.
-
-    Return None for any other set.
-    """
-    if isinstance(node, ir.Call):
-        inlined = emitter.inlined(node, context)
-        if inlined is not None and not emitter.analysis.facts(inlined[0]).primed:
-            return _by_set_operator(emitter, item, *inlined)
+def _in_interval(emitter: Emitter, item: Cpp, node: ir.Builtin, context: Context) -> Expr | None:
+    """Emit a membership test for `a..b` without building the set. Return None for any other operator."""
+    if not is_interval(node):
         return None
-    if isinstance(node, ir.SetFilter):
-        # For `{x \in S : p}` with an explicit S, TLC evaluates p on every element, and any evaluation may fail. So
-        # testing p on the item alone is correct only if TLC keeps S lazy.
-        is_lazy = emitter.is_lazy_set(node.bound.set, context)
-        return _in_filter(emitter, item, node, context) if is_lazy else None
-    if not isinstance(node, ir.Builtin):
-        return None
-    item = emitter.keep(item)
-    if is_interval(node):
-        low, high = (emitter.number(arg, context) for arg in node.args)
-        return call("member_of_interval", item.expr if item.kind == "int" else item.boxed, low, high)
-    if node.operator.name != UNION:
-        return None
-    left, right = node.args
-    assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)
-    if not emitter.is_certain_set(left, context) or not emitter.is_certain_set(right, context):
-        return None  # TLC evaluates both sets of a union, so stopping at the first match could hide an error
-    if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
-        left, right = right, left  # if only one set of the union is lazy, TLC searches the other one first
-    return emitter.chain(
-        [lambda: member_test(emitter, item, left, context), lambda: member_test(emitter, item, right, context)],
-        is_and=False,
-    )
-
-
-def _in_filter(emitter: Emitter, item: Cpp, node: ir.SetFilter, context: Context) -> Expr:
-    item = emitter.keep(item)
-    if node.bound.is_tuple or len(node.bound.locals) != 1:
-        return call("member", item.boxed, emitter.value(node, context).boxed)
-    inner = context.bind({node.bound.locals[0]: atom(item)})
-    return emitter.chain(
-        [lambda: member_test(emitter, item, node.bound.set, context), lambda: emitter.test(node.predicate, inner)],
-        is_and=True,
-    )
+    low, high = (emitter.number(arg, context) for arg in node.args)
+    return call("member_of_interval", item.expr if item.kind == "int" else item.boxed, low, high)

@@ -11,6 +11,7 @@ from typing import Final
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
 from ...codegen.context import Context
+from ...codegen.membership import superset
 from ...codegen.tree import Const, Expr, call, prim
 from ...operators import ROWS, Key, Row, row_of
 from ..interface import CallbackSite
@@ -20,7 +21,7 @@ from .bit_sets import try_cardinality, try_inclusion, try_set_operation
 from .cpp import FALSE, TRUE, Cpp, equality, failure
 from .emitter import Emitter, emits_test, emits_value
 from .functions import searched_item
-from .membership import member_test, superset, try_constructor_member
+from .membership import member_test, try_constructor_member
 from .packed import packed_equality
 
 
@@ -52,8 +53,7 @@ def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     if row is None:
         return Cpp(failure("unsupported"))
     if row.cpp:
-        arities = dict(operator.operator_params)
-        return native_call(emitter, row, args, [arities.get(i, 0) for i in range(operator.arity)], context)
+        return native_call(emitter, row, args, operator.arities, context)
     return callback_value(emitter, operator, args, context)
 
 
@@ -67,12 +67,7 @@ def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], 
         counted = try_cardinality(emitter, args[0], context)
         if counted is not None:
             return counted
-    arguments = [
-        emitter.callable(emitter.argument(arg, context), arity, primed=context.primed)
-        if arity
-        else emitter.value(arg, context).boxed
-        for arg, arity in zip(args, arities, strict=True)
-    ]
+    arguments = emitter.native_arguments(args, arities, context)
     return emitter.in_order(Cpp(call(row.cpp, *arguments), row.cpp_kind))
 
 

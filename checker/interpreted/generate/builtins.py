@@ -10,6 +10,7 @@ from ....model.semantics.operators import Operator
 from ...analysis.strings import operator_traits
 from ...codegen.context import Context
 from ...codegen.emitter import Arguments
+from ...codegen.membership import superset
 from ...codegen.tree import Expr, Name, Role, call, join, prim
 from ...operators import Key, Row, row_of
 from ..library import check_assert, fails, function_of
@@ -33,7 +34,7 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Arguments, context
     if row is None:
         message = f"`{operator.name}` of module {operator.module} is not supported"
         return emitter.program.refusal(emitter.writer.span, message, None)
-    result = _library_call(emitter, row, args, _arities(operator), context)
+    result = _library_call(emitter, row, args, operator.arities, context)
     # Evaluate a call that has an effect or may create a string in a statement of its own, so that it runs before any
     # later operand.
     return emitter.keep(result) if row.effect or operator_traits(key) else result
@@ -65,43 +66,21 @@ def replaced_call(emitter: Emitter, definition: ir.Definition, row: Row, args: A
         and not emitter.is_safe(arg, context)
         for index, arg in enumerate(args)
     ):
-        return Py(call(function, *_passed(emitter, args, arities, context)), row.kind)
+        return Py(call(function, *emitter.native_arguments(args, arities, context)), row.kind)
     values, whole = emitter.name("args"), emitter.name("whole")
     with emitter.writer.function(values):
-        emitter.writer.return_(prim("({},)", join(", ", _passed(emitter, args, arities, context))))
+        emitter.writer.return_(prim("({},)", join(", ", emitter.native_arguments(args, arities, context))))
     with emitter.writer.function(whole):
         emitter.writer.return_(emitter.call_definition(definition, args, context).code)
     return Py(call("where_needed", function, values, whole), row.kind)
 
 
 def _library_call(emitter: Emitter, row: Row, args: Arguments, arities: Sequence[int], context: Context) -> Py:
-    """Return the call of the Python function that the operator table's `row` names.
-
-    `arities` holds the arity of each parameter, which is 0 for a value.
-    """
-    arguments = _passed(emitter, args, arities, context)
-    return Py(call(_library_function(emitter, row), *arguments), row.kind)
-
-
-def _library_function(emitter: Emitter, row: Row) -> Expr:
-    if row.home in ("runtime", "registers"):
-        return prim(row.python.removeprefix("runtime."))
-    return emitter.program.name_of(function_of(row, emitter.program.registers))
-
-
-def _arities(operator: Operator) -> list[int]:
-    arities = dict(operator.operator_params)
-    return [arities.get(index, 0) for index in range(operator.arity)]
-
-
-def _passed(emitter: Emitter, args: Arguments, arities: Sequence[int], context: Context) -> list[Expr]:
-    """Evaluate the arguments of a library function. Operators are passed as Python functions."""
-    return [
-        emitter.callable(emitter.argument(arg, context), arity, primed=context.primed)
-        if arity
-        else emitter.value(arg, context).code
-        for arg, arity in zip(args, arities, strict=True)
-    ]
+    """Return the call of the Python function that a row of the operator table names."""
+    arguments = emitter.native_arguments(args, arities, context)
+    if row.home in ("runtime", "registers"):  # generated code has both among its globals
+        return Py(call(prim(row.python.removeprefix("runtime.")), *arguments), row.kind)
+    return Py(call(emitter.program.name_of(function_of(row, emitter.program.registers)), *arguments), row.kind)
 
 
 def _operands(emitter: Emitter, args: Arguments, context: Context) -> tuple[Py, Py]:
@@ -177,14 +156,7 @@ def _in(emitter: Emitter, args: Arguments, context: Context) -> Expr:
 
 
 def _subset(emitter: Emitter, args: Arguments, context: Context) -> Expr:
-    return call("is_subset", emitter.value(args[0], context).code, _for_membership(emitter, args[1], context))
-
-
-def _for_membership(emitter: Emitter, node: ir.Argument, context: Context) -> Expr:
-    """Return the code for a set that is used only for membership tests. For `UNION S`, avoid building the union."""
-    if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
-        return call("united", emitter.value(node.args[0], context).code)
-    return emitter.value(node, context).code
+    return call("is_subset", emitter.value(args[0], context).code, superset(emitter, args[1], context))
 
 
 def _ordering(symbol: str, function: str, *, swapped: bool = False) -> EmitTest:
@@ -246,7 +218,7 @@ def _union(emitter: Emitter, args: Arguments, context: Context) -> Py:
 def _filtering(function: str) -> EmitValue:
     def emit(emitter: Emitter, args: Arguments, context: Context) -> Py:
         left = emitter.value(args[0], context)
-        return Py(call(function, left.code, _for_membership(emitter, args[1], context)), "set")
+        return Py(call(function, left.code, superset(emitter, args[1], context)), "set")
 
     return emit
 

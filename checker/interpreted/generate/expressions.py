@@ -36,6 +36,7 @@ class Emitter(BaseEmitter[Py]):
     """The abstract Python code generator that the other generator modules call. `emitter.PythonEmitter` extends it."""
 
     TRUE, FALSE = TRUE, FALSE
+    MEMBER = "is_member"
     NO_CASE = Py(call("no_case"))
     AND, OR, NOT = " and ", " or ", "not ({})"
     writer: Writer

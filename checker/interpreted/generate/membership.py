@@ -9,7 +9,8 @@ from ....model.semantics import ir
 from ....model.values import sets
 from ....model.values.core import Value, domain_of, sequence_domain
 from ....model.values.order import ordered
-from ...codegen.context import Context, Evaluated
+from ...codegen.context import Context
+from ...codegen.membership import member_by_parts
 from ...codegen.tree import Expr, Name, call, prim
 from ..runtime import EVALUATION_FAILURES
 from .expressions import Emitter
@@ -94,7 +95,7 @@ def member_test(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
     constant = emitter.program.constant_value(node)
     if constant is not None:
         return _in_constant(emitter, item, constant)
-    structural = _structural(emitter, item, node, context)
+    structural = member_by_parts(emitter, item, node, context, member_test, _in_builtin)
     if structural is not None:
         return structural
     values = emitter.value(node, context)
@@ -104,26 +105,9 @@ def member_test(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
     return with_temporaries(form, emitter.keep(item).code, *emitter.inline(values))
 
 
-def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context) -> Expr | None:
-    r"""Return the code for `item \in node` without building the set. For a union, for example, test both operands.
-
-    Return None if the set itself must be evaluated.
-    """
-    if isinstance(node, ir.Call):
-        inlined = emitter.inlined(node, context)
-        if inlined is not None and not emitter.analysis.facts(inlined[0]).primed:
-            return _structural(emitter, item, *inlined)
-        return None
-    if isinstance(node, ir.SetFilter):
-        # for `{x \in S : p}` with an explicit S, TLC evaluates p on all elements, and not just on the item
-        is_lazy = emitter.is_lazy_set(node.bound.set, context)
-        return _in_filter(emitter, item, node, context) if is_lazy else None
-    if not isinstance(node, ir.Builtin):
-        return None
-    item = emitter.keep(item)
+def _in_builtin(emitter: Emitter, item: Py, node: ir.Builtin, context: Context) -> Expr | None:
+    """Return a membership test for `SUBSET S` or `a..b` that does not build the set, or None for another operator."""
     match node.operator.name:
-        case "\\cup":
-            return _in_union(emitter, item, node, context)
         case "SUBSET":
             return prim("Subset({}).contains({})", emitter.value(node.args[0], context).code, item.code)
         case ".." if node.operator.module == "Naturals":
@@ -133,27 +117,6 @@ def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
             return prim("Interval({}, {}).contains({})", low, high, item.code)
         case _:
             return None
-
-
-def _in_union(emitter: Emitter, item: Py, node: ir.Builtin, context: Context) -> Expr | None:
-    left, right = (arg for arg in node.args if not isinstance(arg, (ir.Lambda, ir.OperatorRef)))
-    if not (emitter.is_certain_set(left, context) and emitter.is_certain_set(right, context)):
-        return None  # TLC evaluates both sets of a union, so an error in either must be reported
-    if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
-        left, right = right, left  # if only one set of the union is lazy, TLC searches the other one first
-    tests = [lambda side=side: member_test(emitter, item, side, context) for side in (left, right)]
-    return emitter.chain(tests, is_and=False)
-
-
-def _in_filter(emitter: Emitter, item: Py, node: ir.SetFilter, context: Context) -> Expr:
-    item = emitter.keep(item)
-    if node.bound.is_tuple or len(node.bound.locals) != 1:
-        return call("is_member", item.code, emitter.value(node, context).code)
-    inner = context.bind({node.bound.locals[0]: Evaluated(item)})
-    return emitter.chain(
-        [lambda: member_test(emitter, item, node.bound.set, context), lambda: emitter.test(node.predicate, inner)],
-        is_and=True,
-    )
 
 
 def _in_constant(emitter: Emitter, item: Py, values: Value) -> Expr:

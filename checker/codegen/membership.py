@@ -1,0 +1,64 @@
+r"""Generates `x \in S` from the parts of S, so that the set itself is not built."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeVar
+
+from ...model.semantics import ir
+from .bindings import T
+from .context import Context, Evaluated
+from .emitter import BaseEmitter
+from .tree import Expr, call
+
+E = TypeVar("E", bound=BaseEmitter)
+
+
+def superset(emitter: BaseEmitter[T], node: ir.Argument, context: Context) -> Expr:
+    """Return the code for a set that is only tested for membership.
+
+    For `UNION S`, the union is not built. Each membership test checks and searches the sets in S instead.
+    """
+    if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
+        return call("united", emitter.value(node.args[0], context).boxed)
+    return emitter.value(node, context).boxed
+
+
+def member_by_parts(
+    emitter: E,
+    item: T,
+    node: ir.Argument,
+    context: Context,
+    member_test: Callable[[E, T, ir.Expr, Context], Expr],
+    in_builtin: Callable[[E, T, ir.Builtin, Context], Expr | None],
+) -> Expr | None:
+    r"""Return the test `item \in node` for a union or a lazy `{x \in S : p}`, or None if the set must be evaluated.
+
+    `member_test` is the generator's test for any set. `in_builtin` has its tests for other operators, such as `..`.
+    """
+    while isinstance(node, ir.Call):
+        inlined = emitter.inlined(node, context)
+        if inlined is None or emitter.analysis.facts(inlined[0]).primed:
+            return None
+        node, context = inlined
+    # For `{x \in S : p}` with an explicit S, TLC evaluates p on every element, and any evaluation may fail. So testing
+    # p on the item alone is correct only if TLC keeps S lazy.
+    if isinstance(node, ir.SetFilter) and emitter.is_lazy_set(node.bound.set, context):
+        item, bound, predicate = emitter.keep(item), node.bound, node.predicate
+        if bound.is_tuple or len(bound.locals) != 1:
+            return call(emitter.MEMBER, item.boxed, emitter.value(node, context).boxed)
+        inner = context.bind({bound.locals[0]: Evaluated(item)})
+        tests = [lambda: member_test(emitter, item, bound.set, context), lambda: emitter.test(predicate, inner)]
+        return emitter.chain(tests, is_and=True)
+    if not isinstance(node, ir.Builtin):
+        return None
+    item = emitter.keep(item)
+    if node.operator.name != r"\cup":
+        return in_builtin(emitter, item, node, context)
+    left, right = (arg for arg in node.args if isinstance(arg, ir.Expr))
+    if not (emitter.is_certain_set(left, context) and emitter.is_certain_set(right, context)):
+        return None  # TLC evaluates both sets of a union, so stopping at the first match could hide an error
+    if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
+        left, right = right, left  # if only one set of the union is lazy, TLC searches the other one first
+    tests = [lambda side=side: member_test(emitter, item, side, context) for side in (left, right)]
+    return emitter.chain(tests, is_and=False)
