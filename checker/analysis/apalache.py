@@ -6,7 +6,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ..operators import key_of
 from .problem import AnalysedProblem
-from .reachable import nodes_of, searched
+from .reachable import definition_of, nodes_of, searched
 
 MODULE = "Apalache"
 STAND_INS = {
@@ -17,8 +17,7 @@ STAND_INS = {
 
 def refers_to(problem: Problem, node: ir.Call | ir.OperatorRef, name: str) -> bool:
     """Test whether a node calls or passes Apalache's operator `name`, under the configuration."""
-    target = problem.resolve(node.target) if isinstance(node.target, ir.Definition | ir.Constant) else None
-    return isinstance(target, ir.Definition) and key_of(target) == (MODULE, name)
+    return (target := definition_of(problem, node)) is not None and key_of(target) == (MODULE, name)
 
 
 def find_use(program: AnalysedProblem, name: str, *roots: ir.Node) -> ir.Node | None:

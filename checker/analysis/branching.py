@@ -6,7 +6,9 @@ The answer for a definition is computed once.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import reduce
+from operator import or_
 
 from ...model.semantics import ir
 from ...model.structs import Struct
@@ -53,7 +55,7 @@ class Branching:
                 return self.ways(node.then) | self.ways(node.otherwise)
             case ir.Case():
                 return self._all(node.bodies)
-            case ir.Let():
+            case ir.Let() | ir.Lambda():
                 return self.ways(node.body)
             case ir.ActionSubscript() | ir.FunctionApplication():
                 return _SEVERAL
@@ -63,23 +65,18 @@ class Branching:
                 return self.ways(node.args[1])
             case ir.LocalRef():
                 return Ways(names=frozenset({node.local}))
-            case ir.Lambda():
-                return self.ways(node.body)
             case ir.Call() | ir.OperatorRef():
                 return self._referring(node.target, getattr(node, "args", ()))
             case _:
                 return _TEST
 
-    def _all(self, nodes: list[ir.Expr] | tuple[ir.Expr, ...]) -> Ways:
-        found = _TEST
-        for node in nodes:
-            found |= self.ways(node)
-        return found
+    def _all(self, nodes: Iterable[ir.Argument]) -> Ways:
+        return reduce(or_, map(self.ways, nodes), _TEST)
 
     def _referring(self, target: object, args: tuple[ir.Argument, ...]) -> Ways:
         if isinstance(target, ir.Local):
-            return Ways(names=frozenset({target})) | self._all(args)  # type: ignore[arg-type]
-        resolved = self._resolve(target) if isinstance(target, (ir.Definition, ir.Constant)) else None
+            return Ways(names=frozenset({target})) | self._all(args)
+        resolved = self._resolve(target)
         if not isinstance(resolved, ir.Definition) or native_of(resolved) is not None:
             return _TEST
         body = self._definition(resolved)

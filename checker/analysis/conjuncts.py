@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from ...model.semantics import ir
 from .problem import AnalysedProblem
+from .reachable import definition_of
 
 MAX_KEY = 6
 """A conjunct that reads more variables than this is not cached, because their combinations rarely recur."""
@@ -30,16 +31,13 @@ def leaves(program: AnalysedProblem, expr: ir.Expr, *, on_steps: bool) -> Iterat
     `on_steps` means that `expr` is an action. In that case, an operand is left out if it is an UNCHANGED of plain state
     variables, such as `UNCHANGED x` or `UNCHANGED <<x, y>>`.
     """
-    match expr:
-        case ir.Junction():
-            for part in expr.items:
-                yield from leaves(program, part, on_steps=on_steps)
-        case _:
-            body = entered(program, expr)
-            if body is not expr:
-                yield from leaves(program, body, on_steps=on_steps)
-            elif not (on_steps and isinstance(expr, ir.Unchanged) and variables_of(program, expr.expr) is not None):
-                yield expr
+    if isinstance(expr, ir.Junction):
+        for part in expr.items:
+            yield from leaves(program, part, on_steps=on_steps)
+    elif (body := entered(program, expr)) is not expr:
+        yield from leaves(program, body, on_steps=on_steps)
+    elif not (on_steps and isinstance(expr, ir.Unchanged) and variables_of(program, expr.expr) is not None):
+        yield expr
 
 
 def entered(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
@@ -48,10 +46,9 @@ def entered(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
     The name of a definition expands to its body. `UNCHANGED <<a, b>>` expands to `UNCHANGED a /\ UNCHANGED b` if some
     element is not a plain variable.
     """
-    if isinstance(expr, ir.Call) and not expr.args:
-        target = program.resolve(expr.target)
-        if isinstance(target, ir.Definition) and not target.is_recursive and not program.analysis.is_let_bound(target):
-            return target.body
+    target = definition_of(program, expr)
+    if target and not (target.params or target.is_recursive or program.analysis.is_let_bound(target)):
+        return target.body
     if isinstance(expr, ir.Unchanged) and variables_of(program, expr.expr) is None:
         inner = innermost(program, expr.expr)
         if isinstance(inner, ir.Tuple):

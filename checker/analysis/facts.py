@@ -279,19 +279,15 @@ class Analysis:
                 return self.is_strict(node.items[0], local)
             case ir.Case():
                 return self.is_strict(node.arms[0][0], local)
-            case ir.Let():
-                return self.is_strict(node.body, local)
-            case ir.Quantifier() | ir.FunctionConstructor():
-                return any(self.is_strict(bound.set, local) for bound in node.bounds)
-            case ir.SetMap():
+            case ir.Let(body=part) | ir.Except(function=part):
+                return self.is_strict(part, local)
+            case ir.Quantifier() | ir.FunctionConstructor() | ir.SetMap():
                 return any(self.is_strict(bound.set, local) for bound in node.bounds)
             case ir.Choose() | ir.SetFilter():
                 return self.is_strict(node.bound.set, local)
-            case ir.Except():
-                return self.is_strict(node.function, local)
             case ir.Builtin():
                 args = node.args[:1] if node.operator.name == "=>" else node.args
-                return any(isinstance(arg, ir.Node) and self.is_strict(arg, local) for arg in args)
+                return any(self.is_strict(arg, local) for arg in args)
             case (
                 ir.SetEnumeration() | ir.Tuple() | ir.Record() | ir.RecordSet() | ir.Times() | ir.FunctionApplication()
             ):
@@ -302,14 +298,9 @@ class Analysis:
     def _is_call_strict(self, node: ir.Call, local: object) -> bool:
         if node.target is local:
             return True
-        target = node.target if isinstance(node.target, ir.Local) else self._resolve(node.target)
-        if not isinstance(target, ir.Definition):
-            return False
-        return any(
-            isinstance(arg, ir.Node)
-            and not isinstance(arg, (ir.Lambda, ir.OperatorRef))
-            and self.is_strict(arg, local)
-            and self.is_strict_in_parameter(target, index)
+        target = self._resolve(node.target)
+        return isinstance(target, ir.Definition) and any(
+            self.is_strict(arg, local) and self.is_strict_in_parameter(target, index)
             for index, arg in enumerate(node.args)
         )
 

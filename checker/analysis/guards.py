@@ -12,7 +12,7 @@ from enum import IntEnum
 from ...model.semantics import ir
 from ..operators import INLINE, row_of
 from .problem import AnalysedProblem
-from .reachable import nodes_of, searched
+from .reachable import definition_of, nodes_of, searched
 
 LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.FunctionConstructor, ir.Choose)
 
@@ -49,11 +49,9 @@ def unguarded(program: AnalysedProblem) -> dict[object, bool]:
             pending.append((node.body, guard))
             continue
         pending += [(child, max(own, guard)) for child, own in _children(program, node)]
-        if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
-            target = program.resolve(node.target)
-            if isinstance(target, ir.Definition):
-                is_constant = not target.params and program.analysis.is_closed(node)
-                pending.append((target, Guard.NONE if is_constant and guard is Guard.VARIABLE else guard))
+        if (target := definition_of(program, node)) is not None:
+            is_constant = not target.params and program.analysis.is_closed(node)
+            pending.append((target, Guard.NONE if is_constant and guard is Guard.VARIABLE else guard))
     return {node: guard is Guard.NONE for node, guard in weakest.items()}
 
 

@@ -15,6 +15,7 @@ from ...model.structs import Struct
 from ...model.values.core import Value
 from ..operators import native_of
 from .problem import AnalysedProblem
+from .reachable import definition_of
 
 UNNAMED = "UnnamedAction"
 Values = dict[ir.Local, Value]
@@ -62,7 +63,7 @@ class SplitNext:
                 return Part(node, [self._part(node.body, known)])
             case ir.Quantifier(is_forall=False) if all(is_constant(bound.set) for bound in node.bounds):
                 return Part(node, [self._part(node.body, known.union(*(bound.locals for bound in node.bounds)))])
-            case ir.Call() if all(map(is_constant, node.args)) and (called := self._called(node)):
+            case ir.Call() if all(map(is_constant, node.args)) and (called := definition_of(self._program, node)):
                 if called.is_recursive or native_of(called) or self._program.analysis.is_let_bound(called):
                     return Part(node)
                 is_whole = called.is_instanced
@@ -71,10 +72,6 @@ class SplitNext:
                 )
             case _:
                 return Part(node)
-
-    def _called(self, node: ir.Expr) -> ir.Definition | None:
-        found = self._program.resolve(node.target) if isinstance(node, ir.Call) else None
-        return found if isinstance(found, ir.Definition) else None
 
     def _values(self, part: Part, nodes: Sequence[ir.Node], values: Values) -> list[Value] | None:
         """Evaluate the sets or arguments of a part. If one fails, make the part an action, and return None."""
@@ -101,11 +98,11 @@ class SplitNext:
                     bound_values = values | dict(zip(names, row, strict=True))
                     yield from self._instances(inner[0], bound_values, action, choices + row)
             case ir.Call(args=args):
-                called, given = self._called(part.node), self._values(part, args, values)
+                called, given = definition_of(self._program, part.node), self._values(part, args, values)
                 if called is not None and given is not None:
                     yield from self._instances(inner[0], dict(zip(called.params, given, strict=True)), called, choices)
             case _:
                 if action is None or not action.is_instanced:
-                    action = self._called(part.node) or action
+                    action = definition_of(self._program, part.node) or action
                 arguments = {one.name: values[one] for one in (action.params if action else ()) if one in values}
                 yield Instance(action.name if action else UNNAMED, part.node.span, arguments, choices)

@@ -2,11 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from typing import TypeVar
 
 from ...model.problem import Problem
 from ...model.semantics import ir
 from .problem import AnalysedProblem
+
+T = TypeVar("T")
+
+
+def reachable(starts: Iterable[T], successors: Callable[[T], Iterable[T]]) -> set[T]:
+    """Return `starts` and all that can be reached from them in a graph."""
+    found = set(starts)
+    pending = list(found)
+    while pending:
+        for successor in successors(pending.pop()):
+            if successor not in found:
+                found.add(successor)
+                pending.append(successor)
+    return found
+
+
+def definition_of(program: AnalysedProblem | Problem, node: object) -> ir.Definition | None:
+    """Return the definition that a call or an operator argument names, after the configuration's replacements.
+
+    Return None for any other node, and if the name stands for a value, a parameter or a built-in operator.
+    """
+    target = program.resolve(node.target) if isinstance(node, (ir.Call, ir.OperatorRef)) else None
+    return target if isinstance(target, ir.Definition) else None
+
+
+def formula_nodes(problem: Problem) -> Iterator[ir.Node]:
+    """Yield the nodes of all formulas that a check evaluates, and of the definitions that these use."""
+    roots = [expr for expr, _ in problem.formulas()]
+    return (node for node in nodes_of(problem, *roots) if isinstance(node, ir.Node))
 
 
 def nodes_of(program: AnalysedProblem | Problem, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
@@ -21,12 +51,10 @@ def nodes_of(program: AnalysedProblem | Problem, *roots: ir.Node) -> Iterator[ir
         if type(node) in ir.LEAVES:
             continue
         stack += ir.children(node)
-        if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
-            target = program.resolve(node.target)
-            if isinstance(target, ir.Definition) and target not in seen:
-                seen.add(target)
-                yield target
-                stack.append(target.body)
+        if (target := definition_of(program, node)) is not None and target not in seen:
+            seen.add(target)
+            yield target
+            stack.append(target.body)
 
 
 def evaluated(problem: Problem) -> list[ir.Expr]:

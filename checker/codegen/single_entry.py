@@ -102,11 +102,16 @@ def _entry_operator(emitter: BaseEmitter[T], definition: ir.Definition, count: i
     return known[definition, count]
 
 
+def factors_of(function: ir.FunctionConstructor) -> list[tuple[ir.Bound, ir.Local | None]]:
+    r"""List the factors of a function's domain, each with its variable. That is None for `<<x, y>> \in S`."""
+    return [(bound, local) for bound in function.bounds for local in ([None] if bound.is_tuple else bound.locals)]
+
+
 def bind_argument(emitter: BaseEmitter[T], function: ir.FunctionConstructor, argument: T, context: Context) -> Context:
     """Write a check that `argument` is in a function's domain. Return the context of the body for that argument."""
     span, key = function.span, ir.Local("argument")
     given = Context({key: Evaluated(argument)})
-    factors = [(bound, local) for bound in function.bounds for local in ([None] if bound.is_tuple else bound.locals)]
+    factors = factors_of(function)
     domain = factors[0][0].set if len(factors) == 1 else ir.Times(span, tuple(bound.set for bound, _ in factors))
     emitter.require_member(argument.boxed, emitter.value(domain, context))
 

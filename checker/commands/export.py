@@ -101,7 +101,8 @@ class _Writer:
         self.name = f"MC{module.name}"
         while self.name in module.module_names:
             self.name = f"MC{self.name}"
-        named = [*module.constants, *module.definitions, *module.operators, *(v.name for v in module.variables)]
+        self._assignable = {*module.constants, *module.definitions, *module.operators}
+        named = [*self._assignable, *(variable.name for variable in module.variables)]
         self.scope = {name.partition("!")[0] for name in named}
         """The names that are declared or defined in the root module."""
         self.taken = {*self.scope, *config.model_values, *KEYWORDS}
@@ -274,10 +275,6 @@ class _Writer:
         definition = self.module.definitions.get(name)
         return 0 if definition is None else len(definition.params) - definition.leading
 
-    @property
-    def _assignable(self) -> set[str]:
-        return {*self.module.constants, *self.module.definitions, *self.module.operators}
-
     def _with_model_value(self, text: str, value: str) -> str:
         """Replace one model value in `text` by the constant that stands for it."""
         if value in self.module.constants and self.assigned.get(value) is model_value(value):
@@ -336,15 +333,10 @@ def _indent(span: Span) -> str:
 
 def _named_in(node: ir.Node) -> Iterator[str]:
     """Yield the names of the operators and definitions that an expression refers to."""
-    match node:
-        case ir.Builtin():
-            yield node.operator.name
-        case ir.Call():
-            yield node.target.name.partition("!")[0]
-        case ir.OperatorRef():
-            yield node.target.name.partition("!")[0]
-        case _:
-            pass
+    if isinstance(node, ir.Builtin):
+        yield node.operator.name
+    elif isinstance(node, ir.Call | ir.OperatorRef):
+        yield node.target.name.partition("!")[0]
     for child in ir.children(node):
         yield from _named_in(child)
 

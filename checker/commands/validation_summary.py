@@ -11,6 +11,7 @@ from typing import Any
 
 import click
 
+from ...model.diagnostics import quantity
 from ..conformance.account import COLUMNS
 from ..conformance.batch import Judgement
 from ..conformance.mutation import score_lines
@@ -136,7 +137,7 @@ class Summary:
             yield "broken rules:"
             for name, runs in sorted(self._broken.items(), key=lambda item: -len(item[1])):
                 comment = runs[0][1]["comment"]
-                yield f"  {name}, in {_traces(len(runs))}{f': {comment}' if comment else ''}"
+                yield f"  {name}, in {quantity(len(runs), 'trace')}{f': {comment}' if comment else ''}"
                 yield f"    {_listed([_place(one['event']) if one['event'] else run for run, one in runs])}"
 
     def finish(self, coverage: dict[str, Any]) -> None:
@@ -170,10 +171,6 @@ class Summary:
 
 def _place(event: dict[str, Any]) -> str:
     return f"{event['file']}:{event['line']}"
-
-
-def _traces(count: int) -> str:
-    return f"{count} trace{'s' if count > 1 else ''}"
 
 
 def _listed(names: list[str]) -> str:

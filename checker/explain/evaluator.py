@@ -19,7 +19,8 @@ from ...model.values import Bool, LazySet, Value, is_set, ordered
 from ..analysis.facts import Facts
 from ..analysis.level import LEVEL, LevelAnalysis
 from ..interpreted.program import Program, State
-from ..interpreted.runtime import EVALUATION_FAILURES, components
+from ..interpreted.quantifiers import choices_of
+from ..interpreted.runtime import EVALUATION_FAILURES
 from ..operators import native_of
 from ..results.check_result import Step
 
@@ -192,7 +193,7 @@ class Evaluator:
         choices: list[Sequence[tuple[tuple[ir.Local, Value], ...]]] = []
         for bound in bounds:
             elements = self.elements(bound.set, scope)
-            rows = None if elements is None else attempt(partial(_choices, bound, elements))
+            rows = None if elements is None else attempt(partial(choices_of, bound, elements))
             if rows is None:
                 return None
             choices += rows
@@ -252,14 +253,6 @@ def elements_of(value: Value | None) -> Sequence[Value] | None:
         return None if is_large else ordered(value)
 
     return attempt(enumerate_set) if value is not None and is_set(value) else None
-
-
-def _choices(bound: ir.Bound, elements: Sequence[Value]) -> list[list[tuple[tuple[ir.Local, Value], ...]]]:
-    r"""Return the factors that `x, y \in S` or `<<x, y>> \in S` adds to a product: lists of (name, value) bindings."""
-    if bound.is_tuple:
-        rows = (components(element, len(bound.locals))[1:] for element in elements)
-        return [[tuple(zip(bound.locals, row, strict=True)) for row in rows]]
-    return [[((local, element),) for element in elements] for local in bound.locals]
 
 
 def expression(argument: ir.Node) -> ir.Expr:

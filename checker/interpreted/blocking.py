@@ -124,13 +124,6 @@ class _Paths:
             with self.writer.else_():
                 self.report([*passed, (key, FALSE)])
 
-    def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context] | None:
-        """Expand a call to its body, or a parameter to its argument. Return None for a recursive or native operator."""
-        binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
-        if isinstance(binding, Deferred):
-            return binding.expr, binding.context
-        return None if isinstance(node, ir.LocalRef) else self.emitter.entered(node, context)
-
     def conjuncts(self, items: Items, passed: Passed) -> None:
         """Write the code that evaluates the guards in a list of conjuncts, for each branch of its disjunctions."""
         if not items:
@@ -199,7 +192,7 @@ class _Paths:
                     on(node.then, context)
                 with self.writer.elif_(prim("{} is not None", name)):
                     on(node.otherwise, context)
-            case ir.Call() | ir.LocalRef() if (entered := self.entered(node, context)) is not None:
+            case ir.Call() | ir.LocalRef() if (entered := self.emitter.meaning(node, context)) is not None:
                 on(*entered)
             case _:
                 self.conjuncts(rest, passed)

@@ -5,13 +5,11 @@ An error says what could not be evaluated. The mistake is often in the expressio
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.values.text import brief
-from ..analysis.reachable import nodes_of
+from ..analysis.reachable import formula_nodes, nodes_of
 from .program import Program
 
 
@@ -35,7 +33,7 @@ def recursion_hint(program: Program, span: Span | None) -> str:
 
     `d[i \in S] == [j \in T |-> d[i][j - 1]]` has a base case, but each entry of d[i] asks for all of d[i] again.
     """
-    for node in _nodes(program):
+    for node in formula_nodes(program.problem):
         match node:
             case ir.FunctionConstructor(this=ir.Local() as this, body=ir.FunctionConstructor() as inner) if (
                 span is not None and _contains(node.span, span) and _applies_to_own_argument(program, node, this)
@@ -66,18 +64,13 @@ def _contains(outer: Span, inner: Span) -> bool:
     )
 
 
-def _nodes(program: Program) -> Iterator[ir.Node]:
-    roots = [expr for expr, _ in program.problem.formulas()]
-    return (node for node in nodes_of(program, *roots) if isinstance(node, ir.Node))
-
-
 def _is_call(node: ir.Node, *names: str) -> bool:
     return isinstance(node, ir.Builtin) and node.operator.name in names
 
 
 def _partial_assignment(error: SpecError, program: Program, span: Span) -> None:
     """Recognise `f[i]' = e`, `f'[i] = e` and `UNCHANGED {x, y}`."""
-    for node in _nodes(program):
+    for node in formula_nodes(program.problem):
         if not _contains(node.span, span):
             continue
         if isinstance(node, ir.Unchanged) and isinstance(node.expr, ir.SetEnumeration):
@@ -105,7 +98,7 @@ def _selector(argument: ir.Expr) -> str:
 def _swallowed_conjunct(error: SpecError, program: Program, span: Span) -> None:
     """Recognise `x' = IF p THEN a ELSE b /\\ y' = c`, where the last branch takes in the next conjunct."""
     missing = error.message.rpartition(" does not give a value to ")[2].split(", ")
-    for node in _nodes(program):
+    for node in formula_nodes(program.problem):
         if not (_is_call(node, "=", "\\in") and _contains(span, node.span)):
             continue
         word, last = _last_part(ir.children(node)[-1])
@@ -140,7 +133,7 @@ def _equality_for_membership(error: SpecError, program: Program, span: Span) -> 
     """Recognise `x = S` for `x \\in S`."""
     if error.message.startswith("cannot compare the set "):
         return
-    for node in _nodes(program):
+    for node in formula_nodes(program.problem):
         if node.span == span and _is_call(node, "=", "/=", "#"):
             left, right = (one.span.brief(40) for one in ir.children(node))
             symbol = "\\in" if _is_call(node, "=") else "\\notin"

@@ -16,16 +16,17 @@ from .runtime import EVALUATION_FAILURES, components
 
 def instances(program: Program, bounds: Sequence[ir.Bound], values: Values) -> Iterator[Values]:
     """Yield each assignment to the bound variables of a quantifier over constant sets, in TLC's order."""
-    domains: list[list[tuple[tuple[ir.Local, Value], ...]]] = []
-    for bound in bounds:
-        elements = _elements(program, bound.set, values)
-        if bound.is_tuple:
-            rows = [components(element, len(bound.locals))[1:] for element in elements]
-            domains.append([tuple(zip(bound.locals, row, strict=True)) for row in rows])
-        else:
-            domains.extend([((local, element),) for element in elements] for local in bound.locals)
+    domains = [one for bound in bounds for one in choices_of(bound, _elements(program, bound.set, values))]
     for chosen in itertools.product(*domains):
         yield dict(itertools.chain.from_iterable(chosen))
+
+
+def choices_of(bound: ir.Bound, elements: Sequence[Value]) -> list[list[tuple[tuple[ir.Local, Value], ...]]]:
+    r"""List the independent choices that a bound makes: two for `x, y \in S`, and one for `<<x, y>> \in S`."""
+    if bound.is_tuple:
+        rows = (components(element, len(bound.locals))[1:] for element in elements)
+        return [[tuple(zip(bound.locals, row, strict=True)) for row in rows]]
+    return [[((local, element),) for element in elements] for local in bound.locals]
 
 
 def constant_truth(program: Program, expr: ir.Expr, values: Values) -> bool | None:

@@ -31,6 +31,7 @@ from ...model.values.persistent_sequences import PersistentSequence
 from ...model.values.sets import (
     Interval,
     LazySet,
+    Product,
     TooManyElements,
     as_frozenset,
     is_filter,
@@ -102,8 +103,23 @@ def where_needed(
 # --- truth and comparison --------------------------------------------------------------------------------------------
 
 
+def wrong_kind(message: str, expected: str, value: Value) -> EvaluationError:
+    """Return the error for an operand of the wrong kind. It names the kind that `value` has."""
+    return EvaluationError(message, expected=expected, got=kind_of(value))
+
+
+_KINDS = {int: "an integer", str: "a string", tuple: "a function"}
+
+
+def of_type(kind: type, value: Value, message: str) -> Value:
+    """Return `value` if it is an int, a str or a tuple, as `kind` demands. In `message`, `{}` stands for the value."""
+    if type(value) is not kind:
+        raise wrong_kind(message.format(brief(value)), _KINDS[kind], value)
+    return value
+
+
 def not_boolean(value: Value) -> NoReturn:
-    raise EvaluationError(f"{brief(value)} is not a boolean", expected="TRUE or FALSE", got=kind_of(value))
+    raise wrong_kind(f"{brief(value)} is not a boolean", "TRUE or FALSE", value)
 
 
 def truth(value: Value) -> bool:
@@ -120,9 +136,7 @@ def equal(a: Value, b: Value) -> bool:
 
 def _integer(symbol: str, value: Value) -> int:
     if type(value) is not int:
-        raise EvaluationError(
-            f"`{symbol}` needs integers, not {brief(value)}", expected="an integer", got=kind_of(value)
-        )
+        raise wrong_kind(f"`{symbol}` needs integers, not {brief(value)}", "an integer", value)
     return value
 
 
@@ -171,20 +185,15 @@ def power(a: Value, b: Value) -> int:
     return a**b
 
 
-def _compared(value: Value) -> int:
-    if type(value) is not int:
-        raise EvaluationError(
-            f"only integers can be ordered, not {brief(value)}", expected="an integer", got=kind_of(value)
-        )
-    return value
+_UNORDERED = "only integers can be ordered, not {}"
 
 
 def less(a: Value, b: Value) -> bool:
-    return _compared(a) < _compared(b)
+    return of_type(int, a, _UNORDERED) < of_type(int, b, _UNORDERED)
 
 
 def less_or_equal(a: Value, b: Value) -> bool:
-    return _compared(a) <= _compared(b)
+    return of_type(int, a, _UNORDERED) <= of_type(int, b, _UNORDERED)
 
 
 def integer_range(low: Value, high: Value) -> range:
@@ -197,10 +206,7 @@ def integer_range(low: Value, high: Value) -> range:
 
 def as_function(value: Value) -> Value:
     """Return a function as the tuple `(domain, value, value, …)`, or fail if the value is not a function."""
-    value = expanded(value)
-    if type(value) is not tuple:
-        raise EvaluationError(f"{brief(value)} is not a function", expected="a function", got=kind_of(value))
-    return value
+    return of_type(tuple, expanded(value), "{} is not a function")
 
 
 def as_updated(value: Value) -> Value:
@@ -216,9 +222,7 @@ def apply(function: Value, argument: Value) -> Value:
         return function.apply(argument)
     if type(function) is not tuple:
         what = f"has no field `{argument}`" if type(argument) is str else f"is applied to {brief(argument)}"
-        raise EvaluationError(
-            f"{brief(function)} {what}: it is not a function", expected="a function", got=kind_of(function)
-        )
+        raise wrong_kind(f"{brief(function)} {what}: it is not a function", "a function", function)
     position = function[0].get(argument)
     if position is None:
         _outside_domain(function, argument)
@@ -236,10 +240,8 @@ def absent(argument: Value, function: Value) -> None:
 def absent_index(argument: Value, value: Value) -> None:
     """Handle an EXCEPT key outside a sequence's domain: TLC requires an integer."""
     if type(argument) is not int:
-        raise EvaluationError(
-            f"EXCEPT at {brief(argument)}, which is not an index of the sequence {brief(value)}",
-            expected="an integer",
-            got=kind_of(argument),
+        raise wrong_kind(
+            f"EXCEPT at {brief(argument)}, which is not an index of the sequence {brief(value)}", "an integer", argument
         )
 
 
@@ -321,8 +323,6 @@ def function_over(domain: Value, rule: Callable[[Value, Value], Value]) -> Value
 
 def product_domain(sets: tuple[Value, ...]) -> Value:
     """Return the Cartesian product that is the domain of a function of several arguments."""
-    from ...model.values.sets import Product
-
     return Product(sets)
 
 
@@ -330,11 +330,7 @@ def components(value: Value, count: int) -> Value:
     """Return the value for a pattern such as `<<x, y>>` to unpack. Fail unless it is a tuple of `count` elements."""
     value = expanded(value)
     if type(value) is not tuple or value[0] is not sequence_domain(count):
-        raise EvaluationError(
-            f"{brief(value)} does not match the tuple of {count} variables",
-            expected=f"a tuple of {count}",
-            got=kind_of(value),
-        )
+        raise wrong_kind(f"{brief(value)} does not match the tuple of {count} variables", f"a tuple of {count}", value)
     return value
 
 

@@ -14,6 +14,7 @@ from ...model.values.core import ModelValue, Value, function, is_function
 from ...model.values.order import ordered
 from ...model.values.sets import cardinality, is_set
 from ...model.values.text import brief
+from ..analysis.reachable import definition_of
 from .failures import constant_value
 from .program import Program
 from .runtime import as_function, pairs_of
@@ -89,10 +90,8 @@ def generating_set(program: Program, symmetry: ir.Expr) -> Value:
 def _permuted_sets(program: Program, node: ir.Argument) -> list[ir.Expr] | None:
     """Return the sets S of a union of `Permutations(S)`, or None if the expression has another form."""
     operands: Sequence[ir.Argument] = ()
-    if isinstance(node, ir.Call) and not node.args:
-        target = program.resolve(node.target)
-        if isinstance(target, ir.Definition) and not target.is_recursive:
-            operands = (target.body,)
+    if (target := definition_of(program, node)) and not (target.params or target.is_recursive):
+        operands = (target.body,)
     elif isinstance(node, ir.Builtin):
         match node.operator.name, node.args:
             case "Permutations", (points,) if isinstance(points, ir.Expr):
@@ -124,16 +123,13 @@ def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:
 
 def symmetry_group(value: Value, span: Span | None) -> Group:
     """Return the group that the value of SYMMETRY generates (as TLC's MVPerms does)."""
+    expected = "a set of permutations (TLC's Permutations)"
     if not is_set(value):
-        raise EvaluationError(
-            f"SYMMETRY is {brief(value)}", span, expected="a set of permutations (TLC's Permutations)"
-        )
+        raise EvaluationError(f"SYMMETRY is {brief(value)}", span, expected=expected)
     generators: list[Mapping] = []
     for permutation in ordered(value):
         if not is_function(permutation):
-            raise EvaluationError(
-                f"SYMMETRY holds {brief(permutation)}", span, expected="a set of permutations (TLC's Permutations)"
-            )
+            raise EvaluationError(f"SYMMETRY holds {brief(permutation)}", span, expected=expected)
         pairs = tuple((a, b) for a, b in pairs_of(as_function(permutation)) if a is not b)
         if any(type(item) is not ModelValue for pair in pairs for item in pair):
             raise EvaluationError(

@@ -17,11 +17,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from ...model.problem import NamedExpr, Possible, Problem
+from ...model.problem import Possible, Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
-from ..analysis.conjuncts import conjuncts
+from ..analysis.conjuncts import conjuncts, innermost
 from ..analysis.reachable import nodes_of
 from ..codegen.coverage import Coverage, Point, place_of
 from ..results.check_result import UNNAMED_ACTION
@@ -91,7 +91,7 @@ def vacuity_warnings(search: SearchRecord, found: Sequence[Implication], *, is_a
         *_false_conjuncts(program, coverage, never),
         *_untried_implications(program, coverage, found),
         *_constant_conjuncts(program),
-        *_equal_invariants(program.problem),
+        *_equal_invariants(program),
         *_implied_invariants(program),
     ]
     more = len(warnings) - MAX_WARNINGS
@@ -197,8 +197,7 @@ class _Constants:
             if isinstance(node, ir.Bound):
                 for local in node.locals:
                     self.meanings.setdefault(local, []).append(node.set)
-            definition = called_definition(program.problem, node) if isinstance(node, ir.Call) else None
-            if isinstance(node, ir.Call) and definition is not None:
+            if isinstance(node, ir.Call) and (definition := called_definition(program.problem, node)):
                 for param, argument in zip(definition.params, node.args, strict=False):
                     self.meanings.setdefault(param, []).append(argument)
 
@@ -250,10 +249,10 @@ def _constant_conjuncts(program: Program) -> Iterator[str]:
             yield from (f"in the invariant {invariant.name}, {_text(part)} depends on no variable" for part in constant)
 
 
-def _equal_invariants(problem: Problem) -> Iterator[str]:
+def _equal_invariants(program: Program) -> Iterator[str]:
     names: dict[int, str] = {}
-    for invariant in problem.invariants:
-        first = names.setdefault(id(_meaning(problem, invariant)), invariant.name)
+    for invariant in program.problem.invariants:
+        first = names.setdefault(id(innermost(program, invariant.expr)), invariant.name)
         if first != invariant.name:
             yield f"the invariants {first} and {invariant.name} are identical"
 
@@ -266,17 +265,6 @@ def _implied_invariants(program: Program) -> Iterator[str]:
         else:
             for part in implied.parts:
                 yield f"in the invariant {name}, {_text(part)} holds in every state allowed by {sources}"
-
-
-def _meaning(problem: Problem, invariant: NamedExpr) -> ir.Expr:
-    """Return the body of an invariant after following calls of parameterless definitions."""
-    expr = invariant.expr
-    while isinstance(expr, ir.Call) and not expr.args:
-        definition = called_definition(problem, expr)
-        if definition is None or definition.is_recursive:
-            break
-        expr = definition.body
-    return expr
 
 
 # --- formatting ------------------------------------------------------------------------------------------------------

@@ -6,7 +6,7 @@ Each setting is a TLA+ expression in the scope of the root module. docs/diagrams
 from __future__ import annotations
 
 import tomllib
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -18,7 +18,6 @@ from ...model.semantics import ir
 from ...model.semantics.ir import Level
 from ...model.source import Source
 from ...model.syntax.parser import parse_expression
-from ..interpreted.program import Program
 from .options import DiagramOptions
 
 SUFFIX = ".diagram.toml"
@@ -35,14 +34,6 @@ class Formula:
     text: str
     body: ir.Expr
     parameters: tuple[ir.Local, ...]
-
-    def as_value(self, program: Program) -> Callable[..., Any]:
-        """Compile the expression to a function of one state."""
-        return program.compile_value(self.body)
-
-    def as_test(self, program: Program) -> Callable[..., bool]:
-        """Compile the expression to a function of two states and of the values of the parameters."""
-        return program.compile_test(self.body, action=True, parameters=self.parameters)
 
 
 @dataclass(slots=True)

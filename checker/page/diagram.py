@@ -90,11 +90,13 @@ class Diagram:
 
     def _test(self, formula: Formula) -> Callable[..., bool]:
         assert self._program is not None
-        return self._locating(formula.as_test(self._program), formula)
+        return self._locating(
+            self._program.compile_test(formula.body, action=True, parameters=formula.parameters), formula
+        )
 
     def _value(self, formula: Formula) -> Callable[..., Value]:
         assert self._program is not None
-        return self._locating(formula.as_value(self._program), formula)
+        return self._locating(self._program.compile_value(formula.body), formula)
 
     @staticmethod
     def _locating(function: Callable[..., Any], formula: Formula) -> Callable[..., Any]:

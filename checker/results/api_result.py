@@ -64,7 +64,19 @@ class TraceStep(Struct, eq=True):
         return self.state[variable]
 
 
-class Result(Struct, eq=True):
+class _Reported(Struct):
+    """The base of the results that have the fields `report` and `exit_code`."""
+
+    def __bool__(self: Any) -> bool:
+        return self.exit_code == 0
+
+    def _repr_html_(self: Any) -> str:
+        from html import escape  # slow to import
+
+        return f"<pre>{escape(self.report)}</pre>"
+
+
+class Result(_Reported, eq=True):
     """The outcome of `check` or `simulate`. docs/python-reference.md describes the fields.
 
     In a simulation, `distinct` is 0 and `depth` is the length of the longest behaviour. A symbolic check counts no
@@ -104,11 +116,8 @@ class Result(Struct, eq=True):
         """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""
         return self.passed
 
-    def _repr_html_(self) -> str:
-        return _preformatted(self.report)
 
-
-class Validation(Struct, eq=True):
+class Validation(_Reported, eq=True):
     """The outcome of `validate`. It is truthy only if the trace conforms."""
 
     verdict: Literal["conforms", "does not conform", "malformed", "checks too little", "error", "inconclusive"]
@@ -117,14 +126,8 @@ class Validation(Struct, eq=True):
     details: dict[str, Any]
     exit_code: int
 
-    def __bool__(self) -> bool:
-        return self.exit_code == 0
 
-    def _repr_html_(self) -> str:
-        return _preformatted(self.report)
-
-
-class Proof(Struct, eq=True):
+class Proof(_Reported, eq=True):
     """The outcome of `prove_inductive`. It is truthy only if the invariant is proved."""
 
     verdict: Literal["proved", "refuted", "vacuous", "undecided", "error"]
@@ -135,12 +138,6 @@ class Proof(Struct, eq=True):
     warnings: tuple[str, ...]
     details: dict[str, Any]
     exit_code: int
-
-    def __bool__(self) -> bool:
-        return self.exit_code == 0
-
-    def _repr_html_(self) -> str:
-        return _preformatted(self.report)
 
 
 class InferredProof(Proof, eq=True):
@@ -199,13 +196,6 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
 
 
 # --- display in a notebook --------------------------------------------------------------------------------------------
-
-
-def _preformatted(text: str) -> str:
-    """Return a text report as HTML."""
-    from html import escape  # slow to import
-
-    return f"<pre>{escape(text)}</pre>"
 
 
 def _table(rows: Sequence[Mapping[str, object]]) -> str:

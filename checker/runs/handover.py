@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import time
 from contextlib import AbstractContextManager, nullcontext
+from functools import cached_property
 from math import inf
 from pathlib import Path
 from threading import Thread
@@ -74,15 +75,12 @@ class CompilerHandover:
         self._compiler: Compiler | None = None
         self._executable: Path | None = None
         self._failure: Exception | None = None
-        self._compilation: Compilation | None = None
 
-    @property
+    @cached_property
     def compilation(self) -> Compilation:
-        if self._compilation is None:
-            from .compilation import Compilation
+        from .compilation import Compilation
 
-            self._compilation = Compilation(self._run, self._plan)
-        return self._compilation
+        return Compilation(self._run, self._plan)
 
     @property
     def is_expected(self) -> bool:

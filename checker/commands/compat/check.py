@@ -203,7 +203,7 @@ class Check:
         outputs = [flags.dump, flags.user_file, *(path for _, path in flags.traces)]
         require_distinct(outputs)
         protect_named_files(str(target.module))
-        earlier = [path for _, path in flags.traces if traces.is_trace_module(path)]
+        earlier = [path for _, path in flags.traces if files.starts_with(path, traces.HEADER)]
         first_behaviour = Path(f"{flags.behaviour_files}_0_0") if flags.behaviour_files else None
         for path in filter(None, [*outputs, first_behaviour]):
             with naming_errors(path):

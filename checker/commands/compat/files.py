@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from ....model.problem import Problem
 from ...results.check_result import Counterexample, StateGraph
@@ -40,6 +42,14 @@ def dot_dump(problem: Problem, graph: StateGraph, options: Sequence[str]) -> Ite
 def dot_string(text: str) -> str:
     """Quote a text for Graphviz."""
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
+
+
+def starts_with(path: Path, header: str) -> bool:
+    """Test whether a file starts with a header, by which Comitia recognises a file that it has written."""
+    if not (os.path.isfile(path) and os.access(path, os.R_OK)):
+        return False
+    with path.open("rb") as file:
+        return file.read(len(header)) == header.encode()
 
 
 def behaviour_module(problem: Problem, name: str, behaviour: Counterexample) -> Iterator[str]:

@@ -13,6 +13,7 @@ import click
 
 from ....model.diagnostics import InputError
 from ..output import naming_errors, write_output
+from .files import starts_with
 from .main import JAVA_OPTION
 
 HEADER = "#!/bin/sh\n# Written by `comitia vscode`: runs TLC, SANY and the PlusCal translator with Comitia.\n"
@@ -36,11 +37,11 @@ def vscode(folder: Path | None, java: Path | None) -> None:
     data = Path(os.environ.get("XDG_DATA_HOME") or Path.home() / ".local/share")
     home = Path(os.path.abspath(folder or data / "comitia/vscode"))
     launcher = home / "bin/java"
-    if os.path.lexists(launcher) and not _is_launcher(launcher):
+    if os.path.lexists(launcher) and not starts_with(launcher, HEADER):
         raise InputError(f"will not overwrite {launcher}, which Comitia did not write", hint="name another --folder")
     if os.path.lexists(launcher) and not re.fullmatch(rb'exec .* "\$@"\n', launcher.read_bytes()[len(HEADER) :]):
         raise InputError(f"will not overwrite {launcher}, which has been edited", hint="delete it first")
-    if java is not None and _is_launcher(java):
+    if java is not None and starts_with(java, HEADER):
         raise InputError(f"{java} is Comitia's launcher, not Java")
     real = os.path.abspath(java) if java else _find_java()
     # With -P, Python does not import from the working directory, which is the folder of the specification.
@@ -59,17 +60,10 @@ def vscode(folder: Path | None, java: Path | None) -> None:
     click.echo(f"{others} run with {real}." if real else f"{others} need Java, which was not found.")
 
 
-def _is_launcher(path: Path) -> bool:
-    if not (os.path.isfile(path) and os.access(path, os.R_OK)):
-        return False
-    with path.open("rb") as file:
-        return file.read(len(HEADER)) == HEADER.encode()
-
-
 def _find_java() -> str:
     """Return the first Java in JAVA_HOME or on the PATH that is not a launcher, or "" if there is none."""
     homes = [os.path.join(home, "bin")] if (home := os.environ.get("JAVA_HOME")) else []
     for path in (Path(folder, "java") for folder in (*homes, *os.get_exec_path())):
-        if os.path.isfile(path) and os.access(path, os.X_OK) and not _is_launcher(path):
+        if os.path.isfile(path) and os.access(path, os.X_OK) and not starts_with(path, HEADER):
             return os.path.abspath(path)
     return ""

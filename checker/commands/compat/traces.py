@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -15,20 +14,12 @@ from ....model.problem import Problem
 from ....model.values import show
 from ....model.values.core import Value, record, sequence
 from ...interpreted.library.json_text import text_of
+from ...interpreted.library.progress import described
 from ...results.check_result import Counterexample, Step
 from .files import dot_string
-from .messages import module_of
 from .report import body_span, state_text
 
 HEADER = "\\* A counterexample, written by comitia-tlc. The next run may overwrite this file.\n"
-
-
-def is_trace_module(path: Path) -> bool:
-    """Test whether a file is a module that `-dumpTrace` wrote."""
-    if not (os.path.isfile(path) and os.access(path, os.R_OK)):
-        return False
-    with path.open("rb") as file:
-        return file.read(len(HEADER)) == HEADER.encode()
 
 
 def _transitions(behaviour: Counterexample) -> Iterator[tuple[int, Step, int]]:
@@ -39,14 +30,8 @@ def _transitions(behaviour: Counterexample) -> Iterator[tuple[int, Step, int]]:
 
 
 def _action(problem: Problem, step: Step) -> Value:
-    action: dict[str, Value] = {"name": step.action or "Stuttering"}
-    if (span := body_span(problem, step.action, step.span)) is not None:
-        start = {"beginLine": span.line, "beginColumn": span.column}
-        end = {"endLine": span.end_line, "endColumn": span.end_column}
-        action["location"] = record({**start, **end, "module": module_of(span)})
-    if step.arguments:
-        action |= {"context": record(dict(step.arguments)), "parameters": sequence(step.arguments)}
-    return record(action)
+    name, span = step.action or "Stuttering", body_span(problem, step.action, step.span)
+    return record({"name": name}) if span is None else described(name, span, step.arguments)
 
 
 def _graph(problem: Problem, behaviour: Counterexample, collect: Callable[[list[Value]], Value]) -> Value:

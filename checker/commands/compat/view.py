@@ -5,6 +5,7 @@ from __future__ import annotations
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
 from ....model.structs import replace
+from ...analysis.reachable import definition_of
 from ...interpreted.display import ERROR_FIELD, Alias
 from ...interpreted.program import Program
 from ...results.check_result import CheckResult, Counterexample, Step
@@ -29,9 +30,7 @@ def viewed(problem: Problem, view: NamedExpr, result: CheckResult) -> CheckResul
 def _fields(problem: Problem, view: NamedExpr) -> tuple[tuple[str, ir.Expr], ...]:
     """Name the parts of a view: the variables if it is a tuple of variables, and otherwise the view as a whole."""
     body = view.expr
-    while (
-        isinstance(body, ir.Call) and not body.args and isinstance(found := problem.resolve(body.target), ir.Definition)
-    ):
+    while (found := definition_of(problem, body)) and not found.params:
         body = found.body
     parts = body.elements if isinstance(body, ir.Tuple) else (body,)
     variables = {one.variable.name: one for one in parts if isinstance(one, ir.VariableRef)}

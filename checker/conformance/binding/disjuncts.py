@@ -14,16 +14,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from functools import cache
 from typing import cast
 
 from ....model.problem import Problem
 from ....model.properties import called_definition
 from ....model.semantics import ir
-from ....model.semantics.names import referent
 from ....model.semantics.operators import LANGUAGE, STANDARD
 from ....model.semantics.substitute import unfold
 from ....model.source import Span
 from ....model.structs import replace
+from ...analysis.reachable import definition_of, reachable
 
 ARGUMENTS_REGISTER = 1_000_003
 """Number of the TLCSet register through which a generated step reports its action's arguments to the caller."""
@@ -62,7 +63,7 @@ class CallGraph:
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
-        self._callees: dict[ir.Definition, set[ir.Definition]] = {}
+        self._callees = cache(lambda definition: set(self._named_in(definition.body)))
         self._bodies: dict[ir.Definition, set[int]] = {}
 
     def reaches(self, node: ir.Node, action: ir.Definition) -> bool:
@@ -71,21 +72,14 @@ class CallGraph:
 
     def _reachable_bodies(self, root: ir.Definition) -> set[int]:
         if root not in self._bodies:
-            seen, pending = {root}, [root]
-            while pending:
-                definition = pending.pop()
-                if definition not in self._callees:
-                    self._callees[definition] = set(self._named_in(definition.body))
-                pending += self._callees[definition] - seen
-                seen |= self._callees[definition]
-            self._bodies[root] = {id(one.body) for one in seen}
+            self._bodies[root] = {id(one.body) for one in reachable([root], self._callees)}
         return self._bodies[root]
 
     def _named_in(self, root: ir.Node) -> Iterator[ir.Definition]:
         pending = [root]
         while pending:
             node = pending.pop()
-            if isinstance(target := self.problem.resolve(referent(node)), ir.Definition):
+            if target := definition_of(self.problem, node):
                 yield target
             if not isinstance(node, ir.Enabled):
                 pending += ir.children(node)

@@ -8,6 +8,7 @@ from itertools import islice
 
 from ....model.semantics import ir
 from ....model.values import Value, show
+from ...analysis.reachable import formula_nodes
 from ...explain.quoting import comment_above
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES, iterate
@@ -89,7 +90,7 @@ def _nodes(subject: Subject) -> Iterator[Value]:
     sets: dict[ir.Local, ir.Expr] = {}
     passed: dict[ir.Local, list[ir.Local]] = {}
     pending: list[ir.Local] = []
-    for node in subject.formula_nodes():
+    for node in formula_nodes(subject.problem):
         if isinstance(node, ir.Quantifier):
             sets |= {local: bound.set for bound in node.bounds if not bound.is_tuple for local in bound.locals}
         elif isinstance(node, ir.Call) and isinstance(node.target, ir.Definition):

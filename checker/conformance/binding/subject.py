@@ -19,6 +19,7 @@ from ....model.source import Source, Span
 from ....model.structs import replace as replace_struct
 from ....model.syntax.parser import parse_expression
 from ....model.values import Value, expanded, from_itf, set_string_order, show
+from ...analysis.reachable import formula_nodes
 from ...explain.evaluator import Evaluator, Scope
 from ...interpreted.failures import false_assumption, reproduced
 from ...interpreted.open_model import OpenModel
@@ -352,14 +353,14 @@ class Subject(OpenModel):
     @cached_property
     def _listed_strings(self) -> frozenset[str]:
         """Return the string literals that are elements of a set enumeration in the model."""
-        sets = (node for node in self.formula_nodes() if isinstance(node, ir.SetEnumeration))
+        sets = (node for node in formula_nodes(self.problem) if isinstance(node, ir.SetEnumeration))
         literals = (one.value for node in sets for one in node.elements if isinstance(one, ir.Literal))
         return frozenset(value for value in literals if isinstance(value, str))
 
     @cached_property
     def computes_strings(self) -> bool:
         """Return True if the model builds strings, so that a state may hold one that no literal spells."""
-        calls = (node for node in self.formula_nodes() if isinstance(node, ir.Builtin))
+        calls = (node for node in formula_nodes(self.problem) if isinstance(node, ir.Builtin))
         return any(
             call.operator.name == "ToString"
             or (call.operator.name in ("\\o", "\\circ", "SubSeq") and any(map(self._is_string, call.args)))
@@ -369,23 +370,8 @@ class Subject(OpenModel):
     def _is_string(self, node: ir.Node) -> bool:
         """Return True for a string literal, and for a constant or definition that is one."""
         target = self.problem.resolve(referent(node))
-        if isinstance(target, ir.Constant):
-            return isinstance(self.problem.constants.get(target), str)
         node = target.body if isinstance(target, ir.Definition) else node
-        return isinstance(node, ir.Literal) and isinstance(node.value, str)
-
-    def formula_nodes(self) -> Iterator[ir.Node]:
-        """Yield the nodes of the model's formulas, and of the definitions that they use."""
-        pending: list[ir.Node] = [expr for expr, _ in self.problem.formulas()]
-        seen: set[ir.Definition] = set()
-        while pending:
-            node = pending.pop()
-            yield node
-            target = self.problem.resolve(referent(node))
-            if isinstance(target, ir.Definition) and target not in seen:
-                seen.add(target)
-                pending.append(target.body)
-            pending += ir.children(node)
+        return isinstance(target, str) or (isinstance(node, ir.Literal) and isinstance(node.value, str))
 
     def expression(self, text: str) -> Expression:
         """Compile an observed TLA+ expression. Raises SpecError if it is invalid or reads no variable.

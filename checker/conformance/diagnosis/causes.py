@@ -11,7 +11,7 @@ from ..binding.subject import Subject
 from ..replay.search import Search, Violation
 from .explanation import Explainer, Refusal
 from .field_types import check_field_types
-from .hints import Hint, find_hints
+from .hints import Hint, HintFinder
 from .history import History, LastWrite
 from .rules import Breach, Computed, Location, RuleFinder
 from .shrinking import Part, Shrinker
@@ -81,7 +81,7 @@ def find_causes(search: Search, refusals: tuple[Refusal, ...], seconds: float, s
         history.trace_back(computed)
     end = time.process_time() + left
     search.deadline = end - left / 4  # reserve time for shrinking
-    hints, is_partial = find_hints(search, history, nearest), search.is_late
+    hints, is_partial = tuple(HintFinder(search, history, nearest).hints()), search.is_late
     search.deadline = end
     part = None if nearest.rule else Shrinker(search, history).part()  # The origins of a rule's values say more.
     return Causes(refusals, history.last_writes, hints, part, is_partial)

@@ -296,8 +296,3 @@ class HintFinder:
                 if len(found) == 1 and said:
                     text = f"{self._name(at)}, would fit if {said}"
                     yield from self._hint(Edit.VALUE, text, at, self._count_matched(at, (fitting,), at + 1), other)
-
-
-def find_hints(search: Search, history: History, refusal: Refusal) -> tuple[Hint, ...]:
-    """Return the single edits that fix the trace, most helpful first."""
-    return tuple(HintFinder(search, history, refusal).hints())

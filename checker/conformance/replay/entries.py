@@ -9,6 +9,8 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from ....model.semantics import ir
+from ...analysis.conjuncts import variables_of
+from ...analysis.reachable import definition_of
 from ...interpreted.program import Program
 
 MAX_CALLS = 30
@@ -111,7 +113,7 @@ class _Reader:
                     self.whole.add(variable.index)
             case ir.VariableRef():
                 self.whole.add(node.variable.index)
-            case ir.Unchanged() if self._lists_variables(node.expr):
+            case ir.Unchanged() if variables_of(self.program, node.expr) is not None:
                 pass
             case ir.Builtin(
                 args=[ir.Prime(expr=ir.VariableRef() as new), ir.Except(function=ir.VariableRef() as old) as change]
@@ -132,24 +134,13 @@ class _Reader:
                 self.whole |= self.program.analysis.facts(node).reads
             case ir.Call():
                 self._call(node, known, depth)
-            case ir.OperatorRef():
-                target = self.program.resolve(node.target)
-                if isinstance(target, ir.Definition):
-                    self.whole |= self.program.analysis.body(target).reads
+            case ir.OperatorRef() if target := definition_of(self.program, node):
+                self.whole |= self.program.analysis.body(target).reads
             case ir.Let():  # LET definitions are visited at their call sites
                 self.visit(node.body, known, depth)
             case _:
                 for child in ir.children(node):
                     self.visit(child, known, depth)
-
-    def _lists_variables(self, node: ir.Node) -> bool:
-        """Return True if `node` is a variable, or a tuple of such lists, perhaps under a name."""
-        if isinstance(node, ir.Call) and not node.args:
-            target = self.program.resolve(node.target)
-            return isinstance(target, ir.Definition) and not target.is_recursive and self._lists_variables(target.body)
-        return isinstance(node, ir.VariableRef) or (
-            isinstance(node, ir.Tuple) and all(map(self._lists_variables, node.elements))
-        )
 
     def _is_within(self, variable: ir.Variable, position: int | None) -> bool:
         """Return True if `variable[p]` is one of the sequences listed in `self.within`.
@@ -184,8 +175,7 @@ class _Reader:
     def _call(self, node: ir.Call, known: Mapping[ir.Local, int], depth: int) -> None:
         for arg in node.args:
             self.visit(arg, known, depth)
-        target = self.program.resolve(node.target)
-        if not isinstance(target, ir.Definition):
+        if (target := definition_of(self.program, node)) is None:
             return
         if target.is_recursive or depth == MAX_CALLS:
             self.whole |= self.program.analysis.body(target).reads

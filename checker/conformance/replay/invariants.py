@@ -20,6 +20,7 @@ from ....model.values.core import is_sequence
 from ....model.values.groups import Path, field_of
 from ....model.values.persistent_sequences import PersistentSequence
 from ....model.values.persistent_sets import PersistentSet, Reads
+from ...analysis.reachable import definition_of
 from ...interpreted.failures import checked_program, reproduced
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES, iterate
@@ -370,11 +371,9 @@ class Invariants:
         `bound` holds the variables of the enclosing `\A` quantifiers, and `given` holds the tuples of their values.
         """
         program = self.subject.program
-        if isinstance(node, ir.Call) and not node.args:
-            target = program.resolve(node.target)
-            if isinstance(target, ir.Definition) and not target.is_recursive:
-                yield from self._parts(target.body, bound, given)
-                return
+        if (target := definition_of(program, node)) and not (target.params or target.is_recursive):
+            yield from self._parts(target.body, bound, given)
+            return
         if isinstance(node, ir.Junction) and node.is_and:
             for item in node.items:
                 yield from self._parts(item, bound, given)

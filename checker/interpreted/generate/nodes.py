@@ -11,7 +11,7 @@ from ....model.values.set_operators import union_of_each
 from ...codegen.action_tests import composition_test, enabled_test
 from ...codegen.context import Binding, Context, Evaluated
 from ...codegen.nodes import Translations
-from ...codegen.single_entry import single_entry
+from ...codegen.single_entry import factors_of, single_entry
 from ...codegen.tree import Do, Expr, Name, call, join, prim
 from . import builtins, membership
 from .actions import PythonWalk
@@ -151,7 +151,7 @@ def set_map(emitter: Emitter, node: ir.SetMap, context: Context) -> Py:
 
 @emits_value(ir.FunctionConstructor)
 def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Py:
-    factors = [bound.set for bound in node.bounds for _ in (bound.locals if not bound.is_tuple else (0,))]
+    factors = [bound.set for bound, _ in factors_of(node)]
     if node.this is not None or any(emitter.may_be_infinite(item, context) for item in factors):
         return _lazy_function(emitter, node, factors, context)
     writer = emitter.writer
@@ -186,20 +186,15 @@ def _bind_key(emitter: Emitter, node: ir.FunctionConstructor, key: Name, context
 
     If there are several variables, each is bound to its component of `key`.
     """
-    first = node.bounds[0]
-    if len(node.bounds) == 1 and (first.is_tuple or len(first.locals) == 1):
-        return _bind_element(emitter, first, key, context)
+    if len(factors_of(node)) == 1:
+        return _bind_element(emitter, node.bounds[0], key, context)
     env: Env = {}
-    position = 0
-    for bound in node.bounds:
-        if bound.is_tuple:
-            position += 1
-            for inner, local in enumerate(bound.locals, 1):
-                env[local] = _binding(prim("{}[{}][{}]", key, position, inner))
-            continue
-        for local in bound.locals:
-            position += 1
+    for position, (bound, local) in enumerate(factors_of(node), 1):
+        if local is not None:
             env[local] = _binding(prim("{}[{}]", key, position))
+        else:
+            for inner, one in enumerate(bound.locals, 1):
+                env[one] = _binding(prim("{}[{}][{}]", key, position, inner))
     return context.bind(env)
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by
 from ....model.semantics.substitute import unfold
+from ...analysis.reachable import definition_of
 from ...operators import native_of
 from .namespace import Namespace
 
@@ -21,10 +22,8 @@ OPAQUE = (ir.Prime, ir.Unchanged, ir.Enabled, ir.ActionSubscript, ir.TemporalOpe
 
 def unfolded(program: Namespace, node: ir.Node) -> ir.Expr | None:
     """Inline a call of a top-level definition. Return None for other nodes, and for recursive or native operators."""
-    if not isinstance(node, ir.Call) or isinstance(node.target, ir.Local):
-        return None
-    target = program.resolve(node.target)
-    if not isinstance(target, ir.Definition) or program.analysis.is_let_bound(target):
+    target = definition_of(program, node)
+    if not isinstance(node, ir.Call) or target is None or program.analysis.is_let_bound(target):
         return None
     return None if target.is_recursive or native_of(target) is not None else unfold(node, target)
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Callable
+from functools import reduce
 from itertools import product
 
 from ....model.diagnostics import EvaluationError
@@ -17,7 +18,7 @@ from ....model.values.order import ordered
 from ....model.values.sets import as_frozenset, not_member
 from ....model.values.steps import limited
 from ....model.values.text import brief
-from ..runtime import as_function, pairs_of
+from ..runtime import as_function, of_type, pairs_of, wrong_kind
 
 
 def _counts(operator: str, value: Value, *, least: int | None = None) -> dict[Value, int]:
@@ -37,11 +38,7 @@ def _function(operator: str, value: Value) -> Value:
 
 
 def _no_bag(operator: str, value: Value) -> EvaluationError:
-    return EvaluationError(
-        f"{operator} needs a bag, not {brief(value)}",
-        expected="a function to positive integers",
-        got=kind_of(value),
-    )
+    return wrong_kind(f"{operator} needs a bag, not {brief(value)}", "a function to positive integers", value)
 
 
 def _count(element: Value, bag: Value) -> int | None:
@@ -50,12 +47,7 @@ def _count(element: Value, bag: Value) -> int | None:
     if element not in domain:
         not_member(element, domain.as_set)
         return None
-    count = as_function(bag)[domain[element]]
-    if type(count) is not int:
-        raise EvaluationError(
-            f"the counts of a bag must be integers, not {brief(count)}", expected="an integer", got=kind_of(count)
-        )
-    return count
+    return of_type(int, as_function(bag)[domain[element]], "the counts of a bag must be integers, not {}")
 
 
 # --- Bags ------------------------------------------------------------------------------------------------------------
@@ -97,11 +89,10 @@ def bag_diff(a: Value, b: Value) -> Value:
 
 
 def bag_union(bags: Value) -> Value:
-    total: dict[Value, int] = {}
+    total: Counter[Value] = Counter()
     for bag in ordered(bags):
-        for key, count in _counts("BagUnion", bag).items():
-            total[key] = total.get(key, 0) + count
-    return function(total)
+        total.update(_counts("BagUnion", bag))
+    return function(dict(total))
 
 
 def sub_bag_of(a: Value, b: Value) -> Value:
@@ -150,11 +141,7 @@ def bag_remove_all(bag: Value, element: Value) -> Value:
 
 
 def fold_bag(op: Callable[[Value, Value], Value], base: Value, bag: Value) -> Value:
-    result = base
-    for element, count in _counts("FoldBag", bag, least=1).items():
-        for _ in range(count):
-            result = op(result, element)
-    return result
+    return reduce(op, Counter(_counts("FoldBag", bag, least=1)).elements(), base)
 
 
 def _integer_counts(operator: str, bag: Value) -> dict[int, int]:

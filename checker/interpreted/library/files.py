@@ -20,7 +20,7 @@ from ....model.values.core import TRUE, Value, expanded, is_function, kind_of, r
 from ....model.values.order import ranked
 from ....model.values.text import brief, show
 from ....model.writing import protect
-from ..runtime import as_function, as_sequence, pairs_of
+from ..runtime import as_sequence, of_type, pairs_of, wrong_kind
 from . import json_text
 from .journal import Journal
 
@@ -189,9 +189,7 @@ class Files:
 
     def json_serialize(self, path: Value, value: Value) -> Value:
         if not is_function(expanded(value)):
-            raise EvaluationError(
-                f"JsonSerialize of {brief(value)}", expected="a sequence or a record", got=kind_of(value)
-            )
+            raise wrong_kind(f"JsonSerialize of {brief(value)}", "a sequence or a record", value)
         return self.write("JsonSerialize", path, json_text.text_of(value))
 
     def nd_json_serialize(self, path: Value, value: Value) -> Value:
@@ -380,15 +378,12 @@ def java_format(template: str, items: Sequence[str]) -> str:
 def to_integer(text: Value) -> Value:
     """Parse a string of decimal digits (IOUtils' `atoi`)."""
     if type(text) is not str or not re.fullmatch(r"[+-]?[0-9]+", text):
-        raise EvaluationError(f"atoi of {brief(text)}", expected="a string of digits", got=kind_of(text))
+        raise wrong_kind(f"atoi of {brief(text)}", "a string of digits", text)
     return int(text)
 
 
 def zero_pad(number: Value, width: Value) -> Value:
-    text = show(number)
-    if type(width) is not int:
-        raise EvaluationError("zeroPadN needs a width", expected="an integer", got=kind_of(width))
-    return ranked(text.rjust(width, "0"))
+    return ranked(show(number).rjust(of_type(int, width, "zeroPadN needs a width"), "0"))
 
 
 def _words(operator: str, value: Value) -> list[str]:
@@ -411,5 +406,4 @@ def _execute(operator: str, command: list[str], variables: dict[str, str] | None
 
 
 def _variables(operator: str, value: Value) -> dict[str, str]:
-    as_function(value)
     return {_text(operator, key): item if type(item) is str else show(item) for key, item in pairs_of(value)}

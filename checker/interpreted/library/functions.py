@@ -6,11 +6,12 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from ....model.diagnostics import EvaluationError
-from ....model.values.core import FALSE, TRUE, LazyFunction, Value, boolean, expanded, function, kind_of
+from ....model.values.core import FALSE, TRUE, LazyFunction, Value, boolean, expanded, function
 from ....model.values.order import ordered
 from ....model.values.sets import RecordSet, cardinality
 from ....model.values.text import brief
-from ..runtime import apply, as_function, domain_set, equal, iterate
+from ..runtime import apply, as_function, domain_set, equal, iterate, of_type, pairs_of, wrong_kind
+from .sets import fold_set
 
 Binary = Callable[[Value, Value], Value]
 FEW_VALUES = 16
@@ -26,12 +27,7 @@ def is_injective(value: Value) -> Value:
     if isinstance(value, RecordSet):
         values = value.sets  # TLC's IsInjective treats the record set [a: S] as the record [a |-> S]
     else:
-        value = expanded(value)
-        if type(value) is not tuple:
-            raise EvaluationError(
-                f"IsInjective needs a function, not {brief(value)}", expected="a function", got=kind_of(value)
-            )
-        values = value[1:]
+        values = of_type(tuple, expanded(value), "IsInjective needs a function, not {}")[1:]
     if set(map(type, values)) in ({int}, {str}):
         return boolean(len(set(values)) == len(values))
     if len(values) > FEW_VALUES:
@@ -45,19 +41,15 @@ def is_injective(value: Value) -> Value:
 
 def anti_function(value: Value) -> Value:
     """Invert a function on its range. If several arguments map to one value, the first argument wins."""
-    value = as_function(value)
     pairs: dict[Value, Value] = {}
-    for key, item in zip(value[0].keys_in_order, value[1:], strict=True):
+    for key, item in pairs_of(value):
         pairs.setdefault(item, key)
     return function(pairs)
 
 
 def fold_function_on_set(op: Binary, base: Value, value: Value, values: Value) -> Value:
     _require_function("FoldFunctionOnSet", value)
-    result = base
-    for argument in iterate(values):
-        result = op(apply(value, argument), result)
-    return result
+    return fold_set(lambda argument, result: op(apply(value, argument), result), base, values)
 
 
 def fold_function(op: Binary, base: Value, value: Value) -> Value:
@@ -67,19 +59,11 @@ def fold_function(op: Binary, base: Value, value: Value) -> Value:
 
 def _require_function(operator: str, value: Value) -> None:
     if not isinstance(value, LazyFunction) and type(expanded(value)) is not tuple:
-        raise EvaluationError(
-            f"{operator} needs a function, not {brief(value)}", expected="a function", got=kind_of(value)
-        )
+        raise wrong_kind(f"{operator} needs a function, not {brief(value)}", "a function", value)
 
 
 def sum_function_on_set(value: Value, values: Value) -> Value:
-    total = 0
-    for argument in iterate(values):
-        item = apply(value, argument)
-        if type(item) is not int:
-            raise EvaluationError(f"a sum of {brief(item)}", expected="an integer", got=kind_of(item))
-        total += item
-    return total
+    return sum(of_type(int, apply(value, argument), "a sum of {}") for argument in iterate(values))
 
 
 def sum_function(value: Value) -> Value:

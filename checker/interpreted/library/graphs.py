@@ -10,7 +10,8 @@ from ....model.values.order import ordered, ranked
 from ....model.values.sets import as_frozenset, is_member, is_set
 from ....model.values.steps import limited
 from ....model.values.text import brief, show
-from ..runtime import apply, as_function, as_sequence, iterate, pairs_of, truth
+from ...analysis.reachable import reachable
+from ..runtime import apply, as_function, as_sequence, iterate, pairs_of, truth, wrong_kind
 from .tlc import fingerprint
 
 Arcs = dict[Value, list[Value]]
@@ -34,11 +35,7 @@ def _parts(operator: str, graph: Value) -> tuple[frozenset[Value], frozenset[Val
     graph = expanded(graph)
     fields = dict(pairs_of(graph)) if is_function(graph) else {}
     if not is_set(fields.get("node")) or not is_set(fields.get("edge")):
-        raise EvaluationError(
-            f"{operator} needs a graph, not {brief(graph)}",
-            expected="a record of two sets, node and edge",
-            got=kind_of(graph),
-        )
+        raise wrong_kind(f"{operator} needs a graph, not {brief(graph)}", "a record of two sets, node and edge", graph)
     return as_frozenset(fields["node"]), as_frozenset(fields["edge"])
 
 
@@ -55,18 +52,6 @@ def _arcs(operator: str, graph: Value, ends: Ends, *, both_ways: bool = False) -
     return arcs
 
 
-def _reached(start: Iterable[Value], arcs: Arcs) -> set[Value]:
-    """Return all nodes that are reachable from `start`, including those in `start`."""
-    found = set(start)
-    waiting = list(found)
-    while waiting:
-        for node in arcs[waiting.pop()]:
-            if node not in found:
-                found.add(node)
-                waiting.append(node)
-    return found
-
-
 def _simple_paths(arcs: Arcs) -> Iterator[tuple[Value, ...]]:
     waiting: list[tuple[Value, ...]] = [(node,) for node in arcs]
     while waiting:
@@ -79,7 +64,7 @@ def _are_connected(m: Value, n: Value, arcs: Arcs) -> Value:
     nodes = frozenset(arcs)
     if not nodes or not is_member(m, nodes) or not is_member(n, nodes):
         return FALSE
-    return boolean(n in _reached((m,), arcs))
+    return boolean(n in reachable((m,), arcs.__getitem__))
 
 
 def _table(nodes: frozenset[Value], reached: dict[Value, set[Value]]) -> Value:
@@ -92,7 +77,7 @@ def _table(nodes: frozenset[Value], reached: dict[Value, set[Value]]) -> Value:
 
 def _after_a_step(arcs: Arcs) -> dict[Value, set[Value]]:
     """Map each node to the nodes that it reaches by a path of at least one edge."""
-    return {node: _reached(targets, arcs) for node, targets in arcs.items()}
+    return {node: reachable(targets, arcs.__getitem__) for node, targets in arcs.items()}
 
 
 def _relation(relation: Value, values: Value) -> Arcs:
@@ -106,12 +91,12 @@ def transitive_closure(relation: Value, values: Value) -> Value:
 
 def reflexive_transitive_closure(relation: Value, values: Value) -> Value:
     arcs = _relation(relation, values)
-    return _table(as_frozenset(values), {node: _reached((node,), arcs) for node in arcs})
+    return _table(as_frozenset(values), {node: reachable((node,), arcs.__getitem__) for node in arcs})
 
 
 def is_connected(relation: Value, values: Value) -> Value:
     arcs = _relation(relation, values)
-    return boolean(all(len(_reached((node,), arcs)) == len(arcs) for node in arcs))
+    return boolean(all(len(reachable((node,), arcs.__getitem__)) == len(arcs) for node in arcs))
 
 
 def warshall(relation: Value) -> Value:
@@ -146,12 +131,12 @@ def directed_is_strongly_connected(graph: Value) -> Value:
     for node, targets in arcs.items():
         for target in targets:
             back[target].append(node)
-    return boolean(len(_reached((root,), arcs)) == len(_reached((root,), back)) == len(arcs))
+    return boolean(len(reachable((root,), arcs.__getitem__)) == len(reachable((root,), back.__getitem__)) == len(arcs))
 
 
 def connections_in(graph: Value) -> Value:
     arcs = _arcs("ConnectionsIn", graph, _of_pair)
-    return _table(frozenset(arcs), {node: _reached((node,), arcs) for node in arcs})
+    return _table(frozenset(arcs), {node: reachable((node,), arcs.__getitem__) for node in arcs})
 
 
 def has_cycle(graph: Value) -> Value:
@@ -192,7 +177,7 @@ def connected_components(graph: Value) -> Value:
     components: list[Value] = []
     left = set(arcs)
     while left:
-        component = _reached((next(iter(left)),), arcs)
+        component = reachable((next(iter(left)),), arcs.__getitem__)
         components.append(frozenset(component))
         left -= component
     return frozenset(components)
@@ -235,9 +220,7 @@ def causal_order(
         owner, known = node(entry), clock(entry)
         time = apply(known, owner)
         if type(time) is not int:
-            raise EvaluationError(
-                f"non-integer time in the clock {brief(known)}", expected="an integer", got=kind_of(time)
-            )
+            raise wrong_kind(f"non-integer time in the clock {brief(known)}", "an integer", time)
         logs.setdefault(owner, []).append((time, known, entry))
     for entries in logs.values():
         entries.sort(key=lambda one: one[0])
@@ -250,7 +233,7 @@ def causal_order(
         for host in hosts:
             if done[host] < len(logs[host]):
                 _, known, entry = logs[host][done[host]]
-                if all(_has(known, other) <= done[other] for other in _others(domain(known), host, done)):
+                if all(apply(known, other) <= done[other] for other in _others(domain(known), host, done)):
                     done[host] += 1
                     result.append(entry)
         if len(result) == before:
@@ -260,7 +243,3 @@ def causal_order(
 
 def _others(values: Value, host: Value, known: dict[Value, int]) -> Iterator[Value]:
     return (other for other in iterate(values) if other != host and other in known)
-
-
-def _has(clock: Value, node: Value) -> int:
-    return apply(clock, node)

@@ -9,18 +9,16 @@ from collections.abc import Callable
 from ....model.diagnostics import EvaluationError
 from ....model.values.core import Value, boolean, kind_of, record
 from ....model.values.text import brief
-from ..runtime import apply, as_function
+from ..runtime import apply, as_function, of_type, wrong_kind
 
 
 def _integer(name: str, value: Value) -> int:
-    if type(value) is not int:
-        raise EvaluationError(f"{name} of {brief(value)}", expected="an integer", got=kind_of(value))
-    return value
+    return of_type(int, value, name + " of {}")
 
 
 def _natural(name: str, value: Value) -> int:
     if type(value) is not int or value < 0:
-        raise EvaluationError(f"{name} of {brief(value)}", expected="a natural number", got=kind_of(value))
+        raise wrong_kind(f"{name} of {brief(value)}", "a natural number", value)
     return value
 
 

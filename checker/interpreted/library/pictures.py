@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 
 from ....model.diagnostics import EvaluationError
-from ....model.values.core import Value, function, kind_of, record
+from ....model.values.core import Value, function, record
 from ....model.values.order import ordered, ranked
 from ....model.values.text import brief
-from ..runtime import apply, as_function, pairs_of
+from ..runtime import apply, as_function, of_type, pairs_of
 from .graphs import edge_ends
 
 
@@ -41,15 +41,11 @@ def _children(value: Value) -> tuple[Value, ...]:
 
 
 def _text(value: Value) -> str:
-    if type(value) is not str:
-        raise EvaluationError(f"an SVG element contains {brief(value)}", expected="a string", got=kind_of(value))
-    return value
+    return of_type(str, value, "an SVG element contains {}")
 
 
 def _number(value: Value) -> int:
-    if type(value) is not int:
-        raise EvaluationError(f"an SVG coordinate is {brief(value)}", expected="an integer", got=kind_of(value))
-    return value
+    return of_type(int, value, "an SVG coordinate is {}")
 
 
 def _divisor(value: Value) -> int:

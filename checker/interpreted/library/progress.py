@@ -21,6 +21,7 @@ from ....model.values import order
 from ....model.values.core import EMPTY_SEQUENCE, Value, boolean, function, record, sequence
 from ....model.values.text import show
 from ...analysis.instances import UNNAMED, Instance, SplitNext
+from ...analysis.reachable import definition_of
 from ...engine.interface import ENDLESS, UNLIMITED_DEPTH, Simulation
 from ...results.check_result import Counterexample, Stats, Step
 from .journal import Journal
@@ -314,8 +315,7 @@ class Progress:
         return described(UNNAMED, None)
 
     def _formula(self, expr: ir.Expr, name: str = UNNAMED) -> Value:
-        called = self.problem.resolve(expr.target) if isinstance(expr, ir.Call) else None
-        if isinstance(called, ir.Definition):
+        if called := definition_of(self.problem, expr):
             return described(called.name, called.body.span)
         return described(name, expr.span)
 

@@ -22,13 +22,12 @@ from ....model.values.core import (
     TRUE,
     Value,
     function,
-    kind_of,
     sequence,
 )
 from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
-from ..runtime import as_function, pairs_of, truth
+from ..runtime import as_function, pairs_of, truth, wrong_kind
 from .journal import Journal
 from .progress import Progress
 
@@ -262,7 +261,7 @@ class Registers:
 
     def random_subset(self, size: Value, values: Value) -> Value:
         if not is_set(values) or not is_finite(values):
-            raise EvaluationError(f"RandomSubset of {brief(values)}", expected="a finite set", got=kind_of(values))
+            raise wrong_kind(f"RandomSubset of {brief(values)}", "a finite set", values)
         if type(size) is not int or size < 0:
             raise EvaluationError(f"RandomSubset of {brief(size)} elements", expected="a number, 0 or more")
         size = min(size, cardinality(values))

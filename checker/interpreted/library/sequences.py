@@ -5,7 +5,9 @@ As in TLC, some of these operators also accept strings.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator
+from functools import reduce
 from itertools import combinations, permutations, product
 
 from ....model.diagnostics import EvaluationError
@@ -36,10 +38,7 @@ def _number(operator: str, value: Value) -> int:
 
 
 def to_bag(value: Value) -> Value:
-    counts: dict[Value, int] = {}
-    for item in as_function(value)[1:]:
-        counts[item] = counts.get(item, 0) + 1
-    return function(counts)
+    return function(dict(Counter(as_function(value)[1:])))
 
 
 def set_to_seq(values: Value) -> Value:
@@ -73,12 +72,8 @@ class ShortSequences(LazySet):
     def contains(self, value: Value) -> bool:
         if type(value) is ModelValue and value.type is None:
             return False
-        items = as_sequence("SeqOf", value)[1:] if self._is_sequence(value) else None
+        items = as_sequence("SeqOf", value)[1:] if as_function(value)[0].is_sequence else None
         return items is not None and len(items) <= self.most and all(is_member(item, self.base) for item in items)
-
-    @staticmethod
-    def _is_sequence(value: Value) -> bool:
-        return as_function(value)[0].is_sequence
 
     def elements(self) -> Iterator[Value]:
         items = ordered(self.base)
@@ -247,31 +242,19 @@ def _common(rows: list[Value]) -> int:
 
 
 def fold_left(op: Binary, base: Value, value: Value) -> Value:
-    result = base
-    for item in _items("FoldLeft", value):
-        result = op(result, item)
-    return result
+    return reduce(op, _items("FoldLeft", value), base)
 
 
 def fold_right(op: Binary, value: Value, base: Value) -> Value:
-    result = base
-    for item in reversed(_items("FoldRight", value)):
-        result = op(item, result)
-    return result
+    return reduce(lambda result, item: op(item, result), reversed(_items("FoldRight", value)), base)
 
 
 def fold_left_domain(op: Binary, base: Value, value: Value) -> Value:
-    result = base
-    for place in range(1, len(_items("FoldLeftDomain", value)) + 1):
-        result = op(result, place)
-    return result
+    return reduce(op, range(1, len(_items("FoldLeftDomain", value)) + 1), base)
 
 
 def fold_right_domain(op: Binary, value: Value, base: Value) -> Value:
-    result = base
-    for place in range(len(_items("FoldRightDomain", value)), 0, -1):
-        result = op(place, result)
-    return result
+    return reduce(lambda result, place: op(place, result), range(len(_items("FoldRightDomain", value)), 0, -1), base)
 
 
 # --- flattening, zipping and subsequences ----------------------------------------------------------------------------
@@ -280,10 +263,8 @@ def fold_right_domain(op: Binary, value: Value, base: Value) -> Value:
 def flatten_seq(values: Value) -> Value:
     if not length(values):
         return values
-    result = head(values)
-    for value in as_sequence("FlattenSeq", tail(values))[1:]:
-        result = concatenate(result, value)
-    return result
+    first = head(values)
+    return reduce(concatenate, _items("FlattenSeq", tail(values)), first)
 
 
 def zip_sequences(a: Value, b: Value) -> Value:

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator
+from functools import reduce
 from itertools import combinations
 
 from ....model.diagnostics import EvaluationError
-from ....model.values.core import ModelValue, Value, boolean, kind_of
+from ....model.values.core import ModelValue, Value, boolean
 from ....model.values.order import ordered
 from ....model.values.set_operators import is_finite_set
 from ....model.values.sets import LazySet, cardinality, is_subset, power_size
 from ....model.values.text import brief, show
-from ..runtime import iterate, truth
+from ..runtime import iterate, of_type, truth, wrong_kind
 
 Binary = Callable[[Value, Value], Value]
 Unary = Callable[[Value], Value]
@@ -38,10 +39,7 @@ def map_then_fold_set(op: Binary, base: Value, f: Unary, choose: Unary, values: 
             )
         chosen.append(element)
         left -= {element}
-    result = base
-    for element in reversed(chosen):
-        result = op(f(element), result)
-    return result
+    return reduce(lambda result, element: op(f(element), result), reversed(chosen), base)
 
 
 def fold_set(op: Binary, base: Value, values: Value) -> Value:
@@ -59,9 +57,7 @@ def _integers(operator: str, values: Value) -> list[int]:
     found = list(iterate(values))
     for value in found:
         if type(value) is not int:
-            raise EvaluationError(
-                f"{operator} needs integers, not {brief(value)}", expected="integers", got=kind_of(value)
-            )
+            raise wrong_kind(f"{operator} needs integers, not {brief(value)}", "integers", value)
     return found
 
 
@@ -78,9 +74,7 @@ def map_then_sum_set(f: Unary, values: Value) -> Value:
     for value in iterate(values):
         image = f(value)
         if type(image) is not int:
-            raise EvaluationError(
-                f"MapThenSumSet maps {brief(value)} to {brief(image)}", expected="an integer", got=kind_of(image)
-            )
+            raise wrong_kind(f"MapThenSumSet maps {brief(value)} to {brief(image)}", "an integer", image)
         total += image
     return total
 
@@ -152,7 +146,6 @@ class SubsetsOfSize(LazySet):
 
 
 def k_subset(k: Value, values: Value) -> Value:
-    if type(k) is not int:
-        raise EvaluationError(f"kSubset of {brief(k)} elements", expected="an integer", got=kind_of(k))
+    of_type(int, k, "kSubset of {} elements")
     cardinality(values)
     return SubsetsOfSize(k, values)

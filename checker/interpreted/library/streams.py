@@ -125,17 +125,8 @@ class _Reader:
         self.position += size
         return ranked(self.data[self.position - size : self.position].decode("latin-1"))
 
-    def name(self) -> str:
-        kind = self.take("B")
-        if kind == REFERENCE:
-            return self.seen[self.natural()]
-        self.seen.append(None)
-        place = len(self.seen) - 1
-        self.seen[place] = self.string()
-        return self.seen[place]
-
     def record(self) -> Value:
-        return record({self.name(): self.value() for _ in range(abs(self.take("i")))})
+        return record({self.value(): self.value() for _ in range(abs(self.take("i")))})
 
     def set(self) -> Value:
         return frozenset([self.value() for _ in range(abs(self.take("i")))])

@@ -18,7 +18,6 @@ from ....model.values.core import (
     domain_of,
     expanded,
     function,
-    kind_of,
     model_value,
     sequence,
 )
@@ -26,7 +25,7 @@ from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, as_frozenset, is_finite, spelled
 from ....model.values.steps import limited
 from ....model.values.text import brief, show
-from ..runtime import FAILURES, as_function, as_sequence, equal, pairs_of, truth
+from ..runtime import FAILURES, as_function, as_sequence, equal, of_type, pairs_of, truth
 
 
 class AssertionViolated(EvaluationError):
@@ -77,9 +76,7 @@ def first_of(value: Value, _closure: Value) -> Value:
 
 
 def model_value_of(name: Value) -> Value:
-    if type(name) is not str:
-        raise EvaluationError("TLCModelValue needs a string", expected="a string", got=kind_of(name))
-    return model_value(name)
+    return model_value(of_type(str, name, "TLCModelValue needs a string"))
 
 
 def assert_equal(a: Value, b: Value) -> Value:
