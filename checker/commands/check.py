@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -21,7 +21,7 @@ from ..engine.notices import is_delivered
 from ..page.options import DiagramOptions
 from ..report.progress import ProgressLine
 from ..results.check_result import CheckResult, StateGraph, Stats, Verdict
-from ..targets.catalog import TOOLBOX_SUFFIX, Settings, Target, find_target, seeded_bug
+from ..targets.catalog import seeded_bug
 from .check_options import CheckOptions, check_options, parse_check_options
 from .ci_options import write_ci_reports
 from .expectation import exit_code_expecting
@@ -35,7 +35,7 @@ from .output import (
     write_output,
 )
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
-from .target_options import cinit_option, retranslate_option, settings_options, target_options
+from .target_options import NamedModel, cinit_option, retranslate_option, settings_options, target_options
 
 if TYPE_CHECKING:
     from ..results.outcome import Outcome
@@ -52,40 +52,24 @@ if TYPE_CHECKING:
 @click.pass_context
 def check(
     ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    invariants: tuple[str, ...],
-    properties: tuple[str, ...],
+    model: NamedModel,
     html_file: str | None,
     processes: tuple[str, ...],
     messages: tuple[str, ...],
-    retranslate: bool,
-    cinit: str | None,
     **given: object,
 ) -> None:
     """Check TARGET: a .tla file, a Toolbox model (.launch), or a name from `comitia list`."""
-    settings = Settings(constants, invariants, properties, retranslates=retranslate, cinit=cinit)
     parsed = parse_check_options(given)
-    is_toolbox_model = target.endswith(TOOLBOX_SUFFIX)
-    if is_toolbox_model and config is not None:
-        raise click.UsageError("--config cannot be used with a Toolbox model")
-
-    def find() -> Target:
-        simulates = parsed.request.simulation is not None
-        return find_target(target, config, library, settings, simulates=simulates, deadlock=not given["no_deadlock"])
-
     diagram = parse_diagram_options(html_file, processes, messages)
     outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.strict_itf, parsed.graph, parsed.junit)
     require_distinct(outputs)
 
     def lead() -> int:
         if any(outputs):
-            protect_named_files(target)
+            protect_named_files(model.text)
         for file in outputs:
-            require_output(file, [target] if is_toolbox_model else [config] if config else [])
-        return _check(target, find, parsed, None if html_file is None or diagram is None else _Page(html_file, diagram))
+            require_output(file, filter(None, [model.text, model.config]))
+        return _check(model, parsed, None if html_file is None or diagram is None else _Page(html_file, diagram))
 
     if not given["distributed"]:
         ctx.exit(lead())
@@ -98,15 +82,16 @@ def check(
         ctx.exit(world.run(lead, parsed.request.workers, parsed.request.options))
 
 
-def _check(target: str, find: Callable[[], Target], parsed: CheckOptions, page: _Page | None) -> int:
+def _check(model: NamedModel, parsed: CheckOptions, page: _Page | None) -> int:
     """Run and report the check, and return its exit code."""
     if parsed.request.options.checkpointing is not None:
         require_output_folder(parsed.request.options.checkpointing.folder)
     if parsed.emit_cpp is not None:
-        write_output(parsed.emit_cpp, [generate_cpp(find(), parsed.request)])
+        found = model.find(simulates=parsed.request.simulation is not None)
+        write_output(parsed.emit_cpp, [generate_cpp(found, parsed.request)])
         return 0
     with STOP_REQUESTS.stopping(parsed.interruption, parsed.seconds):
-        result, name = _run(target, find, parsed.request, page)
+        result, name = _run(model, parsed.request, page)
         STOP_REQUESTS.report()
         _report(result, name, parsed)
         if page is not None:
@@ -114,7 +99,7 @@ def _check(target: str, find: Callable[[], Target], parsed: CheckOptions, page: 
     stopped = STOP_REQUESTS.exit_code if result.verdict is Verdict.INCOMPLETE else None
     code = exit_code_expecting(parsed.expect, result.is_violated, result.exit_code)
     code = code if stopped in (None, exit_codes.UNDECIDED) else stopped
-    write_ci_reports("check", _outcomes(result, name, target, code), parsed.junit, parsed.github)
+    write_ci_reports("check", _outcomes(result, name, model.text, code), parsed.junit, parsed.github)
     return code
 
 
@@ -147,14 +132,14 @@ class _Page:
         write_page(self._file, [run_data(run, self._diagram) for run in check_runs(result, name, self._problem)])
 
 
-def _run(name: str, find: Callable[[], Target], request: Request, page: _Page | None) -> tuple[CheckResult, str]:
+def _run(model: NamedModel, request: Request, page: _Page | None) -> tuple[CheckResult, str]:
     """Run the check, and return its result and the model's name. Errors and interrupts become results too.
 
-    If the model is not found, the name returned is `name`, which is what the user typed.
+    If the model is not found, the name returned is what the user typed.
     """
-    progress = ProgressLine(sys.stderr)
+    progress, name = ProgressLine(sys.stderr), model.text
     try:
-        found = find()
+        found = model.find(simulates=request.simulation is not None)
         name = found.name
         result = run_check(found, request, progress, page and page.accept)
     except SpecError as error:

@@ -12,9 +12,8 @@ from ...model.diagnostics import error_object
 from ..api import Request, run_check
 from ..engine.interface import Options
 from ..results.check_result import CheckResult
-from ..targets.catalog import Settings, find_target
 from .export import files_for_tlc
-from .target_options import constant_option, deadlock_option, target_options
+from .target_options import NamedModel, constant_option, deadlock_option, target_options
 from .tlc_runner import TlcResult, run_tlc
 from .workers_option import workers_option_with
 
@@ -28,20 +27,12 @@ NOT_REPORTED = "?"
 @workers_option_with("Number of threads.")
 @deadlock_option
 @click.pass_context
-def tlc(
-    ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    workers: int,
-    no_deadlock: bool,
-) -> None:
+def tlc(ctx: click.Context, model: NamedModel, workers: int) -> None:
     """Check TARGET with TLC and with Comitia and compare their results. The exit code is 1 if they differ.
 
     With several workers, TLC's depth varies from run to run. So do its counts if something is violated.
     """
-    found = find_target(target, config, library, Settings(constants), deadlock=not no_deadlock)
+    found = model.find()
     with tempfile.TemporaryDirectory(prefix="comitia-tlc-") as folder:
         theirs = run_tlc(
             *files_for_tlc(found, Path(folder)),

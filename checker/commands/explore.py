@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import click
 
 from ...model.diagnostics import InputError
 from ..page.options import DiagramOptions
-from ..targets.catalog import Settings, find_target
 from .page_options import diagram_options
-from .target_options import constant_option, invariant_option, target_options
+from .target_options import NamedModel, constant_option, invariant_option, target_options
 
 
 @click.command(short_help="Walk through a model in the browser.")
@@ -19,16 +16,7 @@ from .target_options import constant_option, invariant_option, target_options
 @invariant_option
 @diagram_options
 @click.option("--port", type=click.IntRange(0, 65535), default=0, help="The port on 127.0.0.1.  [default: a free one]")
-def explore(
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    invariants: tuple[str, ...],
-    processes: tuple[str, ...],
-    messages: tuple[str, ...],
-    port: int,
-) -> None:
+def explore(model: NamedModel, processes: tuple[str, ...], messages: tuple[str, ...], port: int) -> None:
     """Serve a page for TARGET, a .tla file or a name from `comitia list`, and print its address.
 
     On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
@@ -41,7 +29,7 @@ def explore(
     from ..interactive.server import HOST, ExplorerServer
 
     diagram = DiagramOptions(processes, messages)
-    explorer = ReloadingExplorer(lambda: find_target(target, config, library, Settings(constants, invariants)), diagram)
+    explorer = ReloadingExplorer(model.find, diagram)
     try:
         server = ExplorerServer(explorer, port)
     except OSError as error:

@@ -38,12 +38,12 @@ from ...model.syntax.words import KEYWORDS
 from ...model.values import cardinality, is_set, model_value, show
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
-from ..targets.catalog import Settings, Target, find_target
+from ..targets.catalog import Target
 from ..targets.loading import configuration, is_plain, load_root_module
 from ..targets.settings import expressions
 from .output import write_files
 from .proof_libraries import PROOF_LIBRARIES, stand_in, without_proofs
-from .target_options import constant_option, deadlock_option, target_options
+from .target_options import NamedModel, constant_option, deadlock_option, target_options
 
 BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")
 IDENTIFIER = re.compile(IDENTIFIER_PATTERN)
@@ -388,20 +388,13 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
     metavar="DIR",
     help="The folder to write to. It is created if it does not exist.",
 )
-def export(
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    no_deadlock: bool,
-    output: Path,
-) -> None:
+def export(model: NamedModel, output: Path) -> None:
     """Write TARGET, a .tla file or a name from `comitia list`, as a configuration and an MC module for TLC.
 
     Constants that a configuration of TLC cannot hold (negative numbers, tuples, ranges, expressions) become
     definitions of the MC module. CHECK_DEADLOCK, ALIAS and POSTCONDITION need a TLC of 2021 or later.
     """
-    found = find_target(target, config, library, Settings(constants), deadlock=not no_deadlock)
+    found = model.find()
     result = exported(found)
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)

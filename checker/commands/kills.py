@@ -23,13 +23,13 @@ import click
 from ...model.diagnostics import InputError, did_you_mean
 from ..engine.notices import warn
 from ..report.summary import NOTHING_VIOLATED, Summary
-from ..targets.catalog import CatalogModel, Suite, Target, bundled_protocols, find_suite, find_target
+from ..targets.catalog import CatalogModel, Suite, Target, bundled_protocols, find_suite
 from ..targets.seeded_bugs import dropped_guards, seeded_bugs, twin
 from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_output, require_report, write_json, write_output
-from .target_options import settings_options, target_options
+from .target_options import NamedModel, settings_options, target_options
 from .variant_checks import Checks, run_checks
-from .variants import combinations, parse_request, request_options, settings_of, table_line
+from .variants import combinations, parse_request, request_options, table_line, variant_of
 
 AS_EXPECTED, NOT_AS_EXPECTED = 0, 1
 SEEDED = re.compile(r"/(?:[^/]+-)?without-[^/]*$")
@@ -157,15 +157,7 @@ def with_table(text: str, kind: str, lines: list[str], file: Path) -> str:
 @json_option
 @click.pass_context
 def kills(
-    ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    kind: str,
-    file: Path | None,
-    json_file: str | None,
-    **given: Any,
+    ctx: click.Context, model: NamedModel, kind: str, file: Path | None, json_file: str | None, **given: Any
 ) -> None:
     """Check models that each leave out one rule, and print a table. Outside a terminal it is in Markdown.
 
@@ -179,15 +171,14 @@ def kills(
 
     def lead(run: Checks) -> int:
         def checks(targets: Iterable[Target]) -> Iterator[Summary]:
-            return run(map(Target.without_deadlock, targets) if given["no_deadlock"] else targets)
+            return run(targets if model.deadlock else map(Target.without_deadlock, targets))
 
-        if not constants:
-            if not any(model.bug or SEEDED.search(model.name) for model in _suite(target).models):
-                raise InputError(f"{target} has no seeded bug", hint="such a model has the field `bug`")
-            return _report(TABLES[kind].columns, TABLES[kind].rows(target, checks), kind, file, json_file)
-        variants = list(combinations(constants))
-        settings = [settings_of(values, given) for values in variants]
-        results = checks([find_target(target, config, library, one) for one in settings])
+        if not model.settings.constants:
+            if not any(one.bug or SEEDED.search(one.name) for one in _suite(model.text).models):
+                raise InputError(f"{model.text} has no seeded bug", hint="such a model has the field `bug`")
+            return _report(TABLES[kind].columns, TABLES[kind].rows(model.text, checks), kind, file, json_file)
+        variants = list(combinations(model.settings.constants))
+        results = run([variant_of(model, values) for values in variants])
         return _report((*variants[0], *RESULT_COLUMNS), variant_rows(variants, results), kind, file, json_file)
 
     ctx.exit(run_checks(lead, parse_request(given), given["stop_after"], is_distributed=given["distributed"]))

@@ -9,10 +9,10 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import InputError, SpecError, error_object
+from ...model.diagnostics import SpecError, error_object
 from ...model.modules.loader import load_module
 from ..lint import lint
-from ..targets.catalog import TOOLBOX_SUFFIX
+from ..targets.catalog import require_module
 from .target_options import library_option
 
 
@@ -28,9 +28,7 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
     printed: set[str] = set()
     for file in files:
         try:
-            if file.suffix == TOOLBOX_SUFFIX:
-                raise InputError(f"{file} is a Toolbox model", hint="name its module, or use `comitia check`")
-            module = load_module(file, library)
+            module = load_module(require_module(file), library)
         except SpecError as error:
             click.echo(str(error), err=True)
             code = code or error.exit_code

@@ -19,10 +19,9 @@ from ..report.progress import ProgressBar
 from ..report.proof import print_proof, proof_object
 from ..symbolic.cardinality import Answer, CounterModel, Decision, decide
 from ..symbolic.quorums import SECTIONS, Claim
-from ..targets.catalog import Settings, find_target
 from .check_options import Amount
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
-from .target_options import cinit_option, combined, constant_option, only_once, target_options
+from .target_options import NamedModel, cinit_option, combined, constant_option, only_once, target_options
 from .workers_option import workers_option_with
 
 __all__ = ["prove"]
@@ -52,11 +51,11 @@ json_option = single_option(
 
 
 @contextmanager
-def _proving(target: str, config: Path | None, json_file: str | None) -> Iterator[None]:
+def _proving(model: NamedModel, json_file: str | None) -> Iterator[None]:
     """Check the JSON file, and make the block interruptible."""
     if json_file is not None:
-        protect_named_files(target)
-        require_output(json_file, [config] if config else [])
+        protect_named_files(model.text)
+        require_output(json_file, filter(None, [model.config]))
     with STOP_REQUESTS.stopping(Interruption()):
         yield
 
@@ -70,7 +69,7 @@ def prove() -> None:
 @target_options
 @click.option(
     "--invariant",
-    "invariants",
+    "goals",
     multiple=True,
     metavar="EXPR",
     help="The invariant. Its conjuncts are the lemmas. May be repeated, to add lemmas. A bundled proof needs none.",
@@ -104,16 +103,7 @@ def prove() -> None:
 @json_option
 @click.pass_context
 def inductive(
-    ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    invariants: tuple[str, ...],
-    cinit: str | None,
-    shows_all: bool,
-    json_file: str | None,
-    **given: Any,
+    ctx: click.Context, model: NamedModel, goals: tuple[str, ...], shows_all: bool, json_file: str | None, **given: Any
 ) -> None:
     """Prove that an invariant of TARGET holds initially, and that every action preserves it.
 
@@ -124,9 +114,9 @@ def inductive(
     """
     from ..symbolic.checks.requests import ProofRequest, run_proof
 
-    with _proving(target, config, json_file), closing(ProgressBar(sys.stderr)) as bar:
-        found = find_target(target, config, library, Settings(constants, cinit=cinit))
-        proof = run_proof(found, ProofRequest(invariants, progress=bar.show, **given))
+    with _proving(model, json_file), closing(ProgressBar(sys.stderr)) as bar:
+        found = model.find()
+        proof = run_proof(found, ProofRequest(goals, progress=bar.show, **given))
     for warning in proof.warnings:
         warn(warning)
     if json_file != STANDARD_OUTPUT:
@@ -138,9 +128,7 @@ def inductive(
 
 @prove.command(short_help="Find lemmas that make an invariant inductive.")
 @target_options
-@click.option(
-    "--invariant", "invariants", multiple=True, required=True, metavar="EXPR", help="Prove EXPR. May be repeated."
-)
+@click.option("--invariant", "goals", multiple=True, required=True, metavar="EXPR", help="Prove EXPR. May be repeated.")
 @click.option("--atom", "atoms", multiple=True, metavar="EXPR", help="Let lemmas use EXPR too. May be repeated.")
 @click.option(
     "--quantifier",
@@ -155,11 +143,8 @@ def inductive(
 @click.pass_context
 def infer(
     ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    invariants: tuple[str, ...],
+    model: NamedModel,
+    goals: tuple[str, ...],
     atoms: tuple[str, ...],
     quantifiers: tuple[str, ...],
     json_file: str | None,
@@ -178,9 +163,9 @@ def infer(
 
     if quantifiers and not atoms:
         raise click.UsageError("--quantifier has no effect without --atom")
-    with _proving(target, config, json_file):
-        found = find_target(target, config, library, Settings(constants))
-        inference = run_inference(found, ProofRequest(invariants, **given), quantifiers, atoms)
+    with _proving(model, json_file):
+        found = model.find()
+        inference = run_inference(found, ProofRequest(goals, **given), quantifiers, atoms)
     for warning in inference.warnings:
         warn(warning)
     if json_file != STANDARD_OUTPUT:

@@ -17,11 +17,10 @@ from ..report.json_report import trace_object
 from ..report.styled import Printer
 from ..report.terminal import counterexample_lines
 from ..report.watches import watch_lines
-from ..targets.catalog import Settings, find_target
 from ..targets.settings import add_watches
 from .check_options import watch_option
 from .expectation import exit_code_expecting, expect_option
-from .target_options import constant_option, invariant_option, target_options
+from .target_options import NamedModel, constant_option, invariant_option, target_options
 
 
 @click.command(name="replay", short_help="Replay a saved counterexample.")
@@ -32,23 +31,13 @@ from .target_options import constant_option, invariant_option, target_options
 @watch_option
 @expect_option
 @click.pass_context
-def replay_saved(
-    ctx: click.Context,
-    target: str,
-    file: Path,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    invariants: tuple[str, ...],
-    watch: tuple[str, ...],
-    expect: str | None,
-) -> None:
+def replay_saved(ctx: click.Context, model: NamedModel, file: Path, watch: tuple[str, ...], expect: str | None) -> None:
     """Take the steps in FILE, which `comitia check --json` or `--itf` wrote, in the model TARGET.
 
     The exit code is 12 if a state violates an invariant, or else 1 if the model does not allow a step, which may be the
     one that closes a loop. Fairness, action properties and temporal properties are not checked.
     """
-    session = Session.open(find_target(target, config, library, Settings(constants, invariants)))
+    session = Session.open(model.find())
     trace = read_trace(file)
     with session.active():
         session.require_assumptions()

@@ -15,9 +15,8 @@ from ..scenarios.disabled import with_offers
 from ..scenarios.graph import EventForm, scenario_lines
 from ..scenarios.model import Model, Request, shortfalls
 from ..scenarios.planning import MAX_LENGTH, MAX_STATES, Planner
-from ..targets.catalog import Settings, find_target
 from .output import STANDARD_OUTPUT, require_output, write_output
-from .target_options import constant_option, target_options
+from .target_options import NamedModel, constant_option, target_options
 
 POSITIVE = click.IntRange(min=1)
 
@@ -58,10 +57,7 @@ POSITIVE = click.IntRange(min=1)
 @click.pass_context
 def scenarios(
     ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
+    model: NamedModel,
     mapping_file: Path | None,
     goal: str | None,
     count: int | None,
@@ -93,17 +89,17 @@ def scenarios(
     def lines() -> Iterator[str]:
         nonlocal found
         for found, path in enumerate(paths, 1):
-            objects = scenario_lines(model.graph, found, path)
+            objects = scenario_lines(opened.graph, found, path)
             if disabled:
-                objects = with_offers(objects, model.graph, path, disabled)
+                objects = with_offers(objects, opened.graph, path, disabled)
             yield from (json.dumps(one, ensure_ascii=False) + "\n" for one in objects)
             if file == STANDARD_OUTPUT:
                 write_output(file, [])  # flushes, because the next search may take long
 
     with prepared_interpreter():
-        model = Model(find_target(target, config, library, Settings(constants)), mapping_file, without)
-        planner, request = Planner(model.graph, seed, length, max_states, announce), Request(goal, count, edges)
-        paths = iter(model.paths(planner, request))
+        opened = Model(model.find(), mapping_file, without)
+        planner, request = Planner(opened.graph, seed, length, max_states, announce), Request(goal, count, edges)
+        paths = iter(opened.paths(planner, request))
         first = list(islice(paths, 1))
         paths = chain(first, paths)
         if first or not is_sample:  # an unreachable goal leaves an existing file as it is

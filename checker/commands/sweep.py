@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from pathlib import Path
 from typing import Any
 
 import click
@@ -17,15 +16,15 @@ from ..report.summary import Summary
 from ..report.terminal import HEADLINES, UNNAMED
 from ..results.check_result import Verdict
 from ..results.outcome import Outcome
-from ..targets.catalog import assignment, find_target
+from ..targets.catalog import assignment
 from ..targets.expected_warnings import topic_of
 from .ci_options import ci_options, write_ci_reports
 from .conventions import json_option
 from .expectation import NO_VIOLATION, exit_code_expecting, expect_option
 from .output import STANDARD_OUTPUT, protect_named_files, require_distinct, require_output, write_json
-from .target_options import settings_options, target_options
+from .target_options import NamedModel, settings_options, target_options
 from .variant_checks import Checks, run_checks
-from .variants import combinations, parse_request, request_options, settings_of, table_line
+from .variants import combinations, parse_request, request_options, table_line, variant_of
 
 HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
 
@@ -44,10 +43,7 @@ HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
 @click.pass_context
 def sweep(
     ctx: click.Context,
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
+    model: NamedModel,
     until: str | None,
     expect: str | None,
     json_file: str | None,
@@ -62,18 +58,16 @@ def sweep(
     """
     if until and expect:
         raise click.UsageError("--expect cannot be used with --until")
-    request, variants = parse_request(given, vacuity=not given["no_vacuity"]), list(combinations(constants))
+    request = parse_request(given, vacuity=not given["no_vacuity"])
+    variants = list(combinations(model.settings.constants))
 
     def lead(checks: Checks) -> int:
-        protect_named_files(target)
+        protect_named_files(model.text)
         require_distinct([json_file, junit_file])
         require_output(json_file)
         require_output(junit_file)
-        settings = (settings_of(values, given) for values in variants)
-        results = checks(
-            find_target(target, config, library, one, deadlock=not given["no_deadlock"]) for one in settings
-        )
-        code = _report(target, variants, results, until, expect, json_file)
+        results = checks(variant_of(model, values) for values in variants)
+        code = _report(model.text, variants, results, until, expect, json_file)
         write_ci_reports("sweep", ctx.meta["outcomes"], junit_file, github if code else bool(github))
         return code
 

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
+from functools import wraps
 from pathlib import Path
 from typing import Any
 
 import click
 
 from ...model.files import is_folder
-from ..targets.catalog import CONSTANT
+from ...model.structs import Struct, names_of
+from ..targets.catalog import CONSTANT, NO_SETTINGS, Settings, Target, find_target
 
 Decorator = Callable[[Any], Any]
 
@@ -55,8 +57,36 @@ config_option = click.option(
 )
 
 
-target_options = combined(click.argument("target"), config_option, library_option)
-"""Adds the values that a command passes to `find_target`."""
+class NamedModel(Struct):
+    """The model that a command line names, with the options that change it. No file has been read yet."""
+
+    text: str
+    config: Path | None
+    library: tuple[Path, ...]
+    settings: Settings
+    deadlock: bool
+
+    def find(self, *, simulates: bool = False) -> Target:
+        """Resolve the name. Raise SpecError if there is no such model."""
+        return find_target(
+            self.text, self.config, self.library, self.settings, simulates=simulates, deadlock=self.deadlock
+        )
+
+
+def target_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Add TARGET, `--config` and `--library` to a command, which receives them as its parameter `model`.
+
+    The command need not have the other options of this module. Those that it has go into `model` too.
+    """
+
+    @wraps(command)
+    def run(
+        target: str, config: Path | None, library: tuple[Path, ...], no_deadlock: bool = False, **given: Any
+    ) -> None:
+        settings = Settings(**{name: given.pop(name) for name in names_of(NO_SETTINGS) if name in given})
+        command(model=NamedModel(target, config, library, settings, not no_deadlock), **given)
+
+    return combined(click.argument("target"), config_option, library_option)(run)
 
 
 def _assignments(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[str, ...]:
@@ -97,7 +127,7 @@ invariant_option = click.option(
 )
 deadlock_option = click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks.")
 retranslate_option = click.option(
-    "--retranslate", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file."
+    "--retranslate", "retranslates", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file."
 )
 
 

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import click
 
 from ...model.types import infer_types
 from ..interpreted.open_model import OpenModel
 from ..report.types import types_lines, types_object
-from ..targets.catalog import Settings, find_target
 from ..targets.loading import load_problem
 from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_output, write_json
-from .target_options import constant_option, target_options
+from .target_options import NamedModel, constant_option, target_options
 
 
 @click.command(name="types", short_help="Show the types inferred for a model.")
@@ -21,22 +18,15 @@ from .target_options import constant_option, target_options
 @constant_option
 @click.option("--definitions", is_flag=True, help="Show the types of definitions and their parameters too.")
 @json_option
-def show_types(
-    target: str,
-    config: Path | None,
-    library: tuple[Path, ...],
-    constants: tuple[str, ...],
-    definitions: bool,
-    json_file: str | None,
-) -> None:
+def show_types(model: NamedModel, definitions: bool, json_file: str | None) -> None:
     """Show the type of each constant and variable of TARGET. If a type is not known, say why."""
     require_output(json_file)
-    found = find_target(target, config, library, Settings(constants))
+    found = model.find()
     problem = load_problem(found)
-    model = OpenModel(problem).start()
-    for warning in model.assumption_warnings():
+    opened = OpenModel(problem).start()
+    for warning in opened.assumption_warnings():
         click.echo(f"warning: {warning}", err=True)
-    types = infer_types(problem, model.program.constant_value, resolve=model.program.resolve)
+    types = infer_types(problem, opened.program.constant_value, resolve=opened.program.resolve)
     if json_file != STANDARD_OUTPUT:
         for line in types_lines(problem, types, definitions=definitions):
             click.echo(line)

@@ -9,11 +9,12 @@ from typing import Any
 
 import click
 
+from ...model.structs import replace
 from ..api import ENGINES, Request
 from ..engine.interface import Limits, Options
-from ..targets.catalog import CONSTANT, Settings, assignment
+from ..targets.catalog import CONSTANT, Target, assignment
 from .check_options import SCALING, Amount, parse_simulation, parse_spill, require_compatible, simulation_options
-from .target_options import combined, deadlock_option, retranslate_option
+from .target_options import NamedModel, combined, deadlock_option, retranslate_option
 from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
@@ -59,10 +60,10 @@ def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
         yield dict(zip(choices, values, strict=True))
 
 
-def settings_of(values: Mapping[str, str], given: Mapping[str, Any]) -> Settings:
-    """Return the settings that assign these values, with the invariants and properties of the options."""
+def variant_of(model: NamedModel, values: Mapping[str, str]) -> Target:
+    """Find the model with one value for each constant, in place of the lists of values on the command line."""
     constants = tuple(assignment(name, value) for name, value in values.items())
-    return Settings(constants, given["invariants"], given["properties"], retranslates=given["retranslate"])
+    return replace(model, settings=replace(model.settings, constants=constants)).find()
 
 
 def table_line(cells: Sequence[str], widths: Sequence[int]) -> str:

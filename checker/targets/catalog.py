@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from ... import specs
+from ...model import exit_codes
 from ...model.config import holds_config
 from ...model.diagnostics import ConfigError, InputError, did_you_mean
 from ...model.files import is_file, is_folder, read_data, read_source
@@ -477,6 +478,18 @@ def find_target(
     return target if deadlock else target.without_deadlock()
 
 
+def with_default_suffix(path: Path) -> Path:
+    """Add the suffix of a module to a path, unless it has that of a file which `find_target` takes."""
+    return path if path.suffix in (SUFFIX, TOOLBOX_SUFFIX) else Path(f"{path}{SUFFIX}")
+
+
+def require_module(path: Path) -> Path:
+    """Return the path, for a command that takes modules and no models. Raise InputError if it names a model."""
+    if path.suffix == TOOLBOX_SUFFIX:
+        raise InputError(f"{path} is a Toolbox model", hint="name its module, or use `comitia check`")
+    return path
+
+
 def _named_target(
     text: str, config: Path | None, library: tuple[Path, ...], settings: Settings, simulates: bool
 ) -> Target:
@@ -485,7 +498,9 @@ def _named_target(
     launched = entry if isinstance(entry, CatalogModel) and entry.is_toolbox else None
     if launched or path.suffix == TOOLBOX_SUFFIX:
         if config is not None:
-            raise InputError(f"{text} is a Toolbox model, which has its own configuration")
+            error = InputError(f"{text} is a Toolbox model, which has its own configuration")
+            error.exit_code = exit_codes.UNUSABLE  # as for other options that do not go together
+            raise error
         if launched:
             return launched.target(library, settings, simulates=simulates)
         return _toolbox_target(path, library, settings, simulates)

@@ -32,7 +32,7 @@ from ...engine.interface import (
 from ...engine.interrupts import STOP_REQUESTS
 from ...engine.notices import listening
 from ...results.check_result import CheckResult, Counterexample, StateGraph, Stats, Verdict
-from ...targets.catalog import TOOLBOX_SUFFIX, Settings, Target, find_target
+from ...targets.catalog import SUFFIX, Settings, Target, find_target, with_default_suffix
 from ..output import (
     naming_errors,
     protect_named_files,
@@ -97,7 +97,7 @@ class Check:
         )
         self.interruption = Interruption()
         self._flags = flags
-        self._spec = spec if spec.suffix in (".tla", TOOLBOX_SUFFIX) else Path(f"{spec}.tla")
+        self._spec = with_default_suffix(spec)
         self._jvm = jvm
         self._config: Path | None = None
         self._trace: traces.SavedTrace | None = None
@@ -184,7 +184,7 @@ class Check:
     def _named_target(self) -> Target:
         flags, spec = self._flags, self._spec
         settings = Settings(invariants=tuple(flags.invariants), postconditions=tuple(flags.postconditions))
-        if spec.suffix == TOOLBOX_SUFFIX:
+        if spec.suffix != SUFFIX:  # the module and the configuration are generated from this file
             if flags.config or flags.writes_exploration:
                 raise InputError("-config, -generateSpecTE and -teSpecOutDir cannot be used with a Toolbox model")
             return find_target(str(spec), None, self._jvm.library, settings, simulates=flags.simulates)
@@ -314,7 +314,7 @@ class Check:
         if error is None:
             return STOP_REQUESTS.exit_code or exit_codes.UNDECIDED
         # SANY's format has no excerpt, and the module that is generated for a Toolbox model is gone by now.
-        if error.exit_code == ParseError.exit_code and self._spec.suffix != TOOLBOX_SUFFIX:
+        if error.exit_code == ParseError.exit_code and self._spec.suffix == SUFFIX:
             self._parsing(sany.error_lines(self._spec, error))
             self.output.error(Code.PARSING_FAILED, "Parsing or semantic analysis failed.")
         else:

@@ -31,14 +31,8 @@ def compiled_value(
         callbacks = HostCallbacks(program, unit, labels=())
         program.registers.begin_attempt()
         # The program is a search without states. Its Init reports the value, through a callback.
-        answer = process.run(
-            executable,
-            workers=1,
-            limits=Limits(),
-            check_deadlock=False,
-            progress=lambda *_: None,
-            answering=callbacks.answer,
-        )
+        with process.SearchProcess(executable, 1, Limits(), check_deadlock=False, answering=callbacks.answer) as child:
+            answer = child.answer(progress=lambda *_: None)
     except (build.CompilationFailed, OSError) as failure:
         warn(build.fallback_warning(failure))
         return None

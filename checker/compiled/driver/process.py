@@ -481,22 +481,6 @@ def simulate(
         return process.answer(progress, lambda states: sampling.check(process, states))
 
 
-def run(
-    executable: Path,
-    workers: int,
-    limits: Limits,
-    check_deadlock: bool,
-    progress: Progress,
-    fingerprint: str = FINGERPRINTS[0],
-    answering: Answering | None = None,
-) -> Answer:
-    """Run a search to its end. Raise SearchFailed if the child process gives no answer."""
-    with SearchProcess(
-        executable, workers, limits, check_deadlock, fingerprint=fingerprint, answering=answering
-    ) as process:
-        return process.answer(progress)
-
-
 def _object(line: bytes) -> dict[str, Any]:
     try:
         return json.loads(line)

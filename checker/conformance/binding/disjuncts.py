@@ -13,7 +13,7 @@ If the variable of an `\E` is passed to a supplied parameter, the `\E` becomes a
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from typing import cast
 
@@ -120,11 +120,12 @@ def unfollowed_call(calls: CallGraph, action: ir.Definition) -> Span | None:
     Return None if there is no such call.
     """
     assert calls.problem.next is not None
-    finder = _Finder(calls, action, (), None, None)
+    finder = _Finder(calls, action)
     list(finder.find(calls.problem.next, {}, frozenset()))
     return next((part.span for part in finder.unfollowed if calls.reaches(part, action)), None)
 
 
+@dataclass(slots=True)
 class _Finder:
     r"""Searches Next for calls of one action.
 
@@ -133,24 +134,15 @@ class _Finder:
     enclosing `\E` quantifiers.
     """
 
-    def __init__(
-        self,
-        calls: CallGraph,
-        action: ir.Definition,
-        given: tuple[int, ...],
-        register: int | None,
-        restricted: ir.Definition | None,
-    ) -> None:
-        self.calls = calls
-        self.problem = calls.problem
-        self.restricted = restricted
-        self.register = register
-        self.action = action
-        self.given = given
-        self.ranges: dict[ir.Local, ir.Expr] = {}
-        self.let_bound: set[ir.Definition] = set()
-        self.unfollowed: list[ir.Expr] = []
-        """The subexpressions of Next that may call an action, but that the finder does not look into."""
+    calls: CallGraph
+    action: ir.Definition
+    given: tuple[int, ...] = ()
+    register: int | None = None
+    restricted: ir.Definition | None = None
+    ranges: dict[ir.Local, ir.Expr] = field(default_factory=dict)
+    let_bound: set[ir.Definition] = field(default_factory=set)
+    unfollowed: list[ir.Expr] = field(default_factory=list)
+    """The subexpressions of Next that may call an action, but that the finder does not look into."""
 
     def find(
         self, expr: ir.Expr, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
@@ -235,7 +227,7 @@ class _Finder:
     ) -> Iterator[_Found]:
         if not self.calls.reaches(expr, self.action):
             return
-        definition = called_definition(self.problem, expr)
+        definition = called_definition(self.calls.problem, expr)
         if definition is None or definition.is_recursive:
             self.unfollowed.append(expr)
             return
@@ -259,7 +251,7 @@ class _Finder:
             yield _Found(ir.Call(expr.span, narrowed, args), found.inputs)
 
     def _may_be_action(self, argument: ir.Argument) -> bool:
-        return not isinstance(argument, ir.Expr) or self.problem.levels.level_of(argument) >= ir.Level.ACTION
+        return not isinstance(argument, ir.Expr) or self.calls.problem.levels.level_of(argument) >= ir.Level.ACTION
 
     def _action(self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]) -> _Found:
         r"""Rewrite a call of the action, such as `Handle(i, m)`, to allow only argument values given from outside.

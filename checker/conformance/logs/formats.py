@@ -130,11 +130,7 @@ def field_at(fields: dict[str, Any], name: str, default: Any = None) -> Any:
         return default
     value: Any = fields
     for key in name.split("."):
-        if isinstance(value, list) and key.isdecimal() and int(key) < len(value):
-            value = value[int(key)]
-        elif isinstance(value, dict) and key in value:
-            value = value[key]
-        else:
+        if (value := _child(value, key, ABSENT)) is ABSENT:
             return default
     return value
 
@@ -147,11 +143,11 @@ def values_at(data: Any, keys: Sequence[str]) -> list[Any]:
             groups = (one.get("#set", one.values()) if type(one) is dict else one for one in found)
             found = [one for group in groups if isinstance(group, list | ValuesView) for one in group]
         else:
-            found = [value for one in found if type(one) in (dict, list) and (value := _child(one, key)) is not None]
+            found = [value for one in found if (value := _child(one, key)) is not None]
     return found
 
 
-def _child(data: dict[str, Any] | list[Any], key: str) -> Any:
+def _child(data: Any, key: str, default: Any = None) -> Any:
     if isinstance(data, dict):
-        return data.get(key)
-    return data[int(key)] if key.isdecimal() and int(key) < len(data) else None
+        return data.get(key, default)
+    return data[int(key)] if isinstance(data, list) and key.isdecimal() and int(key) < len(data) else default

@@ -22,7 +22,7 @@ import operator
 import time
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import NamedTuple
 
@@ -92,6 +92,7 @@ class Candidate(NamedTuple):
     left: BudgetsLeft
 
 
+@dataclass(slots=True, eq=False)
 class Frame:
     """One level of the depth-first search: the state before an event, and the successors that are still to be tried.
 
@@ -99,23 +100,13 @@ class Frame:
     If `is_filtered`, each step was checked against the invariants when it was generated.
     """
 
-    __slots__ = ("chosen", "is_filtered", "later", "left", "now", "ready", "state")
-
-    def __init__(
-        self,
-        state: State | None,
-        ready: Ready,
-        left: BudgetsLeft,
-        now: list[Candidate],
-        later: Iterator[Candidate] | None,
-    ) -> None:
-        self.state = state
-        self.ready = ready
-        self.left = left
-        self.now = now
-        self.later = later
-        self.chosen: Candidate | None = None
-        self.is_filtered = False
+    state: State | None
+    ready: Ready
+    left: BudgetsLeft
+    now: list[Candidate]
+    later: Iterator[Candidate] | None
+    chosen: Candidate | None = None
+    is_filtered: bool = False
 
     @property
     def is_exhausted(self) -> bool:
@@ -205,6 +196,7 @@ Its arguments are the event's index (-1 for the initial state), the steps taken,
 """
 
 
+@dataclass(eq=False, repr=False)
 class Search:
     """The search for a behaviour that matches one trace.
 
@@ -213,42 +205,33 @@ class Search:
     `resumed` is the last recorded candidate of the search for the previous segment of the run.
     """
 
-    def __init__(
-        self,
-        subject: Subject,
-        events: list[BoundEvent],
-        silent: list[tuple[Step, Budget]],
-        max_steps: int | None,
-        *,
-        initial: list[State] | None = None,
-        observer: Observer | None = None,
-        until: tuple[int, State] | None = None,
-        invariants: Invariants | None = None,
-        deadline: float | None = None,
-        resumed: Candidate | None = None,
-        cut: Cut | None = None,
-        progress: Callable[[int, Event | None], None] | None = None,
-    ) -> None:
-        self.subject = subject
-        self.events = events
-        self.silent = silent
-        self.max_steps = max_steps
+    subject: Subject
+    events: list[BoundEvent]
+    silent: list[tuple[Step, Budget]]
+    max_steps: int | None
+    initial: list[State] | None = None
+    observer: Observer | None = None
+    until: tuple[int, State] | None = None
+    invariants: Invariants | None = None
+    deadline: float | None = None
+    resumed: Candidate | None = None
+    cut: Cut | None = None
+    progress: Callable[[int, Event | None], None] | None = None
+
+    def __post_init__(self) -> None:
+        events, silent, cut = self.events, self.silent, self.cut
         self.findings = Findings()
-        self.initial = initial if resumed is None else [resumed.state]
-        self.resumed, self.cut, self.progress = resumed, cut, progress
+        self.initial = self.initial if self.resumed is None else [self.resumed.state]
         self.last: Candidate | None = None
         """The last candidate whose steps were recorded."""
         self.has_alternatives = False
         """True if the recorded events might also match in another way."""
         self._kept = len(events) if cut is None else cut.kept
-        self.observer = observer
-        self.until = until
-        self.invariants = invariants or None
-        self.deadline = deadline
+        self.invariants = self.invariants or None
         self._upcoming = () if cut is None else cut.upcoming
         self.precedence = Precedence([event.event for event in events], is_partial=bool(self._upcoming))
         self._patience = MAX_STEPS if self.precedence.is_total else ORDER_STEPS
-        self._limit = self._patience if max_steps is None else max_steps
+        self._limit = self._patience if self.max_steps is None else self.max_steps
         self.on_dead_end: Callable[[Search], None] | None = None
         """Called when the search has long failed to match a further event."""
         self.may_halt = False
@@ -283,16 +266,8 @@ class Search:
 
     def repeated(self, observer: Observer, until: tuple[int, State], invariants: Invariants | None = None) -> Search:
         """Return a new search with the same events and start, which ends at a state that this one has reached."""
-        return Search(
-            self.subject,
-            self.events,
-            self.silent,
-            self.max_steps,
-            initial=self.initial,
-            observer=observer,
-            until=until,
-            invariants=invariants,
-            resumed=self.resumed,
+        return replace(
+            self, observer=observer, until=until, invariants=invariants, deadline=None, cut=None, progress=None
         )
 
     def _search(self) -> bool:
