@@ -67,7 +67,7 @@ class CodeModel:
 
     @property
     def probes(self) -> list[str]:
-        return [f"write {PROBE}{number}" for number in range(PROBES * self.is_live)]
+        return [f"write {PROBE}{number}" for number in range(PROBES)] if self.is_live else []
 
 
 @cache

@@ -42,6 +42,8 @@ T = TypeVar("T")
 Row = tuple[int, ...]
 YOUNG_OBJECTS = 20_000
 MAX_SPARES = 5_000
+MAY_LOSE, MAY_COPY = 1, 2
+"""The bits that say which faults of the network a world still allows."""
 FAILED = 0
 """The number of the world after an exception, or after a step that the specification refuses."""
 
@@ -274,8 +276,9 @@ class Transitions:
         """Return the number of the moves that a world allows the nodes, and two bits for those of the network."""
         budgets, _, seen, _ = self.worlds.listed[world]
         may_lose, may_copy, may_forge = (budgets[self.rules.accounts[kind]] > 0 for kind in (LOSE, DUPLICATE, FORGE))
+        faults = (MAY_LOSE if may_lose else 0) | (MAY_COPY if may_copy else 0)
         # Only whether a budget is empty decides the moves. Many worlds thus share a menu and its memoised steps.
-        return [(self._menu(tuple(map(bool, budgets)), seen if may_forge else None), may_lose + 2 * may_copy)]
+        return [(self._menu(tuple(map(bool, budgets)), seen if may_forge else None), faults)]
 
     def _new_menu(self, budgets: Budgets, seen: frozenset[int] | None) -> int:
         call = operator.call if self.system.trusted else self.monitor.audited
@@ -289,7 +292,7 @@ class Transitions:
         before, moves = self.networks.listed[network], self.rules.moves.listed
         return [
             (self._columns[moves[move].node], move, network if rest is before else self.networks[rest])
-            for move, rest in self.rules.deliveries(before, bool(faults & 1), bool(faults & 2))
+            for move, rest in self.rules.deliveries(before, bool(faults & MAY_LOSE), bool(faults & MAY_COPY))
         ]
 
     def next_networks(self, network: int, sent: int) -> list[Row]:

@@ -108,9 +108,12 @@ class RaftNode(CoreNode):
             ctx.postpone()
 
     def _ask_write(self, ctx: Context, command: str, *with_timeout: str) -> None:
+        proposal = Proposal(self.model.command(command))
         if with_timeout:
             self.expire(ctx, "timeout")
-        self._give(ctx, *[Tick()] * bool(with_timeout), Proposal(self.model.command(command)))
+            self._give(ctx, Tick(), proposal)
+        else:
+            self._give(ctx, proposal)
 
     def _ask_read(self, ctx: Context, name: str = "") -> None:
         ctx.record(("asked", name))

@@ -224,7 +224,7 @@ def _vary_chaos(scenario: AnyScenario, attacks: Sequence[AnyScenario], random: R
         timed_faults=TimedFaults(bounces=random.random() < 0.3),
         replicas=replicas,
         faulty=max(0, tolerated - (random.random() < 0.1)) if scenario.faulty else 0,
-        other_attacks=(*others, *[type(scenario.attack)("garbling")] * (random.random() < 0.15)),
+        other_attacks=(*others, type(scenario.attack)("garbling")) if random.random() < 0.15 else tuple(others),
         clients=random.randint(1, 2 if is_large else 3),
         commands=random.choice((1, 3) if is_large else (1, 3, 6)),
         last_commands=random.randint(1, 2),
