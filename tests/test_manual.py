@@ -55,6 +55,18 @@ def test_the_readme_is_short_and_lists_every_page():
     assert {*ROOT.glob("docs/*.md"), *ROOT.glob("docs/lessons/*.md")} <= {file for file, _ in links(ROOT / "README.md")}
 
 
+def test_the_map_of_the_code_names_only_files_that_exist():
+    section = read("docs/architecture.md").partition("\n## Where to change what")[2].partition("\n## ")[0]
+    named = [
+        ROOT / folder / name
+        for folder, topics in re.findall(r"(?m)^\| (?:`([\w/]+/)`|[^|]*) \|(.*)", section)
+        for name in re.findall(r"`([\w/]+(?:/|\.\w+))`", topics)
+        if name not in ("models.toml", "comitia.load")
+    ]
+    assert named
+    assert [path for path in named if not path.exists()] == []
+
+
 def test_the_code_names_only_pages_that_exist_and_needs_no_package_index():
     for path in (path for folder in ("model", "checker", "impl") for path in (ROOT / folder).rglob("*.py")):
         text = read(path)
