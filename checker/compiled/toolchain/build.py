@@ -92,6 +92,10 @@ ZIG_FLAGS = ("-g0", "-mcpu=baseline", "-fno-sanitize=undefined", "-D_LIBCPP_REMO
 """Unlike other compilers, zig by default adds debug information and checks, and compiles for this very processor."""
 ZIG_LINK_FLAGS = ("-nostdlib++", "-rtlib=none", "-s", "-Wl,--gc-sections")
 """Flags that keep zig from building its libraries. The files in `runtime/zig` take their place."""
+ZIG_GLIBC = (2, 28)
+"""zig compiles for this C library on every Linux that has it or a later one, so that a wheel's object files fit all."""
+NATIVE_VARIABLE = "COMITIA_PREBUILD_NATIVE"
+"""If this is set while a wheel is built, the wheel also gets the runtime for the compiler of the extra `native`."""
 
 Obtain = Callable[[str, str, Make], Path]
 """Returns the file with a key and a suffix, and builds it if necessary."""
@@ -196,6 +200,8 @@ class Compiler(Struct, eq=True):
     jobs: Jobs = field(default_factory=Jobs)
     libcxx: Path | None = None
     """The sources of the standard library, if the compiler builds that itself, as zig does."""
+    identity: tuple[str, ...] = ()
+    """What decides the compiler's output, if that is the same wherever it is installed."""
 
     def flags(self, optimisation: str) -> tuple[str, ...]:
         """Return the compiler flags. $COMITIA_CXXFLAGS, if set, replaces `optimisation`."""
@@ -240,12 +246,24 @@ def find_zig(*flags: str) -> Compiler:
     if package is not None and package.origin is not None and folder is not None:
         zig = Path(package.origin).with_name("zig")
         # By default zig needs a writable home, and even `--version` writes `a.o` into the current folder.
-        command = ("/usr/bin/env", f"ZIG_GLOBAL_CACHE_DIR={folder.absolute()}/zig", str(zig), "c++", *ZIG_FLAGS, *flags)
+        flags = (*ZIG_FLAGS, *(flags or _zig_target()))
+        command = ("/usr/bin/env", f"ZIG_GLOBAL_CACHE_DIR={folder.absolute()}/zig", str(zig), "c++", *flags)
         if version := _version(command, folder):
-            return Compiler(command, version, libcxx=zig.parent / "lib" / "libcxx" / "src")
+            # The first lines name the version of clang and the target. The size tells zig's own releases apart.
+            identity = (*flags, *version.splitlines()[:2], str(zig.stat().st_size))
+            return Compiler(command, version, libcxx=zig.parent / "lib" / "libcxx" / "src", identity=identity)
     raise CompilerMissing(
         "no C++ compiler was found: install g++ or clang++, name one in $CXX, or `pip install ziglang~=0.17.1`"
     )
+
+
+def _zig_target() -> tuple[str, ...]:
+    """Return the flags that select ZIG_GLIBC, or none if this machine cannot run such programs."""
+    system, processor, library, *version = machine().split()
+    if (system, library) != ("linux", "glibc") or processor not in ("x86_64", "aarch64"):
+        return ()
+    is_recent = tuple(map(int, version[0].split(".")[:2])) >= ZIG_GLIBC
+    return ("-target", f"{processor}-linux-gnu.{ZIG_GLIBC[0]}.{ZIG_GLIBC[1]}") if is_recent else ()
 
 
 def _version(command: tuple[str, ...], folder: Path | None = None) -> str | None:
@@ -313,7 +331,7 @@ def _compile_parts(
     """Compile the parts, and link them with the object files `others`. Return the object file of each part."""
     objects = [folder / f"specification_{index}.o" for index in range(len(parts))]
     commands = list(map(_write_part, parts, objects))
-    with _runtime_in_background(compiler) as runtime:
+    with _announcing(compiler), _runtime_in_background(compiler) as runtime:
         headers = _found_headers(compiler) or (_headers(compiler) if _is_busy(folder.parent) else [])
         _compile_with_fallback(compiler, [*compiler.quick_build_flags, *headers], *commands)
         library = _standard_library(compiler)
@@ -329,6 +347,23 @@ def _write_part(text: str, made: Path) -> list[str]:
     source = made.with_suffix(".cpp")
     source.write_text(text, encoding="utf-8")
     return ["-I", str(RUNTIME), "-c", str(source), "-o", str(made)]
+
+
+@contextmanager
+def _announcing(compiler: Compiler) -> Iterator[None]:
+    """Say when a build must compile the runtime, and how long that took. The times hold for the default flags only.
+
+    These are no warnings, which would become part of a result, and fail a strict test on a new machine.
+    """
+    if FLAGS_VARIABLE in os.environ or has_runtime(compiler):
+        yield
+        return
+    start, erase = time.monotonic(), "\r\x1b[2K" if sys.stderr.isatty() else ""
+    text = "compiling the shared C++ runtime, which can take a minute; later checks reuse it"
+    print(f"{erase}note: {text}", file=sys.stderr, flush=True)
+    yield
+    text = f"compiling took {time.monotonic() - start:.0f} s, which the time of the search does not include"
+    print(f"{erase}note: {text}", file=sys.stderr, flush=True)
 
 
 @contextmanager
@@ -395,7 +430,11 @@ def _linker(compiler: Compiler) -> list[str]:
     return [f"-fuse-ld={found[0]}", *FAST_LINK_FLAGS] if found else []
 
 
-def _standard_library(compiler: Compiler) -> list[str]:
+def _from_package_or_cache(key: str, suffix: str, make: Make) -> Path:
+    return find_in(PREBUILT, key, suffix) or find_or_make(key, suffix, make)
+
+
+def _standard_library(compiler: Compiler, obtain: Obtain = _from_package_or_cache) -> list[str]:
     """Return the arguments that make zig link only the needed parts of its standard library, building them once."""
     if compiler.libcxx is None:
         return []
@@ -405,18 +444,14 @@ def _standard_library(compiler: Compiler) -> list[str]:
     )
     unwinder = [] if "-apple-" in compiler.version else ["-lunwind"]  # macOS has its own
     try:
-        return [*ZIG_LINK_FLAGS, *unwinder, *map(str, _objects(compiler, units, find_or_make, flags))]
+        return [*ZIG_LINK_FLAGS, *unwinder, *map(str, _objects(compiler, units, obtain, flags))]
     except CompilationFailed:  # this version of zig has other files
         return []
 
 
 def runtime_objects(compiler: Compiler) -> list[Path]:
     """Return the runtime's object files, taken from the package or the cache, or compiled now."""
-    return _objects(
-        compiler,
-        RUNTIME_UNITS,
-        lambda key, suffix, make: find_in(PREBUILT, key, suffix) or find_or_make(key, suffix, make),
-    )
+    return _objects(compiler, RUNTIME_UNITS, _from_package_or_cache)
 
 
 def has_runtime(compiler: Compiler) -> bool:
@@ -445,16 +480,26 @@ def _runtime_key(compiler: Compiler, unit: Path) -> str:
 def prebuild() -> None:
     """Compile the C++ runtime and its headers, and store them in the package.
 
-    If no compiler works, the runtime is compiled later, by the first check that needs it.
+    If no compiler works, the runtime is compiled later, by the first check that needs it. But a wheel that was asked
+    to serve the extra `native` must do so, and that failure is raised.
     """
     shutil.rmtree(PREBUILT, ignore_errors=True)
     PREBUILT.mkdir()
     try:
-        compiler, obtain = find_compiler(), partial(make_in, PREBUILT)
-        _objects(compiler, RUNTIME_UNITS, obtain)
-        _headers(compiler, obtain)
+        _prebuild_with(find_compiler())
     except (CompilerMissing, CompilationFailed) as failure:
         print(f"warning: the runtime is not precompiled: {first_error_line(failure)}", file=sys.stderr)
+    if os.environ.get(NATIVE_VARIABLE):
+        _prebuild_with(find_zig())
+
+
+def _prebuild_with(compiler: Compiler) -> None:
+    def obtain(key: str, suffix: str, make: Make) -> Path:
+        return find_in(PREBUILT, key, suffix) or make_in(PREBUILT, key, suffix, make)
+
+    _objects(compiler, RUNTIME_UNITS, obtain)
+    _standard_library(compiler, obtain)
+    _headers(compiler, obtain)
 
 
 def _objects(compiler: Compiler, units: Sequence[Path], obtain: Obtain, flags: Sequence[str] = ()) -> list[Path]:
@@ -482,8 +527,8 @@ def runtime_digest() -> str:
 
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
     """Return a cache key that covers the platform, the compiler, its flags, the runtime's sources and `texts`."""
-    tools = (machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
-    return digest_of(*tools, runtime_digest(), *texts)
+    tools = compiler.identity or (machine(), *compiler.command, compiler.version)
+    return digest_of(*tools, *compiler.flags(optimisation), runtime_digest(), *texts)
 
 
 @cache

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 import pytest
 from comitia.checker.compiled.driver import budget
 from comitia.checker.compiled.toolchain import build
+from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
@@ -80,3 +81,56 @@ def test_resident_memory_falls_and_includes_companions(monkeypatch, platform):
         block[:: mmap.PAGESIZE] = bytes(len(block) // mmap.PAGESIZE)
         peak = budget.resident_bytes()
     assert 1 << 40 < budget.resident_bytes() < peak - (32 << 20)
+
+
+@pytest.fixture
+def compiled(zig, tmp_path, monkeypatch):
+    """Replace the compiler by one that only notes its sources, and the package's object files by an empty folder."""
+    sources = []
+
+    def compile_nothing(_compiler, _optimisation, *commands):
+        for command in commands:
+            sources.extend(Path(one).name for one in command if one.endswith(".cpp"))
+            Path(command[-1]).write_text("object")
+
+    monkeypatch.setattr(build, "_compile", compile_nothing)
+    monkeypatch.setattr(build, "PREBUILT", tmp_path / "prebuilt")
+    monkeypatch.delenv(build.FLAGS_VARIABLE)
+    return sources
+
+
+@pytest.mark.slow
+def test_a_wheel_can_bring_the_runtime_for_zig(compiled, tmp_path, monkeypatch, capsys):
+    monkeypatch.setenv(build.NATIVE_VARIABLE, "1")
+    with monkeypatch.context() as builder:
+        builder.setattr(build, "find_compiler", lambda: build.Compiler(("c++",), "the system's"))
+        build.prebuild()
+    assert "library.cpp" in compiled
+    compiled.clear()
+    monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "another user"))
+    build.build(Translation("", (), (), ""))
+    assert compiled == ["specification_0.cpp"] and capsys.readouterr().err == ""
+
+
+@pytest.mark.slow
+def test_only_the_first_build_says_that_it_compiles_the_runtime(compiled, capsys):
+    build.build(Translation("// one", (), (), ""))
+    first, second = capsys.readouterr().err.splitlines()
+    assert first.startswith("note: compiling the shared C++ runtime") and second.startswith("note: compiling took ")
+    build.build(Translation("// two", (), (), ""))
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize(
+    ("machine", "target"),
+    [
+        ("linux x86_64 glibc 2.36", "x86_64-linux-gnu.2.28"),
+        ("linux aarch64 glibc 2.28", "aarch64-linux-gnu.2.28"),
+        ("linux x86_64 glibc 2.17", None),
+        ("linux x86_64 None", None),
+        ("darwin arm64 None", None),
+    ],
+)
+def test_zig_compiles_for_an_old_c_library_only_where_that_runs(monkeypatch, machine, target):
+    monkeypatch.setattr(build, "machine", lambda: machine)
+    assert build._zig_target() == (("-target", target) if target else ())
