@@ -73,6 +73,10 @@ def _adopt(ctx: click.Context, folder: Path, seconds: float, workers: int) -> No
             hint = "`comitia test` names the models that it lacks; for a new draft, move it away"
             raise InputError(f"will not overwrite {folder / MODELS}", hint=hint)
 
+    def begin(count: int) -> None:
+        if count:
+            click.echo(f"Found {quantity(count, 'configuration')}. Each check may take {seconds:g} s.")
+
     def show(draft: Draft) -> None:
         mark = click.style("DECIDE", fg="yellow") if draft.undecided else click.style("ok    ", fg="green")
         click.echo(f"{mark} {draft.name}: {draft.files}\n         {draft.undecided or draft.result}")
@@ -84,7 +88,7 @@ def _adopt(ctx: click.Context, folder: Path, seconds: float, workers: int) -> No
     require_no_suite()
     require_output_folder(folder)
     with chdir(folder):
-        drafted = draft_suite(seconds, workers, show)
+        drafted = draft_suite(seconds, workers, begin, show)
     require_no_suite()
     write_files(folder, {MODELS: drafted.text}, is_edit=True)
     models = [one.fields for one in drafted.drafts]

@@ -23,7 +23,7 @@ from ..api import Request
 from ..engine.forks import Stopped, run_each
 from ..interpreted.library.files import ForbiddenEffect, forbid_effects
 from ..results.check_result import Verdict
-from ..targets.catalog import MODELS, CatalogModel
+from ..targets.catalog import MODELS, TOOLBOX_SUFFIX, CatalogModel
 from ..targets.suite_file import NAMED_VERDICTS
 from .discovery import TOOLBOX_FOLDER, files_in, folders_below, model_files
 from .pairing import Pairing, Repository
@@ -66,7 +66,7 @@ class Draft:
     def fields(self) -> dict[str, Any]:
         pairing = self.pairing
         fields: dict[str, Any] = {"name": self.name, "module": str(pairing.module)}
-        if pairing.config != pairing.module:
+        if pairing.module.suffix != TOOLBOX_SUFFIX:
             fields["config"] = str(pairing.config)
         if pairing.library:
             fields["library"] = list(map(str, pairing.library))
@@ -94,13 +94,19 @@ class DraftedSuite(NamedTuple):
     notes: list[str]
 
 
-def draft_suite(seconds: float, workers: int, show: Callable[[Draft], None]) -> DraftedSuite:
-    """Pair and check the models, and pass each to `show` as soon as it ends. Raise InputError if there is none."""
+def draft_suite(
+    seconds: float, workers: int, begin: Callable[[int], None], show: Callable[[Draft], None]
+) -> DraftedSuite:
+    """Pair and check the models. Raise InputError if there is none.
+
+    `begin` receives the number of their files, and `show` each model as soon as its check has ended.
+    """
     folders = folders_below(Path())
     suites = [one for one in folders if os.path.lexists(one / MODELS)]
     own = [one for one in folders if not any(map(one.is_relative_to, suites))]
     configs = [path for folder in own for path in model_files(folder)]
     missing = [path for path in configs if not os.path.isfile(path)]
+    begin(len(configs))
     with isolated():
         repository = Repository([path for folder in folders for path in files_in(folder)], configs)
         pairings = [one for config in configs if config not in missing for one in repository.pair(config)]

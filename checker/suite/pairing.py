@@ -123,11 +123,17 @@ class Repository:
             return [self._pairing(path, config, f"{places[path]} names this module for the configuration")]
         unloadable: list[Path] = []
         for _, tier in groupby(self._candidates(config), key=lambda path: distance(config, path)):
-            plausible = [path for path in tier if names <= self._vocabulary(path)]
+            plausible = [path for path in tier if self._may_fit(path, parsed, names, path.parent == config.parent)]
             unloadable += [path for path in plausible if self._load(path).module is None]
             if fits := [fit for path in plausible if (fit := self._fit(path, parsed))]:
                 return [self._choose(config, fits, unloadable)]
         return self._nearest(config, names)
+
+    def _may_fit(self, path: Path, config: ModelConfig, names: set[str], is_beside: bool) -> bool:
+        """Judge by a module's words, to avoid parsing them all. One in another folder needs some positive evidence."""
+        words, constants = self._vocabulary(path), {one.name for one in config.assignments}
+        is_related = bool(_used_names(config)) and (not constants or not constants.isdisjoint(words))
+        return names <= words and (is_beside or is_related)
 
     def _choose(self, config: Path, fits: list[_Fit], unloadable: list[Path]) -> Pairing:
         # A module that adds variables to a model leaves them without a value.
@@ -210,7 +216,7 @@ class Repository:
                 doubt = f"the library is a guess, since {homes[0]} differs from {_listed(others)}"
 
     def _read_vocabulary(self, path: Path) -> frozenset[str]:
-        """Return the words of a module and of those that it may use. That rules out most modules without parsing."""
+        """Return the words of a module and of those that it may use."""
         words, files = set[str](), [path]
         for file in files:
             new = self._words(file) - words

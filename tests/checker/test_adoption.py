@@ -165,6 +165,12 @@ def test_names_are_unique_and_texts_stay_text() -> None:
     assert "# own is left out" in Path("models.toml").read_text()
 
 
+def test_a_module_may_hold_a_second_configuration() -> None:
+    write({"A.tla": f"{CLOCK}====\n---- CONFIG A ----\n{CONFIG}", "A.cfg": CONFIG + "Tiny"})
+    assert [(one["config"], "undecided" in one) for one in adopt().values()] == [("A.cfg", True), ("A.tla", False)]
+    assert run("test", "--strict").stdout.endswith("\n1 passed, 1 undecided\n")
+
+
 def test_a_folder_without_models_is_refused() -> None:
     write({"A.tla": CLOCK})
     assert "no model to adopt" in run("new", ".", "--adopt").stderr and not Path("models.toml").exists()
