@@ -10,15 +10,15 @@ import subprocess
 import tempfile
 import time
 from collections import deque
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass
 from itertools import pairwise
 from pathlib import Path
 from threading import Event, Thread
 
 import psutil  # pyright: ignore[reportMissingModuleSource]
-from comitia.checker.commands.tlc_runner import installation, parse_output
+from comitia.checker.commands.tlc_runner import COUNTS, installation, parse_output
 from comitia.checker.results.check_result import EXIT_CODES, Verdict
 from comitia.model.caching import CACHE_VARIABLE
 
@@ -27,8 +27,7 @@ from .corpus import Model
 TIMEOUT = "timeout"
 VERDICTS = {code: str(verdict) for verdict, code in reversed(EXIT_CODES.items())}
 """One verdict for each exit code."""
-FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
-"""Makes TLC report every 10 seconds. It is not used with properties, since TLC may check those at each report."""
+PROGRESS_SECONDS = 10
 TLC_PROGRESS = re.compile(r"Progress\(.* ([\d,]+) distinct states found.* ([\d,]+) states left on queue")
 COMITIA_COUNTS = re.compile(r"([\d,]+) states generated, ([\d,]+) distinct")
 WARM_SECONDS = 20
@@ -158,10 +157,9 @@ class Forecast:
         return pace > 0 and seconds + queued / pace > self._timeout
 
 
-def run_tlc(
-    model: Model, workers: int, timeout: float, *flags: str, may_give_up: bool = True, clock: Clock = time.monotonic
-) -> Run:
-    """Run TLC. $CLASSPATH may name further jars and folders of modules."""
+@contextmanager
+def _tlc_command(model: Model, workers: int, flags: Sequence[str], progress_seconds: int | None) -> Iterator[list[str]]:
+    """Yield the command that runs TLC. $CLASSPATH may name further jars and folders of modules."""
     tlc = installation()
     options = [*flags, "-workers", str(workers), "-config", os.path.relpath(model.config, model.module.parent)]
     options += ["-deadlock"] * (not model.check_deadlock) + ["-noGenerateSpecTE"] * (not tlc.is_old)
@@ -169,21 +167,58 @@ def run_tlc(
         command = tlc.command_in(Path(scratch), *options, "-metadir", f"{scratch}/meta", model.module.stem)
         paths = [tlc.jar, *filter(None, os.environ.get("CLASSPATH", "").split(os.pathsep))]
         command[command.index("-cp") + 1] = os.pathsep.join(map(os.path.abspath, paths))
-        if b"PROPERT" not in model.config.read_bytes():
-            command.insert(1, FREQUENT_PROGRESS)
-        gives_up = Forecast(timeout).is_hopeless if may_give_up else None
-        code, output, seconds = timed(command, model.module.parent, timeout, gives_up, clock)
-    if code is None:
-        return Run(TIMEOUT, seconds)
+        if progress_seconds is not None:
+            command.insert(1, f"-Dtlc2.TLC.progressInterval={progress_seconds}")
+        yield command
+
+
+def _tlc_run(code: int, seconds: float, output: str) -> Run:
     found = parse_output(output, code, seconds)
     return _run(EXIT_CODES.get(found.verdict, code), seconds, found.generated or 0, found.distinct or 0, found.message)
 
 
-def run_comitia(program: Path, model: Model, timeout: float, *flags: str, clock: Clock = time.monotonic) -> Run:
-    """Run `comitia check` with an empty cache, and without the environment variables that tune it."""
+def run_tlc(
+    model: Model, workers: int, timeout: float, *flags: str, may_give_up: bool = True, clock: Clock = time.monotonic
+) -> Run:
+    # TLC may check the temporal properties at each progress report.
+    progress_seconds = None if b"PROPERT" in model.config.read_bytes() else PROGRESS_SECONDS
+    with _tlc_command(model, workers, flags, progress_seconds) as command:
+        gives_up = Forecast(timeout).is_hopeless if may_give_up else None
+        code, output, seconds = timed(command, model.module.parent, timeout, gives_up, clock)
+    return Run(TIMEOUT, seconds) if code is None else _tlc_run(code, seconds, output)
+
+
+def run_tlc_for(model: Model, least_seconds: float) -> Run:
+    """Run one worker of TLC until its first progress report after this much CPU time.
+
+    The verdict is then `incomplete`, with the time and counts of that report. TLC does not look for cycles meanwhile.
+    """
+    reached: list[Run] = []
+
+    def has_reached(seconds: float, line: str) -> bool:
+        if seconds >= least_seconds and TLC_PROGRESS.match(line) and (counts := COUNTS.search(line)):
+            reached.append(Run(str(Verdict.INCOMPLETE), round(seconds, 2), *map(_number, counts.groups())))
+        return bool(reached)
+
+    with _tlc_command(model, 1, ["-lncheck", "final"], 1) as command:
+        code, output, seconds = timed(
+            command, model.module.parent, least_seconds + WARM_SECONDS, has_reached, cpu_seconds
+        )
+    if reached:
+        return reached[0]
+    return Run(TIMEOUT, seconds) if code is None else _tlc_run(code, seconds, output)
+
+
+def comitia_command(program: Path, model: Model, cache: str, *flags: str) -> list[str]:
+    """Return the command that checks a model with this cache, and without the environment variables that tune it."""
     unset = [word for name in os.environ if name.startswith("COMITIA_") for word in ("-u", name)]
+    return ["env", *unset, f"{CACHE_VARIABLE}={cache}", str(program.absolute()), *model.arguments, *flags]
+
+
+def run_comitia(program: Path, model: Model, timeout: float, *flags: str, clock: Clock = time.monotonic) -> Run:
+    """Run `comitia check` with an empty cache."""
     with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as cache:
-        command = ["env", *unset, f"{CACHE_VARIABLE}={cache}", str(program.absolute()), *model.arguments, *flags]
+        command = comitia_command(program, model, cache, *flags)
         code, output, seconds = timed(command, model.module.parent, timeout, clock=clock)
     if code is None:
         return Run(TIMEOUT, seconds)
