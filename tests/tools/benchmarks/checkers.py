@@ -110,7 +110,9 @@ def timed(
 
         def watch() -> None:
             nonlocal stopped_at
-            while not ended.wait(min(POLL_SECONDS, timeout)):
+            spent = 0.0
+            # Reading the CPU time is slow, so wait as long as all processors would need to reach the timeout.
+            while not ended.wait(max(min(POLL_SECONDS, timeout), (timeout - spent) / (os.cpu_count() or 1))):
                 if (spent := clock() - start) >= timeout:
                     stopped_at = spent  # the CPU time of orphans is lost afterwards
                     _stop(process)
@@ -200,7 +202,7 @@ def run_tlc_for(model: Model, least_seconds: float) -> Run:
             reached.append(Run(str(Verdict.INCOMPLETE), round(seconds, 2), *map(_number, counts.groups())))
         return bool(reached)
 
-    with _tlc_command(model, 1, ["-lncheck", "final"], 1) as command:
+    with _tlc_command(model, 1, ["-lncheck", "final"], 3) as command:
         code, output, seconds = timed(
             command, model.module.parent, least_seconds + WARM_SECONDS, has_reached, cpu_seconds
         )

@@ -10,8 +10,8 @@ TLC runs until its first progress report after a minute. That selects a model, a
 so TLC runs only for a new candidate. On another kind of processor, name a new file with `--survey`.
 
 Comitia then searches as many distinct states, first with an empty cache and then again, with a warm one. With temporal
-properties it also looks for cycles among those states, which TLC is spared. A third run goes on to `--states` states,
-and gives the bytes a state and the serial share. A run that fails counts with its time limit.
+properties it also looks for cycles among those states, which TLC is spared. A third run goes on to `--states` states
+with two workers, and gives the bytes a state and the serial share. A run that fails counts with its time limit.
 
 Profile only the tuning half, and run the other only for a published table.
 """
@@ -61,11 +61,11 @@ def model_of(name: str, corpus: Path) -> Model:
     return Model(name, module, config, check_deadlock=False)
 
 
-def search(program: Path, model: Model, cache: str, states: int, timeout: float) -> dict[str, Any]:
+def search(program: Path, model: Model, cache: str, states: int, workers: int, timeout: float) -> dict[str, Any]:
     """Search this many distinct states, and return the verdict, the CPU time and the figures of the JSON report."""
     with TemporaryDirectory(prefix="comitia-benchmark-") as folder:
         file = Path(folder, "report.json")
-        flags = ["--workers", "1", "--max-states", str(states), "--json", str(file)]
+        flags = ["--workers", str(workers), "--max-states", str(states), "--json", str(file)]
         code, _, seconds = timed(
             comitia_command(program, model, cache, *flags), Path(folder), timeout, clock=cpu_seconds
         )
@@ -77,7 +77,7 @@ def search(program: Path, model: Model, cache: str, states: int, timeout: float)
 
 def searches(program: Path, model: Model, tlc: Run, states: int) -> list[dict[str, Any]]:
     """Run the searches with an empty cache, with a warm one, and for the memory. They share one cache."""
-    plans = [(tlc.distinct, TIMEOUT_SECONDS)] * 2 + [(states, MEMORY_TIMEOUT_SECONDS)] * bool(states)
+    plans = [(tlc.distinct, 1, TIMEOUT_SECONDS)] * 2 + [(states, 2, MEMORY_TIMEOUT_SECONDS)] * bool(states)
     with TemporaryDirectory(prefix="comitia-benchmark-") as cache:
         return [search(program, model, cache, *plan) for plan in plans]
 
