@@ -11,7 +11,7 @@ from .branches import Branch
 from .digraph import BoolArray, Digraph, Numbers
 from .formula import is_of_states
 from .graph import BehaviourGraph, Valuation
-from .tableau import Tableau, tableau
+from .tableau import TOO_LARGE_HINT, Tableau, tableau
 
 MAX_EDGES = 60_000_000
 """The most edges that a product of graph and tableau may have. That many take about three gigabytes."""
@@ -104,7 +104,7 @@ def _joined(
             if total > MAX_EDGES:
                 raise UnsupportedError(
                     f"a formula whose product with the states has more than {MAX_EDGES:,} edges is not supported",
-                    hint="check each conjunct of the property as a separate property",
+                    hint=TOO_LARGE_HINT,
                 )
             pieces.append((graph.sources[edges] + node * size, graph.targets[edges] + other * size, edges))
     sources, targets, steps = (np.concatenate(columns) for columns in zip(*pieces, strict=True))

@@ -10,6 +10,7 @@ Formulas are numbered as they are encountered, and sets of formulas are bit mask
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 
 from ...model.diagnostics import UnsupportedError
 from ...model.structs import Struct, field
@@ -35,7 +36,9 @@ class Tableau(Struct, frozen=False):
         return list(dict.fromkeys(item for node in self.nodes for item in node.postponed))
 
 
+@lru_cache(maxsize=1)
 def tableau(formula: Formula) -> Tableau:
+    """Build a tableau, which must not be changed. The branches of a quantified property often need the same one."""
     return _Construction().run(formula)
 
 
@@ -54,16 +57,39 @@ class _Cover(Struct, eq=True):
     def weight(self) -> int:
         return self.literals.bit_count() + self.obligations.bit_count() + self.postponed.bit_count()
 
-    def subsumes(self, other: _Cover) -> bool:
-        """Return True if `other` has all the requirements of this tableau node, and so is redundant."""
-        return not (
-            self.literals & ~other.literals
-            or self.obligations & ~other.obligations
-            or self.postponed & ~other.postponed
-        )
+    @property
+    def requirements(self) -> set[tuple[int, int]]:
+        masks = self.literals, self.obligations, self.postponed
+        return {(kind, number) for kind, mask in enumerate(masks) for number in _numbers(mask)}
+
+
+def _weakest(covers: Iterable[_Cover]) -> list[_Cover]:
+    """Sort covers by weight. Omit each that has all the requirements of another, and so is redundant."""
+    kept: list[_Cover] = []
+    holders: dict[tuple[int, int], int] = {}  # for each requirement, a mask of the kept covers that have it
+    for cover in sorted(covers, key=lambda item: (item.weight, item.literals)):
+        own, stronger = cover.requirements, 0
+        for requirement in holders.keys() - own:
+            stronger |= holders[requirement]
+        if stronger.bit_count() == len(kept):
+            for requirement in own:
+                holders[requirement] = holders.get(requirement, 0) | 1 << len(kept)
+            kept.append(cover)
+    return kept
 
 
 MAX_NODES = 10_000
+MAX_COVERS = 3 * MAX_NODES
+"""The most ways to satisfy one set of formulas, before the redundant ones are dropped."""
+TOO_LARGE_HINT = (
+    "the size multiplies with each `<>` or `~>` that a counterexample must satisfy, such as an assumed `~>`; "
+    "use fewer, or a smaller set in the quantifier around them"
+)
+
+
+def _too_large() -> UnsupportedError:
+    message = f"a temporal formula whose tableau has more than {MAX_NODES:,} nodes is not supported"
+    return UnsupportedError(message, hint=TOO_LARGE_HINT)
 
 
 class _Construction:
@@ -82,11 +108,6 @@ class _Construction:
         result = Tableau()
         result.initial = self._enter(1 << self._number(formula))
         while len(result.successors) < len(self.covers):
-            if len(self.covers) > MAX_NODES:
-                raise UnsupportedError(
-                    f"a temporal formula whose tableau has more than {MAX_NODES:,} nodes is not supported",
-                    hint="check each conjunct of the property as a separate property",
-                )
             result.successors.append(self._enter(self.covers[len(result.successors)].obligations))
         result.nodes = [Node(self._formulas(cover.literals), self._formulas(cover.postponed)) for cover in self.covers]
         result.last = [number for number, cover in enumerate(self.covers) if not cover.obligations]
@@ -117,16 +138,19 @@ class _Construction:
         found = self.known.get(obligations)
         if found is not None:
             return found
-        kept: list[_Cover] = []
-        for cover in sorted(set(self._covers(obligations)), key=lambda item: (item.weight, item.literals)):
-            if not any(other.subsumes(cover) for other in kept):
-                kept.append(cover)
+        covers: set[_Cover] = set()
+        for cover in self._covers(obligations):
+            covers.add(cover)
+            if len(covers) > MAX_COVERS:
+                raise _too_large()
         found = self.known[obligations] = []
-        for cover in kept:
+        for cover in _weakest(covers):
             number = self.nodes.setdefault(cover, len(self.covers))
             if number == len(self.covers):
                 self.covers.append(cover)
             found.append(number)
+        if len(self.covers) > MAX_NODES:
+            raise _too_large()
         return found
 
     def _covers(self, obligations: int) -> Iterator[_Cover]:

@@ -70,8 +70,17 @@ def test_a_contradiction_has_no_nodes(formula: Formula) -> None:
 
 def test_a_tableau_that_is_too_large(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tableaux, "MAX_NODES", 2)
+    tableau.cache_clear()
     with pytest.raises(UnsupportedError, match="a temporal formula whose tableau has more than 2 nodes"):
         tableau(RESPONSE)
+
+
+def test_forty_eventualities_are_refused_without_listing_their_subsets(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(tableaux, "MAX_COVERS", 500)
+    goals = [Eventually(f.Literal(f.Atom(number, f.Kind.STATE, P.atom.expr))) for number in range(40)]
+    with pytest.raises(UnsupportedError, match="tableau has more than") as refusal:
+        tableau(f.conjunction(goals))
+    assert "quantifier" in refusal.value.hint
 
 
 def test_a_product_that_is_too_large(monkeypatch: pytest.MonkeyPatch) -> None:
