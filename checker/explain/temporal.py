@@ -48,6 +48,8 @@ class Behaviour:
 
     def __init__(self, evaluator: Evaluator, states: Sequence[State], loop: int | None) -> None:
         self.evaluator, self.states, self.loop = evaluator, states, loop
+        self._suffixes: dict[object, tuple[Scope, dict[int, bool | None]]] = {}
+        """The answers of `_sometimes` by first state, for each question. Its scope keeps the ids in the key valid."""
 
     def _at(self, scope: Scope, index: int) -> Scope:
         """Return a scope in which the current step is the one from state `index`. The last step closes the loop."""
@@ -71,8 +73,21 @@ class Behaviour:
 
     def _sometimes(self, expr: ir.Expr, scope: Scope, index: int, holds: bool) -> bool | None:
         """Test whether a formula has the value `holds` in some state from `index` on. A prefix cannot say no."""
-        truths = (self.truth(expr, scope, later) for later in self._future(index))
-        found = _any(truths if holds else map(_not, truths))
+        key = (expr, holds, scope.lets, *((local, id(value)) for local, value in scope.values.items()))
+        _, known = self._suffixes.setdefault(key, (scope, {}))
+        found: bool | None = False
+        truths: list[tuple[int, bool | None]] = []
+        for later in self._future(index):
+            if later in known:
+                found = known[later]
+                break
+            truth = self.truth(expr, scope, later)
+            truths.append((later, truth if holds else _not(truth)))
+            if truths[-1][1]:
+                break
+        # Each state that was passed has its answer too. Nested operators would otherwise take quadratic time.
+        for later, truth in reversed(truths):
+            found = known[later] = _any([truth, found])
         return None if self.loop is None and not found else found
 
     def _unanswered(self, expr: ir.LeadsTo, scope: Scope, index: int) -> bool | None:

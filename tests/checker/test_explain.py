@@ -258,3 +258,11 @@ Moves == <>(x > 0)"""
     shown = [line for line in text.splitlines() if "does not apply" in line]
     assert len(shown) == 3 and "p = 6" in shown[0] and "also disabled: WF_x(Go(p)) for p = 3;" in text
     assert len(report["explanation"]["fairness"]) == 6
+
+
+def test_nested_temporal_operators_evaluate_each_state_once(tmp_path, monkeypatch):
+    monkeypatch.setattr("comitia.checker.explain.evaluator.MAX_EVALUATIONS", 3000)
+    body = "VARIABLE x\nNext == x' = (x + 1) % 150\nSpec == x = 0 /\\ [][Next]_x /\\ WF_x(Next)\nRests == <>[](x # 149)"
+    output, report = run(tmp_path, body, "SPECIFICATION Spec PROPERTY Rests")
+    assert "FALSE x # 149  in state 150" in output
+    assert report["explanation"]["complete"]
