@@ -13,10 +13,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 
 from ....model.diagnostics import EvaluationError, SpecError
 from ....model.problem import NamedExpr
+from ....model.properties import called_definition
 from ....model.semantics import ir
+from ....model.semantics.operators import LANGUAGE_OPERATORS
+from ....model.semantics.substitute import substitute
 from ....model.structs import Struct, replace
 from ....model.values.order import string_order
 from ....model.values.text import brief
@@ -24,6 +28,7 @@ from ...interpreted.predicates import compile_predicates
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.search import Finding, SearchRecord, all_found
+from ...operators import native_of
 from ...results.check_result import Verdict
 from ..notation import Reader
 from .answer import Answer, Found
@@ -172,9 +177,58 @@ def _satisfies(program: Program, init: ir.Expr, state: State) -> bool:
         return False
     scratch = Program(program.problem, beside=program)  # it has no coverage counters
     try:
-        return scratch.compile_test(init)(state)
+        test = _without_building(scratch, init)
+        scratch.verify(test)
+        return scratch.compile_test(test)(state)
     except (SpecError, *EVALUATION_FAILURES):
         return False
+
+
+def _without_building(program: Program, node: ir.Expr) -> ir.Expr:
+    r"""Rewrite each choice `x \in S` of Init so that it tests x without building S, which may take long.
+
+    That omits the errors of S's other elements. The compiled search has enumerated S, and has met none.
+    """
+    rewritten = partial(_without_building, program)
+    match node:
+        case ir.Junction():
+            return replace(node, items=tuple(map(rewritten, node.items)))
+        case ir.Quantifier() | ir.Let():
+            return replace(node, body=rewritten(node.body))
+        case ir.Call() if program.analysis.facts(node).reads and (body := _body_of(program, node)) is not None:
+            return rewritten(body)
+        case ir.Builtin(args=(ir.VariableRef() as element, elements)) if node.operator.name == r"\in":
+            return _membership(program, element, elements)
+        case _:
+            return node
+
+
+def _membership(program: Program, element: ir.VariableRef, node: ir.Argument) -> ir.Expr:
+    r"""Return `element \in node`, with filters and unions replaced by the conditions that define them."""
+    member, span = partial(_membership, program, element), node.span
+    match node:
+        case ir.SetFilter(bound=ir.Bound(is_tuple=False) as bound):
+            return ir.Junction(span, True, (member(bound.set), substitute(node.predicate, {bound.locals[0]: element})))
+        case ir.Builtin(args=(ir.SetMap() as parts,)) if node.operator.name == "UNION":
+            return ir.Quantifier(span, False, parts.bounds, member(parts.element))
+        case ir.Builtin() if node.operator.name == r"\cup":
+            return ir.Junction(span, False, tuple(map(member, node.args)))
+        case ir.Let():
+            return replace(node, body=member(node.body))
+        case ir.Call() if (body := _body_of(program, node)) is not None:
+            return member(body)
+        case _:
+            return ir.Builtin(span, LANGUAGE_OPERATORS[r"\in"], (element, node))
+
+
+def _body_of(program: Program, call: ir.Call) -> ir.Expr | None:
+    """Return a copy of what a call stands for, or None if it is recursive, has effects, or is not defined in TLA+."""
+    definition = called_definition(program.problem, call)
+    if definition is None or definition.is_recursive or native_of(definition) is not None:
+        return None
+    if program.analysis.body(definition).impure:  # a constant that drew a random value must keep that value
+        return None
+    return substitute(definition.body, dict(zip(definition.params, call.args, strict=True)))
 
 
 class _Reached(Exception):

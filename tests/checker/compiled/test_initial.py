@@ -6,13 +6,16 @@ import itertools
 from pathlib import Path
 
 import pytest
+from comitia.checker.compiled.driver.replay import _satisfies
 from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.interpreted import search
+from comitia.checker.interpreted.open_model import OpenModel
 from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints import interpreted as checkpoint
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.structs import replace
+from comitia.model.values.core import sequence
 
 from ..interpreted.models import behaviour, problem
 
@@ -94,6 +97,22 @@ def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
     expected = InterpretedEngine().check(posed)
     assert expected.violated == "Low"
     assert _facts(CompiledEngine().check(posed)) == _facts(expected)
+
+
+@pytest.mark.parametrize(("values", "is_initial"), [((2, 5, 30), True), ((5, 2), False), ((31,), False)])
+def test_the_replay_tests_an_initial_state_without_building_its_set(tmp_path: Path, values, is_initial) -> None:
+    module = r"""---- MODULE Scan ----
+EXTENDS Naturals, Sequences
+VARIABLES list, at
+Lists(S, most) == UNION {[1..n -> S] : n \in 0..most}
+Rising(S) == LET all == Lists(S, 30) IN {l \in all \cup {<<0>>} : \A i \in 2..Len(l) : l[i - 1] <= l[i]}
+Start == list \in Rising(1..30)
+Init == at = 1 /\ Start
+Next == UNCHANGED <<list, at>>
+===="""
+    posed = problem(tmp_path, "INIT Init NEXT Next", module)
+    with OpenModel(posed).start().active() as program:
+        assert _satisfies(program, posed.init, (sequence(values), 1)) is is_initial
 
 
 def test_resuming_among_the_initial_states_finds_all_of_them(tmp_path: Path) -> None:
