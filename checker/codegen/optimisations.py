@@ -26,6 +26,7 @@ class Optimisations(Struct, eq=True):
     choice_pruning: bool = True
     # The compiled engine
     constant_folding: bool = True
+    early_guards: bool = True
     packed_states: bool = True
     bit_sets: bool = True
     dropped_type_tests: bool = True
@@ -48,6 +49,7 @@ class Optimisations(Struct, eq=True):
     unpacked_logs: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True
+    incremental_view: bool = True
 
     def without(self, *names: str) -> Optimisations:
         """Return a copy with the named optimisations switched off."""
@@ -60,6 +62,7 @@ class Optimisations(Struct, eq=True):
         """
         return self.without(
             "field_prefilter",
+            "early_guards",
             "invariant_cache",
             "choice_pruning",
             "packed_states",

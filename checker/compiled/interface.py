@@ -57,6 +57,8 @@ class Interface:
         self.mode = mode
         """The mode for which the code was generated, and in which it must run."""
         self.has_canonical_states = False
+        self.hashes_view_words = False
+        """True if a fingerprint is a sum over the words of the VIEW's variables, and not the hash of its value."""
         self.packing: Mapping[str, object] = {}
         """The layouts of the variables, as a checkpoint describes them."""
         self.points: dict[int, int] = {}

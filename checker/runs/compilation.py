@@ -147,9 +147,8 @@ class Compilation:
             self._evaluate_constants_in_order()
         packed = self._layouts() if mode.allows(Feature.PACKING) else None
         optimisations = run.program.optimisations
-        # The fingerprints in a checkpoint depend on how symmetric states were identified when it was written.
-        if self.checkpoints is not None and not self.checkpoints.allows_canonical_states:
-            optimisations = optimisations.without("canonical_states")
+        if self.checkpoints is not None:
+            optimisations = optimisations.without(*self.checkpoints.unused_optimisations)
         return Unit(
             run.program,
             run.symmetry_group(),

@@ -22,11 +22,13 @@ from ..optimise.layouts import BitSet, Booleans, Integers, Layout
 from . import functions, logic, sets, updates  # noqa: F401  # importing them registers their nodes
 from .bits import word_count
 from .cpp import TRUE_VALUE, UNSET, Bits, Cpp, Integer, Kind, LoopDomain, Range, atom, type_of
-from .domains import bit_loop, loop_domain
+from .domains import bit_loop, loop_domains
 from .emitter import TRANSLATIONS, Emitter, FieldPrefilter
+from .loop_nest import Level, LoopNest
 from .memo import is_worth_memoising, memoised
 from .operators import native_call, operator_value
 from .packed import component, decoded, encoded
+from .printer import CONTINUE
 from .unit_base import UnitBase
 from .writer import unnamed
 
@@ -39,6 +41,8 @@ class CppEmitter(Emitter):
 
     def __init__(self, unit: UnitBase, *, current_state: State = None, next_state: State = None) -> None:
         super().__init__(unit, current_state=current_state, next_state=next_state)
+        self._nest: LoopNest | None = None
+        """The loops that `loops` has opened last."""
         self._kinds: dict[Expr, Kind] = {}
         """The C++ representation of each lazy value that has already been evaluated."""
         self._layouts: dict[Name, Layout] = {}
@@ -291,22 +295,37 @@ class CppEmitter(Emitter):
         prefilter: FieldPrefilter | None = None,
     ) -> Iterator[Context]:
         self.prepare_loop(needed, context)
-        plan: list[tuple[ir.Bound, ir.Local | None, LoopDomain]] = []
-        for bound in bounds:
-            domain = loop_domain(self, bound.set, context, prefilter)
-            plan.extend((bound, local, domain) for local in ([None] if bound.is_tuple else bound.locals))
         env = dict(context.env)
+        levels: list[Level] = []
         with ExitStack() as blocks:
-            # TLC varies the first variable fastest (ContextEnumerator.java).
-            for depth, (bound, local, domain) in enumerate(reversed(plan)):
-                if depth and after is not None:
+            for bound, domain in blocks.enter_context(loop_domains(self, bounds, context, prefilter)):
+                if levels and after is not None:
                     blocks.callback(self.writer.add, after)
-                element = blocks.enter_context(self.each(domain, local.name if local else "e"))
-                if local is not None:
-                    env[local] = atom(element)
-                else:
+                around = self.writer.statements
+                element = blocks.enter_context(self.each(domain, "e" if bound.is_tuple else bound.locals[0].name))
+                if bound.is_tuple:
+                    env[bound] = atom(element)
                     self.unpack(bound.locals, element, env)
+                else:
+                    env[bound.locals[0]] = atom(element)
+                levels.insert(0, Level.last_in(around, may_fail=bound.is_tuple))
+            outer, self._nest = self._nest, LoopNest(self, levels) if self.optimisations.early_guards else None
             yield context.with_env(env)
+            if self._nest is not None:
+                self._nest.close()
+            self._nest = outer
+
+    def guard_conjunct(self, node: ir.Expr, context: Context, fail: Statement, action: str | None) -> None:
+        if self._nest is not None and fail is CONTINUE and self._nest.accepts(node, context):
+            self._nest.guard(node, context, action)
+        else:
+            self.require(self.test(node, context), node, fail, action)
+
+    def write_record(self, statement: Statement) -> None:
+        if self._nest is None:
+            self.writer.add(statement)
+        else:
+            self._nest.tolerate(statement)
 
     @contextmanager
     def each(self, domain: LoopDomain, hint: str) -> Iterator[Cpp]:

@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 
 from ....model.semantics import ir
+from ....model.structs import replace
 from ....model.values.core import Value
 from ....model.values.sets import Interval
-from ...codegen.context import Binding, Context
-from ...codegen.tree import Const, call, join, prim
+from ...codegen.context import Context, Evaluated
+from ...codegen.tree import Const, Statement, call, join, prim
 from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets
 from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import Array, BitSet, Layout
+from ..optimise.quantifiers import has_elements
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_words
-from .cpp import Bits, Cpp, Elements, Integer, LoopDomain, Range, atom, method
+from .cpp import Bits, Cpp, Elements, Integer, LoopDomain, Range, method
 from .emitter import Emitter, FieldPrefilter
+from .loop_nest import is_pure
 from .membership import is_interval
 from .memo import memoised_elements, memoised_search
 from .packed import decoded, encoded
@@ -128,23 +131,63 @@ def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
 
 
 @contextmanager
-def element_loop(
-    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context
-) -> Iterator[tuple[Cpp, Context]]:
-    """Open a loop over one `x \\in S`. Yield the element, and a context in which the bound names refer to it.
+def loop_domains(
+    emitter: Emitter, bounds: Sequence[ir.Bound], context: Context, prefilter: FieldPrefilter | None
+) -> Iterator[list[tuple[ir.Bound, LoopDomain]]]:
+    """Evaluate the sets of nested loops. Yield a clause with one element, and its domain, for each; outermost first."""
+    product = _product_of(emitter, bounds[0], context) if len(bounds) == 1 else None
+    if product is None:
+        plan: list[tuple[ir.Bound, LoopDomain]] = []
+        for bound in bounds:
+            domain = loop_domain(emitter, bound.set, context, prefilter)
+            singles = [bound] if bound.is_tuple else [replace(bound, locals=(local,)) for local in bound.locals]
+            plan += [(single, domain) for single in singles]
+        yield plan[::-1]  # TLC varies the first variable fastest (ContextEnumerator.java)
+        return
+    (bound,), (factors, within) = bounds, product
+    # Starting a loop over the whole product raises its errors. A factor after an empty one need not be finite.
+    whole = ir.Bound(bound.span, (ir.Local("tuple"),), bound.set)
+    with emitter.writer.if_(emitter.test(has_elements(whole), context)):
+        domains = [loop_domain(emitter, factor, within) for factor in factors]
+        yield [
+            (ir.Bound(bound.span, (local,), factor), _in_order(emitter, domain))
+            for local, factor, domain in zip(bound.locals, factors, domains, strict=True)
+        ]
 
-    The loop may skip elements for which `condition` is FALSE.
-    """
+
+def _product_of(emitter: Emitter, bound: ir.Bound, context: Context) -> tuple[Sequence[ir.Expr], Context] | None:
+    r"""Return S and T, with their context, if `<<a, b>> \in S \X T` can become one loop for each factor."""
+    if not (bound.is_tuple and emitter.optimisations.early_guards):
+        return None
+    node = bound.set
+    while isinstance(node, ir.LocalRef | ir.Call) and (meaning := emitter.meaning(node, context)) is not None:
+        node, context = meaning[0], meaning[1].primed_if(context.primed)
+    if not isinstance(node, ir.Times) or len(node.factors) != len(bound.locals) or not is_pure(emitter, node, context):
+        return None
+    return None if any(emitter.is_lazy_set(factor, context) for factor in node.factors) else (node.factors, context)
+
+
+def _in_order(emitter: Emitter, domain: LoopDomain) -> LoopDomain:
+    """Sort a factor as a product does. A parameter may hold a lazy set, whose own order can differ."""
+    if not isinstance(domain, Elements):
+        return domain
+    return Elements(emitter.keep(Cpp(call("value_of", call("ordered_set", domain.source))), "s").expr)
+
+
+def element_loop(
+    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, after: Statement | None = None
+) -> AbstractContextManager[Context]:
+    """Open the loops over one `x \\in S`, which may skip elements for which `condition` is FALSE."""
     prefilter = field_prefilter(emitter, bound, condition, context, None)
-    emitter.prepare_loop([condition], context)
-    domain = loop_domain(emitter, bound.set, context, prefilter)
-    env: dict[object, Binding] = dict(context.env)
-    with emitter.each(domain, "e" if bound.is_tuple else bound.locals[0].name) as element:
-        if bound.is_tuple:
-            emitter.unpack(bound.locals, element, env)
-        else:
-            env[bound.locals[0]] = atom(element)
-        yield element, context.with_env(env)
+    return emitter.loops([bound], context, [condition], after, prefilter)
+
+
+def element_of(emitter: Emitter, bound: ir.Bound, context: Context) -> Cpp:
+    """Return the current element of a loop over `bound`, in the context of its body."""
+    if isinstance(whole := context.env.get(bound), Evaluated):
+        return whole.value
+    parts = tuple(ir.LocalRef(bound.span, local) for local in bound.locals)
+    return emitter.value(ir.Tuple(bound.span, parts) if bound.is_tuple else parts[0], context)
 
 
 def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
@@ -154,9 +197,9 @@ def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> C
 
 def _matches(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
     result = emitter.writer.let(emitter.name("l", "Collector", is_mutable=True))
-    with element_loop(emitter, node.bound, node.predicate, context) as (element, inner):
+    with element_loop(emitter, node.bound, node.predicate, context) as inner:
         guard_round(emitter, node, node.predicate, inner, CONTINUE)
-        emitter.writer.do(method(result, "add", element.boxed))
+        emitter.writer.do(method(result, "add", element_of(emitter, node.bound, inner).boxed))
     return Cpp(method(result, "filtered"), "set")
 
 

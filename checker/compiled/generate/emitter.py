@@ -117,7 +117,12 @@ class Emitter(BaseEmitter[Cpp]):
 
         `needed` lists the expressions that the body evaluates. The statement `after` is written after each inner loop.
         `prefilter` removes elements before the loop starts, and is allowed only if there is a single clause.
+        `domains.element_of` gives the element of a clause. `loop_nest` explains which iterations are skipped.
         """
+
+    @abstractmethod
+    def write_record(self, statement: Statement) -> None:
+        """Write the update of a coverage counter."""
 
     @abstractmethod
     def each(self, domain: LoopDomain, hint: str) -> AbstractContextManager[Cpp]:
@@ -209,8 +214,9 @@ class Emitter(BaseEmitter[Cpp]):
             writer.set(result, otherwise.expr)
         return Cpp(result, kind, True)
 
-    def guard_conjunct(self, node: ir.Expr, context: Context, fail: Statement, action: str | None) -> None:
-        test, coverage = self.test(node, context), self.unit.coverage
+    def require(self, test: Expr, node: ir.Expr, fail: Statement, action: str | None) -> None:
+        """Write code that runs `fail` unless `test`, the translation of the conjunct `node`, holds."""
+        coverage = self.unit.coverage
         point = None if coverage is None else coverage.conjunct(node, action)
         if test == TRUE:
             if point is not None and point.is_counted:
@@ -227,7 +233,7 @@ class Emitter(BaseEmitter[Cpp]):
         """Write code that updates the TRUE or FALSE coverage counter of `point`. Do nothing if `point` is None."""
         if point is not None:
             counter = 2 * self.unit.place_of(point) + (not holds)
-            self.writer.do(prim("{}[{}] += 1" if point.is_counted else "{}[{}] = 1", HITS, counter))
+            self.write_record(Do(prim("{}[{}] += 1" if point.is_counted else "{}[{}] = 1", HITS, counter)))
 
     def branch(self, node: ir.Expr, context: Context) -> Expr:
         """Return the C++ test for a condition inside an expression. With full coverage, also count its outcomes."""

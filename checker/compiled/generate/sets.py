@@ -10,15 +10,17 @@ from ...codegen.tree import Do, Expr, Name, Set, When, call, prim
 from ..optimise.expression_layouts import layout_of
 from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import BitSet, Layout
+from ..optimise.quantifiers import merged, negation
 from .bit_sets import new_bit_set
 from .bits import bit
 from .cpp import FALSE, NULLPTR, TRUE, UNSET, Cpp, atom, method, type_of
-from .domains import element_loop, explicit_filter
+from .domains import element_loop, element_of, explicit_filter
 from .emitter import Emitter, emits_test, emits_value
+from .loop_nest import is_pure
 from .memo import memoised_search
 from .packed import encoded
 from .printer import BREAK, CONTINUE, Group
-from .rounds import guard_round, value_of_round
+from .rounds import frees_rounds, guard_round, value_of_round
 
 NOT_CHOSEN = prim("~{}", call("u64", 0))
 """Marks that a CHOOSE over packed values has not found an element yet. No packed value equals this marker."""
@@ -27,6 +29,10 @@ NOT_CHOSEN = prim("~{}", call("u64", 0))
 @emits_test(ir.Quantifier)
 def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
     r"""Emit `\A` or `\E` as loops that stop at the first element that decides the result."""
+    rewritten = merged(emitter.analysis, node) if emitter.optimisations.early_guards else None
+    if rewritten is not None and is_pure(emitter, node, context):
+        emitter.program.verify(rewritten, context.env)
+        return emitter.test(rewritten, context)
     writer, body = emitter.writer, node.body
     # An element for which `condition` is FALSE cannot change the result, so the loop may skip it.
     condition = _antecedent(body) if node.is_forall else body
@@ -38,12 +44,42 @@ def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
     leave = When(prim("!{}", result) if node.is_forall else result, BREAK)
     with emitter.loops(node.bounds, context, [node.body], after=leave, prefilter=prefilter) as inner:
         if node.is_forall:
-            guard_round(emitter, node, body, inner, Group(Set(result, FALSE), BREAK))
+            fail = Group(Set(result, FALSE), BREAK)
+            if emitter.optimisations.early_guards and not frees_rounds(emitter, node, body, inner):
+                emitter.guard(*_consequent(emitter, body, inner), fail)
+            else:
+                guard_round(emitter, node, body, inner, fail)
         else:
             guard_round(emitter, node, body, inner, CONTINUE)
             writer.set(result, TRUE)
             writer.add(BREAK)
     return result
+
+
+def _consequent(emitter: Emitter, node: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
+    r"""Write the guards of the body of an `\A`, such as p in `p => q` or `~p \/ q`, and return the rest, q."""
+    if emitter.constant(node) is not None:
+        return node, context
+    match node:
+        case ir.Builtin(args=(antecedent, consequent)) if node.operator.name == "=>":
+            assert isinstance(antecedent, ir.Expr) and isinstance(consequent, ir.Expr)
+            emitter.guard(antecedent, context, CONTINUE)
+            if emitter.unit.coverage is not None:
+                emitter.record(emitter.unit.coverage.antecedent(antecedent), holds=True)
+            return _consequent(emitter, consequent, context)
+        case ir.Builtin() if node.operator.name == r"\lnot":
+            emitter.guard(negation(node), context, CONTINUE)
+            return ir.Literal(node.span, False), context
+        case ir.Junction(is_and=False, items=(*others, last)):
+            for other in others:
+                emitter.guard(negation(other), context, CONTINUE)
+            return _consequent(emitter, last, context)
+        case ir.Let():
+            return _consequent(emitter, node.body, emitter.bind_let(node, context))
+        case ir.Call() if (inlined := emitter.inlined(node, context)) is not None:
+            return _consequent(emitter, *inlined)
+        case _:
+            return node, context
 
 
 def _antecedent(node: ir.Expr) -> ir.Expr | None:
@@ -64,11 +100,12 @@ def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Cpp:
 def _first_match(emitter: Emitter, node: ir.Choose, layout: Layout | None, context: Context) -> Cpp:
     writer = emitter.writer
     result = writer.let(emitter.name("c", type_of(layout), is_mutable=True), UNSET if layout is None else NOT_CHOSEN)
-    with element_loop(emitter, node.bound, node.body, context) as (element, inner):
+    has_failed = call("is_unset", result) if layout is None else prim("{} == {}", result, NOT_CHOSEN)
+    with element_loop(emitter, node.bound, node.body, context, When(prim("!({})", has_failed), BREAK)) as inner:
         guard_round(emitter, node, node.body, inner, CONTINUE)
+        element = element_of(emitter, node.bound, inner)
         writer.set(result, element.boxed if layout is None else encoded(layout, element))
         writer.add(BREAK)
-    has_failed = call("is_unset", result) if layout is None else prim("{} == {}", result, NOT_CHOSEN)
     writer.when(has_failed, Do(call("choose_failed")))
     return Cpp(result, layout, True)
 
@@ -86,8 +123,9 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
 def _bit_set_filter(emitter: Emitter, node: ir.SetFilter, layout: BitSet, context: Context) -> Cpp:
     """Emit `{x \\in S : p}` as a bit set. S must be a bit set too."""
     result = new_bit_set(emitter, layout.element)
-    with element_loop(emitter, node.bound, node.predicate, context) as (item, inner):
+    with element_loop(emitter, node.bound, node.predicate, context) as inner:
         emitter.guard(node.predicate, inner, CONTINUE)
+        item = element_of(emitter, node.bound, inner)
         emitter.writer.do(prim("{} |= {}", result, bit(layout.element, encoded(layout.element, item))))
     return Cpp(result, layout, True)
 

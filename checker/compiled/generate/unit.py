@@ -273,8 +273,14 @@ class Unit(UnitBase):
             emitter.writer.return_(emitter.value(view, Context({})).boxed)
         self.add_function(emitter.writer)
         variables = variables_of(self.program, view)
-        if self.group and variables is not None and self.mode.allows(Feature.SKIPPING) and not must_permute:
-            self._viewed = self.table("u8", (int(index in variables) for index in range(self.program.variable_count)))
+        if variables is None or not self.mode.allows(Feature.SKIPPING):
+            return
+        # Without SYMMETRY, the search drops a repeated view before it tests the state constraints. But a state outside
+        # them is not stored, and TLC checks each one.
+        self.hashes_view_words = self.optimisations.incremental_view and not (self.group or problem.constraints)
+        if self.hashes_view_words or (self.group and not must_permute):
+            viewed, count = set(self.words(variables)), self.start_of(self.program.variable_count)
+            self._viewed = self.table("u8", (int(word in viewed) for word in range(count)))
 
     def _assembled(self) -> Translation:
         module = self.program.problem.module

@@ -6,3 +6,4 @@
 #include "values/choices.hpp"
 #include "values/community.hpp"
 #include "values/library.hpp"
+#include "values/survivors.hpp"

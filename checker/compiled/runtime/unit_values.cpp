@@ -8,6 +8,7 @@
 #include "values/subsets.cpp"
 #include "values/choices.cpp"
 #include "values/outgrown.cpp"
+#include "values/survivors.cpp"
 #include "values/interning.cpp"
 #include "values/layouts.cpp"
 #include "values/memo.cpp"

@@ -120,9 +120,10 @@ class Checkpoints:
             self._header = open_header(checkpointing.resume / FILE, COMPILED, problem, self.required)
 
     @property
-    def allows_canonical_states(self) -> bool:
-        """False if the fingerprints of the resumed checkpoint combine the hashes of all permutations of a state."""
-        return self._header is None or self._header.get("canonical", False)
+    def unused_optimisations(self) -> list[str]:
+        """The optimisations that change fingerprints, and without which the resumed checkpoint was written."""
+        switches = {"canonical": "canonical_states", "view_words": "incremental_view"}
+        return [] if self._header is None else [name for key, name in switches.items() if not self._header.get(key)]
 
     def adopt_layouts(self, layouts: Layouts) -> None:
         """Make `layouts` encode each variable in the same bits as the search that wrote the checkpoint did."""
@@ -150,6 +151,7 @@ class Checkpoints:
             layouts=packs,
             ordered=not unit.mode.allows(Feature.ANY_ORDER),
             canonical=unit.has_canonical_states,
+            view_words=unit.hashes_view_words,
             variables=unit.packing,
             labels=labels,
             points=None if self.lacks_hits else points,

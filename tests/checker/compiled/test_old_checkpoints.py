@@ -79,6 +79,17 @@ def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 937, 104)
 
 
+@pytest.mark.slow
+def test_a_search_resumes_with_the_hashed_values_of_a_view(tmp_path: Path) -> None:
+    (tmp_path / FILE).write_bytes((FILES / "format-4-view.checkpoint").read_bytes())
+    problem = load_problem(find_target(str(FILES / "Votes.tla"), FILES / "VotesUnsymmetric.cfg"))
+    options = Options(checkpointing=Checkpointing(tmp_path, resume=tmp_path))
+    for limits in (Limits(max_states=70), Limits()):
+        result = CompiledEngine(2).check(problem, limits, None, options)
+        assert not any("starts again" in warning for warning in result.warnings)
+    assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 1 + 9 * 512, 512)
+
+
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("file", "model", "text"),

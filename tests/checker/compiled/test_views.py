@@ -1,4 +1,4 @@
-"""Under SYMMETRY, a VIEW that is a tuple of variables is hashed without permuting the state, with TLC's results."""
+"""A VIEW that is a tuple of variables is hashed without building it or permuting the state, with TLC's results."""
 
 from __future__ import annotations
 
@@ -64,3 +64,33 @@ Next == \E n \in Node : x' = {value} /\ steps' = steps + 1
 Symmetry == Permutations(Node)
 View == x"""
     assert agreed(posed(tmp_path, body, CONFIG)).verdict is verdict
+
+
+HIDING = r"""
+VARIABLES log, size, turns
+vars == <<log, size, turns>>
+Init == log = <<>> /\ size = 0 /\ turns = <<>>
+Add == \E v \in 1..2 : size < 3 /\ log' = Append(log, v) /\ size' = size + 1 /\ turns' = Append(turns, {v})
+Clear == size = 3 /\ log' = <<>> /\ size' = 0 /\ turns' = <<>>
+Idle == turns' = <<{size}>> /\ UNCHANGED <<log, size>>
+Next == Add \/ Clear \/ Idle
+Spec == Init /\ [][Next]_vars /\ WF_vars(Add) /\ WF_vars(Clear)
+View == <<size, <<size>>>>
+Returns == []<>(size = 0 /\ turns # <<{7}>>)
+Small == size < 3
+NotTwos == size = 3 => log[3] = 1
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("config", "verdict"),
+    [
+        ("INVARIANT NotTwos", Verdict.PASS),
+        ("SPECIFICATION Spec\nPROPERTY Returns", Verdict.PASS),
+        # Two states outside the constraint have one view, and only the second violates the invariant.
+        ("CONSTRAINT Small\nINVARIANT NotTwos", Verdict.INVARIANT),
+    ],
+)
+def test_a_view_that_only_hides_variables(tmp_path, config, verdict):
+    assert agreed(posed(tmp_path, HIDING, f"VIEW View\n{config}")).verdict is verdict

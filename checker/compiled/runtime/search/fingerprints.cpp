@@ -4,11 +4,12 @@
 // the terms of the words that the step assigns. Which functions do the work depends on the model:
 //
 //   neither SYMMETRY nor VIEW  `begin_fingerprint` and `finish_fingerprints`, for a batch of successors.
+//   VIEW of variables only     The same, without the words that it hides (`sums_viewed_words`). No SYMMETRY.
 //   SYMMETRY, small group      The state is not permuted. Each interned value caches its hash under every permutation,
 //                              and the fingerprint combines the state's hashes under all of them (`Sums`). An irregular
 //                              group is treated alike.
 //   SYMMETRY, large group      canonical.cpp finds one canonical permutation, and hashes the state under it.
-//   VIEW                       The VIEW is evaluated and hashed (`key_of_view`). With SYMMETRY too, TLC applies it to
+//   any other VIEW             The VIEW is evaluated and hashed (`key_of_view`). With SYMMETRY too, TLC applies it to
 //                              the least permutation of the state. The VIEW need not be symmetric, so the counts agree
 //                              only if we pick the same one (`least_image`).
 //
@@ -375,7 +376,8 @@ static u64 fingerprint_of(const u64* of_state) {
     return finished(sum);
 }
 
-INLINED static u64 term_of(u32 variable, V v) { return variable_term(variable, hash_of(v)); }
+INLINED static bool is_hidden(u32 word) { return SPECIFICATION.viewed != nullptr && !SPECIFICATION.viewed[word]; }
+INLINED static u64 term_of(u32 word, V v) { return is_hidden(word) ? 0 : variable_term(word, hash_of(v)); }
 
 // Compute the hash sum of a state in a model without SYMMETRY.
 static void add_up_alone(const V* state) {
@@ -399,13 +401,14 @@ void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count) 
     const u64* terms = sums.terms;
     if (UNLIKELY(change_count >= MAX_CHANGES)) add_changes();
     Change* added = changes + change_count;
-    change_count += count;
     for (u32 i = 0; i < count; i++) {
+        if (is_hidden(words[i])) continue;
         V value = values[i];
         total -= terms[words[i]];
         u64 seed = is_pointer(value) ? sum_of(object_of(value)) + salt_of(object_of(value)->kind) : u64(value);
-        added[i] = Change{seed, words[i], u32(index)};
+        *added++ = Change{seed, words[i], u32(index)};
     }
+    change_count = u32(added - changes);
     successors.fingerprints[index] = total;
 }
 
@@ -602,7 +605,12 @@ static u64 fingerprint_of_orbit(const V* state) {
     return finished(hash_of(SPECIFICATION.view(part)) + SECOND_FACTOR);
 }
 
+bool sums_viewed_words() {
+    return SPECIFICATION.viewed != nullptr && SPECIFICATION.permutation_count == 1 && identity == Identity::WORD;
+}
+
 StateKey key_of_view(const V* state) {
+    if (sums_viewed_words()) return StateKey{fingerprint(state), nullptr};
     bool has_orbits =
         SPECIFICATION.viewed != nullptr && SPECIFICATION.permutation_count > 1 && identity == Identity::WORD;
     if (has_orbits && hashes_orbits) return StateKey{fingerprint_of_orbit(state), nullptr};

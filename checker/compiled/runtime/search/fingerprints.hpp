@@ -13,7 +13,10 @@ struct StateKey {
 };
 
 StateKey key_of_view(const V* state);
-u64 fingerprint(const V* state);  // Return a state's fingerprint. The model must have no VIEW.
+// Return a state's fingerprint. The model must have no VIEW, unless `sums_viewed_words`.
+u64 fingerprint(const V* state);
+// Return true if the VIEW only hides variables, so that fingerprints are computed as without one, from the other words.
+bool sums_viewed_words();
 
 // Selects how a VIEW that is a tuple of variables is hashed under SYMMETRY. If true, all permutations of the tuple get
 // the same hash. If false, the tuple is hashed like any other VIEW, as it was in older checkpoints. The two methods

@@ -16,7 +16,7 @@ constexpr u32 NO_STATE = ~u32(0);  // a state number that refers to no state
 struct Successors {
     V* states;
     u32* labels;
-    // Each state's fingerprint; filled in only if the model has no VIEW or SYMMETRY (`hashes_steps`).
+    // Each state's fingerprint; filled in only if `hashes_steps`.
     u64* fingerprints;
     u64 size;
     u64 capacity;

@@ -592,14 +592,16 @@ void check_pending() {
 // --- rounds ----------------------------------------------------------------------------------------------------------
 
 void start_successor_checks() {
-    hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1 && !is_ordered();
+    bool is_sum = (SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1) || sums_viewed_words();
+    hashes_steps = is_sum && !is_ordered();
     // Duplicates must be tested against the constraints too if the result depends on the step, or if a skipped test
     // would show: in coverage, in printed lines, or because the search continues after a violation.
     bool tests_each_step = has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;
-    // An action property reads every successor, and generated code expects the values of a state to be interned.
-    interns_new_states_only = only_new_states_count && !has_any(STEPS);
+    // An action property reads every successor, and generated code expects the values of a state to be interned. The
+    // graph of a VIEW stores every successor.
+    interns_new_states_only = only_new_states_count && !has_any(STEPS) && !keeps_images;
     may_test_constraints_first =
         !tests_each_step && !has_any(STEPS) && !keeps_images && (only_new_states_count || !hashes_steps);
 }

@@ -32,8 +32,8 @@ extern bool interns_new_states_only;  // true if no predicate reads a duplicate 
 
 // True while this worker interns only the states that satisfy the constraints.
 extern __thread bool tests_constraints_first;
-// True if the model has neither VIEW nor SYMMETRY. A successor's fingerprint is then computed incrementally, from the
-// words that the step assigns.
+// True if a successor's fingerprint is computed incrementally, from the words that the step assigns. SYMMETRY and most
+// VIEWs prevent that.
 extern bool hashes_steps;
 extern u64 stop_position;  // the states after this position in the level need not be expanded
 

@@ -46,8 +46,8 @@ struct Specification {
     u32 predicate_counts[PREDICATE_KINDS];
     V (*view)(const V* state);  // null if the model has no VIEW
 
-    // If the VIEW is a tuple of variables, a flag for each variable that says whether it is in the VIEW. Otherwise
-    // null.
+    // If the VIEW is a tuple of variables, a flag for each word of a state that says whether it is in the VIEW. Null
+    // if fingerprints must hash the VIEW's value.
     const u8* viewed;
     // The symmetry group, with one row per permutation and the identity first. A row maps the index of each model value
     // to the index of its image. With canonical states and no VIEW, the rows only generate the group.
