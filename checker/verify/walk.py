@@ -16,8 +16,11 @@ from .rules import Network, Rules
 from .run import Finding, Run, Step
 from .specification import Specification
 
-SUFFIX_ROUNDS = 300
+SUFFIX_ROUNDS = 450
 """In each round of a suffix, one kind of timer expires and then the messages arrive."""
+_JOINT_ROUNDS = 300
+"""Only in these first rounds may all nodes time out together. A protocol that relies on random timeouts may need many
+lone ones in a row to break a tie, and would otherwise seem stuck."""
 _CUT = "cut"
 
 
@@ -210,7 +213,8 @@ class Walk(Run):
                 return
             if timers := sorted({timer for name in names for timer in self.hosts[name].timers}):
                 # An election may need one node to time out alone, and a view change needs many at once.
-                timer, some = draw.choice(timers), draw.sample(names, draw.choice((1, len(names))))
+                timer, counts = draw.choice(timers), (1, len(names)) if turn < _JOINT_ROUNDS else (1,)
+                some = draw.sample(names, draw.choice(counts))
                 for name in (name for name in some if timer in self.hosts[name].timers):
                     give(Move(TIMER, name, timer))
         self.network = rules.posted(queue, ())

@@ -97,6 +97,36 @@ def test_a_system_that_never_retries_seems_stuck(retries, tmp_path, monkeypatch)
     assert retries or replayed(system, found, tmp_path)
 
 
+class Caller:
+    """Counts the calls that it gets in a row while it is not calling itself."""
+
+    def on_start(self, ctx):
+        self.is_calling, self.calls = False, 0
+        ctx.set_timer("call")
+
+    def on_timer(self, ctx, name):
+        self.is_calling = True
+        ctx.broadcast("call")
+        ctx.set_timer("call")
+
+    def on_message(self, ctx, sender, message):
+        if message == "call":
+            self.calls = 0 if self.is_calling else self.calls + 1
+            ctx.send(sender, "answer")
+        else:
+            self.is_calling = False
+
+
+def breaks_the_tie(nodes):
+    return nodes["a"].calls + nodes["b"].calls >= 30
+
+
+def test_a_system_that_needs_many_lone_timeouts_is_not_stuck(monkeypatch):
+    monkeypatch.setattr(hunt, "MAX_LEVELS", 1)
+    system = comitia.System(nodes={"a": Caller, "b": Caller}, progress=breaks_the_tie)
+    assert "made progress" in comitia.verify(system, search="hunt", max_states=100, max_depth=3).report
+
+
 def test_a_hunt_refuses_shared_state_and_tasks(monkeypatch):
     for handler, message in (
         (lambda *_: SHARED.append(1), "is shared"),
