@@ -153,7 +153,7 @@ def excerpt(place: Place) -> str:
     if found is None or found.kind not in ("definition", "instance", "theorem", "assumption"):
         return text[start:].partition("\n")[0].partition("\\*")[0].strip()
     lines = dedent(" " * (tokens[first].start - start) + text[tokens[first].start : end]).split("\n")
-    return "\n".join(lines[:MAX_HOVER_LINES] + ["…"] * (len(lines) > MAX_HOVER_LINES))
+    return "\n".join(lines if len(lines) <= MAX_HOVER_LINES else [*lines[:MAX_HOVER_LINES], "…"])
 
 
 def comment(place: Place) -> str:

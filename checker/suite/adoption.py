@@ -132,7 +132,8 @@ def _names(pairings: Sequence[Pairing]) -> list[str]:
         folders = [part.removesuffix(TOOLBOX_FOLDER) for part in config.parent.parts]
         if config.parent.suffix == TOOLBOX_FOLDER:  # the model's name starts with that of its folder
             folders.pop()
-        parts = [*folders[max(0, len(folders) - depth) :], *[pairing.module.stem] * (uses[config] > 1), config.stem]
+        stems = [pairing.module.stem, config.stem] if uses[config] > 1 else [config.stem]
+        parts = [*folders[max(0, len(folders) - depth) :], *stems]
         return re.sub(r"(?:[^\w]|___)+", "-", "-".join(parts)).strip("-") or "model"
 
     names = [name(one, 0) for one in pairings]
