@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import sys
 from contextlib import redirect_stdout
 from importlib.util import find_spec
@@ -27,6 +28,8 @@ def lsp(library: tuple[Path, ...]) -> None:
 
     if sys.stdin.isatty():
         click.echo("waiting for an editor, which normally starts this command itself; Ctrl-D ends it", err=True)
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.SIG_DFL)  # there is nothing to save, and a thread that waits for input never ends
     protocol = os.fdopen(os.dup(sys.stdout.fileno()), "wb")  # pygls closes it
     with redirect_stdout(sys.stderr):
         Server([folder.absolute() for folder in library]).start_io(sys.stdin.buffer, protocol)

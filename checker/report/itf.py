@@ -7,6 +7,7 @@ embedded in the JSON result, which must stay stable: integers are numbers, and f
 from __future__ import annotations
 
 import json
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from ...model import values
@@ -14,6 +15,13 @@ from ..results.check_result import Counterexample, Step
 from .itf_types import NOTHING, ItfType, encode, join, text_of, type_of
 
 DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
+Named = Mapping[str, object]
+Labels = Callable[[Named], object]
+"""Converts the arguments or the watched values of a step for its `#meta`."""
+
+
+def _as_object(named: Named) -> object:
+    return {name: values.to_itf(value) for name, value in named.items()}
 
 
 def to_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
@@ -21,10 +29,10 @@ def to_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
     location.
     """
     states = [{name: values.to_itf(value) for name, value in step.state.items()} for step in counterexample.steps]
-    return _trace(counterexample, _meta(source), states)
+    return _trace(counterexample, _meta(source), states, _as_object)
 
 
-def typed_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
+def typed_itf(counterexample: Counterexample, source: str, labels: Labels = _as_object) -> dict[str, object]:
     """Convert a counterexample to strict ITF: integers as `#bigint`, functions as `#map`, types in `#meta.varTypes`.
 
     A variable whose values have no common Apalache type is omitted from `varTypes`.
@@ -36,34 +44,37 @@ def typed_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
     texts = {name: text_of(t) for name, t in found.items()}
     types = {name: text for name, text in texts.items() if text is not None}
     states = [{name: encode(value, found[name]) for name, value in s.state.items()} for s in counterexample.steps]
-    return _trace(counterexample, {**_meta(source), "varTypes": types}, states)
+    return _trace(counterexample, {**_meta(source), "varTypes": types}, states, labels)
 
 
 def strict_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
     """Convert like `typed_itf`, for readers that allow only strings in `#meta`, such as the Rust crate `itf`.
 
-    The objects `arguments`, `watched` and `loopWatched` become strings that hold their JSON.
+    The objects `arguments`, `watched` and `loopWatched` become strings that hold their JSON. Their values are encoded
+    like those of variables, so that a reader can use the same types for both.
     """
-    trace: dict[str, Any] = typed_itf(counterexample, source)
-    for holder in (trace, *trace["states"]):
-        for key in holder["#meta"].keys() & {"arguments", "watched", "loopWatched"}:
-            holder["#meta"][key] = json.dumps(holder["#meta"][key], ensure_ascii=False)
-    return trace
+
+    def as_text(named: Named) -> str:
+        return json.dumps({name: encode(value, type_of(value)) for name, value in named.items()}, ensure_ascii=False)
+
+    return typed_itf(counterexample, source, as_text)
 
 
-def _trace(counterexample: Counterexample, meta: dict[str, object], states: list[dict[str, Any]]) -> dict[str, object]:
+def _trace(
+    counterexample: Counterexample, meta: dict[str, object], states: list[dict[str, Any]], labels: Labels
+) -> dict[str, object]:
     trace: dict[str, object] = {
         "#meta": meta,
         "vars": list(states[0]) if states else [],
         "states": [
-            {"#meta": _state_meta(index, step), **state}
+            {"#meta": _state_meta(index, step, labels), **state}
             for index, (step, state) in enumerate(zip(counterexample.steps, states, strict=True))
         ],
     }
     if counterexample.loop is not None:
         trace["loop"] = counterexample.loop
     if watched := counterexample.closing_watched:
-        trace["#meta"] = {**meta, "loopWatched": {name: values.to_itf(value) for name, value in watched.items()}}
+        trace["#meta"] = {**meta, "loopWatched": labels(watched)}
     return trace
 
 
@@ -71,14 +82,14 @@ def _meta(source: str) -> dict[str, object]:
     return {"format": "ITF", "format-description": DESCRIPTION, "source": source}
 
 
-def _state_meta(index: int, step: Step) -> dict[str, object]:
+def _state_meta(index: int, step: Step, labels: Labels) -> dict[str, object]:
     meta: dict[str, object] = {"index": index}
     if step.action is not None:
         meta["action"] = step.action
     if step.arguments:
-        meta["arguments"] = {name: values.to_itf(value) for name, value in step.arguments.items()}
+        meta["arguments"] = labels(step.arguments)
     if step.watched:
-        meta["watched"] = {name: values.to_itf(value) for name, value in step.watched.items()}
+        meta["watched"] = labels(step.watched)
     if step.span is not None:
         meta["location"] = str(step.span)
     return meta

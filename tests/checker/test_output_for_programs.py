@@ -147,6 +147,9 @@ def test_strict_itf_has_only_strings_as_metadata():
             assert key in ("index", "varTypes") or isinstance(value, str)
             assert one["#meta"][key] == value or one["#meta"][key] == json.loads(value)
     assert run("replay Shop.tla b.itf.json").exit_code == 0
+    run("check Shop.tla --invariant Stocked --strict-itf b.itf.json --watch stock[ann]")
+    watched = json.loads(Path("b.itf.json").read_text())["states"][0]["#meta"]["watched"]
+    assert json.loads(watched) == {"stock[ann]": {"#bigint": "2"}}
 
 
 def test_an_annotation_begins_with_the_reason():

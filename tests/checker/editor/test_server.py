@@ -1,5 +1,6 @@
 """The language server, as an editor sees it. One process serves most tests, each in a folder of its own."""
 
+import signal
 from pathlib import Path
 
 import pytest
@@ -128,8 +129,9 @@ def test_an_editor_may_count_bytes(tmp_path):
     editor, path = Editor(capabilities={"general": {"positionEncodings": ["utf-8"]}}), tmp_path / "M.tla"
     editor.type(path, '---- MODULE M ----\nA == "é" = B\n====')
     assert editor.diagnostics(path)[0]["range"]["start"] == {"line": 1, "character": 12}
-    editor.process.communicate()  # an editor that crashes only closes the streams
-    assert editor.process.returncode == 0
+    with editor.process:  # an editor may also end its server by a signal
+        editor.process.terminate()
+        assert editor.process.wait() == -signal.SIGTERM
 
 
 def test_an_unsaved_change_of_an_extended_module_counts(editor, tmp_path):
