@@ -32,6 +32,13 @@
 // That is also why an error here is only a `Fault` without a location: the replay finds the place and the message. For
 // temporal properties, the search also records the graph (search/graph.hpp), and then answers queries (liveness/).
 //
+// Memory
+// ======
+//
+// Only what every successor needs must be in memory: the seen set and the interned values. The queue is packed and
+// spills to files (search/frontier.hpp). The links and the graph are arrays that can move to mapped files
+// (search/large_array.hpp). search/budget.hpp watches the total, and interrupts a search that must go on on disk.
+//
 // Threads
 // =======
 //

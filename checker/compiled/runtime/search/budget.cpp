@@ -84,7 +84,7 @@ static u64 level_end_bytes() {
 }
 
 // Evict pages of files if they take more than two thirds of the `free` bytes. The rest is slack: pages that the system
-// has cached come back much faster than any allocation, and nothing announces them.
+// has cached come back quickly, and nothing announces them.
 static void limit_file_pages(u64 of_files, u64 free) {
     const u64 room = std::max<u64>(free / 3 * 2, 4 << 20), step = room / 8;
     // Mappings are up to eight times as long as their files, so this bound allows one round.
@@ -106,13 +106,11 @@ static void check_budget(u64 more) {
 
 // Catch the growth that no allocation announces. The closer the limit is, the more often the memory is measured.
 static void* watch_budget(void*) {
-    constexpr u64 BYTES_PER_MICROSECOND = 8 << 10, CACHED_BYTES_PER_MICROSECOND = 64 << 10;
-    constexpr u64 SHORTEST = 1'000, LONGEST = 250'000;
+    constexpr u64 BYTES_PER_MICROSECOND = 8 << 10, SHORTEST = 2'000, LONGEST = 250'000;
     for (;;) {
         const Resident now = resident();
         u64 free = memory_limit - std::min(memory_limit, now.own + now.of_files);
-        u64 rate = mapped_file_bytes() > free / 2 ? CACHED_BYTES_PER_MICROSECOND : BYTES_PER_MICROSECOND;
-        usleep(useconds_t(std::clamp(free / rate, SHORTEST, LONGEST)));
+        usleep(useconds_t(std::clamp(free / BYTES_PER_MICROSECOND, SHORTEST, LONGEST)));
         check_budget(0);
     }
 }
