@@ -4,6 +4,11 @@
 as much to expand. `Shifts` has two successors for each state, and half of its states in one level. Files that fit in
 the operating system's cache do not measure the disk.
 
+`Dials` is a liveness check, with `--property Holds` or `--property Fails`. `Dials 8 --property Fails --memory 4G` has
+50 million states in one strongly connected component, and `--constant Wraps=FALSE` leaves almost no cycles. Its memory
+is the sum of the two processes' high-water marks, which include the pages of mapped files. It must not exceed
+`--memory`.
+
 The estimate in docs/architecture.md scales the 72,000 states in a round of `Counters 7 --memory 128M` to 256 GB, and
 adds a round for each level. Its unit costs are those of 64-bit keys, although it needs the slower 128-bit ones.
 """
@@ -13,20 +18,26 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import re
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import lru_cache
+from math import inf
 from pathlib import Path
 from typing import Any
+
+from comitia.checker.commands.check_options import Size
 
 FOLDER = Path(__file__).parents[2] / "testdata" / "scale"
 MODELS = {"Counters": 10, "Messages": 5, "Shifts": 2}
 """Each model has this number, to the power of N, of states."""
 PAXOS = "Paxos"
 """The bundled specification with more ballots. Its search is stopped after N states."""
+DIALS = "Dials"
 SAMPLE_SECONDS = 0.05
 ISOLATED = ["unshare", "--map-root-user", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
 """Runs a command in a network namespace that has only a loopback interface, since MPICH listens on all interfaces."""
@@ -44,15 +55,15 @@ def ancestors(process: int) -> tuple[int, ...]:
     return (parent, *ancestors(parent)) if parent else ()
 
 
-def searches(root: int) -> dict[int, int]:
+def searches(root: int, field: str = "VmRSS") -> dict[int, int]:
     """Map each Python process from `root` down that runs a compiled search to the resident memory of the two."""
     found = {}
     for child in map(int, filter(str.isdigit, os.listdir("/proc"))):
         with suppress(OSError):  # the process has ended
             if root in ancestors(child) and b"fingerprint=" in Path(f"/proc/{child}/cmdline").read_bytes():
                 parent = ancestors(child)[0]
-                pages = sum(int(Path(f"/proc/{one}/statm").read_text().split()[1]) for one in (parent, child))
-                found[parent] = pages * os.sysconf("SC_PAGE_SIZE")
+                texts = [Path(f"/proc/{one}/status").read_text() for one in (parent, child)]
+                found[parent] = sum(int(size) << 10 for size in re.findall(rf"{field}:\s*(\d+)", "".join(texts)))
     return found
 
 
@@ -66,17 +77,22 @@ def command(model: str, size: int, options: Sequence[str]) -> list[str]:
 def measure(model: str, size: int, options: Sequence[str], launcher: Sequence[str] = ()) -> dict[str, Any]:
     """Return the report of a check, with its CPU time and its peak memory as sampled from outside."""
     before, peak = sum(os.times()[2:4]), 0
-    with subprocess.Popen([*launcher, *command(model, size, options)], stdout=subprocess.PIPE) as process:
+    # A pipe would block a long report, since nothing reads it until the end.
+    with (
+        tempfile.TemporaryFile() as out,
+        subprocess.Popen([*launcher, *command(model, size, options)], stdout=out) as process,
+    ):
         while process.poll() is None:
-            peak = max([peak, *searches(process.pid).values()])
+            peak = max([peak, *searches(process.pid, "VmHWM" if model == DIALS else "VmRSS").values()])
             time.sleep(SAMPLE_SECONDS)
-        report = json.loads(process.communicate()[0])
+        out.seek(0)
+        report = json.load(out)
     return report | {"resident_bytes": peak, "cpu_seconds": round(sum(os.times()[2:4]) - before, 1)}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
-    parser.add_argument("model", choices=[*MODELS, PAXOS])
+    parser.add_argument("model", choices=[*MODELS, PAXOS, DIALS])
     parser.add_argument("size", type=int, metavar="N")
     parser.add_argument("--folder", type=Path, help="save the search there, and resume it if it was stopped")
     parser.add_argument("--ranks", type=int, help="distribute the search over so many processes on this machine")
@@ -100,6 +116,10 @@ def main() -> None:
             )
         }
     )
+    if given.model == DIALS:
+        limit = Size().convert(options[options.index("--memory") + 1], None, None) if "--memory" in options else inf
+        expected = ("property" if "Fails" in options else "pass", 10**given.size // 2)
+        sys.exit((found["verdict"], found.get("distinct")) != expected or found["resident_bytes"] > limit)
     if given.model == PAXOS:
         sys.exit(found["verdict"] != "incomplete")
     sys.exit(found["verdict"] != "pass" or found["distinct"] != MODELS[given.model] ** given.size)
