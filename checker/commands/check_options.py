@@ -131,7 +131,7 @@ check_options = combined(
         "--queue-megabytes",
         type=Amount(min=0),
         metavar="N",
-        help="Memory for the queue of the compiled engine; the rest goes to files.  [default: a quarter of --memory]",
+        help="Memory for the queue of the compiled engine; the rest goes to files.  [default: about 16]",
     ),
     click.option("--emit-cpp", metavar="FILE|-", help="Write the C++ of the compiled engine instead of checking."),
     click.option("--json", metavar="FILE|-", help="Write the result as JSON to FILE. With `-`, print only that."),

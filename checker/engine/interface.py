@@ -89,8 +89,8 @@ class Options(Struct, eq=True):
     record_graph: keep the steps between states.
     edge_arguments: with `record_graph`, also find the arguments of each step's action.
     fingerprint: how the compiled engine stores seen states; one of FINGERPRINTS.
-    queue_megabytes: the memory for the compiled engine's queue, beyond which it spills to files. None means a quarter
-    of `memory_bytes`.
+    queue_megabytes: the memory for the compiled engine's queue, beyond which it spills to files. None means about
+    16, or a quarter of `memory_bytes` if no file can be written.
     memory_bytes: the most memory for a compiled search. None means most of what the machine allows.
     spill: the folder for the states that do not fit in memory.
     all_warnings: give every vacuity warning, even if they fill more than a screen.

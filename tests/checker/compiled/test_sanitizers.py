@@ -15,7 +15,7 @@ from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.targets.catalog import CatalogModel, catalog
 
-from ...tools.campaigns.disk_search import on_disk
+from ...tools.campaigns.disk_search import in_files, on_disk
 from ..interpreted.models import write_model
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
@@ -87,6 +87,9 @@ def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     check(file, "--simulate --seed 1 --num 20000", 12)
     check(file, "--search hunt", 12)
     check(write_model(tmp_path, CONFIG + "PROPERTY Ends", MODULE))
+    with in_files():
+        check(file, "--checkpoint graph --max-depth 2", 3)
+        check(file, "--resume graph")
     check(file, "--simulate --seed 1", 3)
     check(write_model(tmp_path, CONFIG + "SYMMETRY Symmetry INVARIANT Defined", MODULE), code=76)
 
