@@ -289,7 +289,8 @@ def build(
 
     def make(target: Path, folder: Path) -> None:
         work = partial(_compile_program, own, translation, folder, target)
-        interruptible(work, own.jobs.stop, lambda: progress(own.jobs.count()) if progress else None)
+        with _announcing(own):
+            interruptible(work, own.jobs.stop, lambda: progress(own.jobs.count()) if progress else None)
 
     return find_or_make(specification_key(compiler, translation.digest), PROGRAM, make)
 
@@ -331,7 +332,7 @@ def _compile_parts(
     """Compile the parts, and link them with the object files `others`. Return the object file of each part."""
     objects = [folder / f"specification_{index}.o" for index in range(len(parts))]
     commands = list(map(_write_part, parts, objects))
-    with _announcing(compiler), _runtime_in_background(compiler) as runtime:
+    with _runtime_in_background(compiler) as runtime:
         headers = _found_headers(compiler) or (_headers(compiler) if _is_busy(folder.parent) else [])
         _compile_with_fallback(compiler, [*compiler.quick_build_flags, *headers], *commands)
         library = _standard_library(compiler)
