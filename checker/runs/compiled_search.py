@@ -113,16 +113,22 @@ class CompiledAttempt:
         return search.violations()
 
     def _behaviours_in_child(
-        self, spare_bytes: Callable[[process.SearchProcess], int], search: SearchRecord, child: process.SearchProcess
+        self,
+        spare_bytes: Callable[[process.SearchProcess], int],
+        search: SearchRecord,
+        child: process.SearchProcess,
+        states: int,
     ) -> GraphQueries:
         """Have the C++ process look for the behaviours that violate a temporal property.
 
         The state graph is fetched from that process only if it finds a possible violation.
         """
-        from ..compiled.driver.fairness import FairnessQuestions
+        from ..compiled.driver.fairness import WORTH_SHARING, FairnessQuestions
 
         program = self._run.program
-        fairness = FairnessQuestions(child, program, self._unit.questions, self._unit.labelled)
+        shares = self._workers > 1 and states >= WORTH_SHARING
+        together = [one.violations for one in self._run.obligations()] if shares else []
+        fairness = FairnessQuestions(child, program, self._unit.questions, self._unit.labelled, together)
 
         @cache
         def recorded() -> RecordedSearch:
@@ -187,7 +193,7 @@ class CompiledSearch(CompiledAttempt):
             if temporal.is_needed_at_end(violations):
                 assert child is not None, "a search with a state graph stays in memory"
                 if self._mode.allows(Feature.RECOMPUTING):
-                    queries = self._behaviours_in_child(spilling.spare_bytes, search, child)
+                    queries = self._behaviours_in_child(spilling.spare_bytes, search, child, answer.distinct)
                 else:
                     queries = self._behaviours_copied(search, child)
                 violations += temporal.check_at_end(queries)
@@ -224,7 +230,7 @@ class CompiledSearch(CompiledAttempt):
             walks.poll(search.stats)
 
         def check_early(count: int) -> int:
-            queries = self._behaviours_in_child(spilling.spare_bytes, search, child)
+            queries = self._behaviours_in_child(spilling.spare_bytes, search, child, count)
             return temporal.check_early(queries.behaviours_for, count)
 
         try:
@@ -368,7 +374,7 @@ class CompiledSimulation(CompiledAttempt):
         def check_batch(child: process.SearchProcess, count: int) -> int:
             """Check the temporal properties. Return the size of the next batch, or 0 to end the simulation."""
             nonlocal batch, has_violation
-            queries = self._behaviours_in_child(lambda _: 0, sampled, child)
+            queries = self._behaviours_in_child(lambda _: 0, sampled, child, count)
             with run.program.registers.muted():
                 has_violation = temporal.check_early(queries.behaviours_for, count) == 0
             batch = next_batch(batch)

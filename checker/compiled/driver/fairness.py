@@ -5,6 +5,9 @@ predicates are sent first, and the child evaluates each once, on all states or a
 tableau, the predicates that must hold at each tableau node, and its fairness conditions
 (`runtime/liveness/fairness.cpp`).
 
+The later branches of the same property are sent along, so that the child's workers can check several at once. Their
+answers and errors are held back until they are asked for. So the result is that of checking the branches in turn.
+
 A predicate is split into subformulas as in `interpreted.behaviours`. If the child cannot evaluate one of them, the
 branch is not sent.
 """
@@ -17,6 +20,7 @@ from enum import IntEnum
 from itertools import islice
 from typing import Any
 
+from ....model.diagnostics import SpecError
 from ....model.semantics import ir
 from ....model.structs import Struct, field
 from ...analysis.conjuncts import entered, is_next, variables_of
@@ -31,6 +35,8 @@ from .replay import error_for_fault
 NUMBER = "I"
 NO_PREDICATE = 0xFFFFFFFF
 """The predicate number that stands for the constant TRUE in a request to the C++ process."""
+WORTH_SHARING = 10_000
+"""In a graph of fewer states, branches are sent one at a time, which wastes nothing if an early one is violated."""
 Numbers = list[int]
 
 
@@ -84,6 +90,10 @@ class FairnessQuestions(Struct, frozen=False):
     program: Program
     questions: Mapping[Key, int]
     labelled: Mapping[Atom, Labelled]
+    together: Sequence[Sequence[Branch]] = ()
+    """The groups of branches that are to be checked at once."""
+    _answers: dict[int, Candidate | SpecError | None] = field(default_factory=dict)
+    """The answers that have not been asked for yet, by the `id` of their branch."""
     _known: dict[Formula | Atom | Labelled, int] = field(default_factory=dict)
     """The number of each predicate that has been encoded."""
     _new: list[Predicate] = field(default_factory=list)
@@ -94,21 +104,48 @@ class FairnessQuestions(Struct, frozen=False):
 
         The answer has no states if there is no such behaviour. Return None if the child cannot evaluate the branch.
         """
+        if id(branch) not in self._answers:
+            rests = (group[at:] for group in self.together for at, one in enumerate(group) if one is branch)
+            self._ask_about(next(rests, [branch]))
+        answer = self._answers.pop(id(branch))
+        if isinstance(answer, SpecError):
+            raise answer
+        return answer
+
+    def _ask_about(self, branches: Sequence[Branch]) -> None:
+        """Store the answers for some branches, up to the first that is violated or cannot be sent."""
+        sent: list[Branch] = []
+        numbers: Numbers = []
+        for branch in branches:
+            described = self._prepared(branch)
+            if not isinstance(described, list):
+                self._answers[id(branch)] = described
+                break
+            sent.append(branch)
+            numbers += described
+        if not sent:
+            return
+        reply = self.process.fetch("fair", len(sent), len(numbers), array(NUMBER, numbers).tobytes())
+        *states, violated = array(NUMBER, reply) or [len(sent)]
+        for number, branch in enumerate(sent[: violated + 1]):
+            self._answers[id(branch)] = Candidate(states if number == violated else [])
+
+    def _prepared(self, branch: Branch) -> Numbers | Candidate | SpecError | None:
+        """Have the child evaluate the predicates of a branch. Return the encoded branch, or else its answer."""
         known = len(self._known)
         try:
             described = self._branch(branch)
-        except _NotCompiled:
+        except (_NotCompiled, SpecError) as error:
             # Forget the predicates that were numbered for this branch, because the child will not get them.
             self._known, self._new = dict(islice(self._known.items(), known)), []
-            return None
+            return error if isinstance(error, SpecError) else None
         new, self._new = self._new, []
         for number, predicate in enumerate(new, len(self._known) - len(new)):
             answer = self._ask("predicate", number, [predicate.of_edges, *predicate.numbers])
             if isinstance(answer, dict):  # an evaluation failed, so the child has neither this one nor the later ones
                 self._known = {one: other for one, other in self._known.items() if other < number}
                 return Candidate(answer["failed"], (answer["fault"], answer["what"]))
-        states = self.process.fetch("fair", 0, len(described), array(NUMBER, described).tobytes())
-        return Candidate(array(NUMBER, states).tolist())
+        return described
 
     def bits(self, labelled: Labelled) -> bytes:
         """Ask the C++ process for the truth value of a fairness predicate on each edge or state of the graph.

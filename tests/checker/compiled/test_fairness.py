@@ -8,7 +8,7 @@ from random import Random
 from typing import Any
 
 import pytest
-from comitia.checker.compiled.driver import behaviours
+from comitia.checker.compiled.driver import behaviours, fairness
 from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.engine.interface import Options
 from comitia.checker.results.check_result import CheckResult, Verdict
@@ -114,6 +114,7 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
             assert (lasso_of(one.counterexample), one.counterexample.loop) == (lasso_of(theirs), theirs.loop)
     assert asked.count("fair") > 2 * PROPERTIES
 
+    monkeypatch.setattr(fairness, "WORTH_SHARING", 0)
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)
     asked.clear()
     ours = checked(posed, CompiledEngine(3)).violations
@@ -157,6 +158,54 @@ def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int,
     assert 5 < len(expected) < size - 5
     assert violated("Short", InterpretedEngine()) == violated("Short", CompiledEngine(2)) == expected
     assert violated("Short", CompiledEngine(1)) == violated("Short", CompiledEngine(5)) == expected
+
+
+# --- the instances of a property, checked at once ---------------------------------------------------------------------
+
+# The 3,072 states form one component. Process 3 has no fairness in `Unfair`, and `Partial` has no value for process 4.
+RING = (
+    (Path(__file__).parents[2] / "testdata" / "scale" / "Ring.tla")
+    .read_text()
+    .replace(
+        "====",
+        r"""Unfair == Init /\ [][Next]_vars /\ \A p \in P \ {3} : WF_vars(Use(p))
+Eager == \A p \in P : pc[p] = "wait" ~> pc[p] = (IF p \in {2, 5} THEN "never" ELSE "in")
+Partial == \A p \in P : pc[p] = "wait" ~> pc[IF p = 4 THEN N ELSE p] = "in"
+Early == \A p \in P : []<>(turn = p) /\ <>(p # 5 /\ turn = p)
+====""",
+    )
+)
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize(
+    ("statements", "verdict"),
+    [
+        ("Spec PROPERTIES Served Eager", Verdict.PROPERTY),
+        ("Spec PROPERTIES Served Partial", Verdict.ERROR),
+        ("Unfair PROPERTIES Partial Early", Verdict.PROPERTY),
+        ("Spec PROPERTIES Early Served", Verdict.PROPERTY),
+        ("Spec PROPERTY Served", Verdict.PASS),
+    ],
+)
+def test_instances_that_are_checked_at_once_give_the_result_of_one_worker(
+    statements: str, verdict: Verdict, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def outcome(engine: Engine) -> tuple:
+        asked.clear()
+        result = checked(posed, engine)
+        loops = [(one.violated, len(one.counterexample.steps), one.counterexample.loop) for one in result.violations]
+        return result.verdict, str(result.error), behaviour(result), loops
+
+    posed = problem(tmp_path, f"CONSTANT N = 8 SPECIFICATION {statements}", RING)
+    monkeypatch.setattr(fairness, "WORTH_SHARING", 0)
+    monkeypatch.setattr(behaviours, "MAX_STEPS", 0)  # the counterexample is then the child's own
+    expected, queries = outcome(CompiledEngine(1)), asked.count("fair")
+    assert expected[0] is verdict
+    for workers in (2, 7):
+        assert outcome(CompiledEngine(workers)) == expected
+        assert asked.count("fair") < queries
 
 
 # --- one system ------------------------------------------------------------------------------------------------------

@@ -14,12 +14,20 @@
 // Components are found by an iterative Tarjan's algorithm with one number per node (Pearce, A Space-Efficient Algorithm
 // for Finding Strongly Connected Components, 2016). Most properties hold, so `EmptinessTest` first tries to show that
 // on all workers. Only if it fails does one `FairSearch` explore the product in a fixed order.
+//
+// Neither can divide a large component. But a property often has many branches, one for each instance of a quantifier.
+// So those with a large component are left over, and then given to one worker each (`first_violated`).
 #include "fairness.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <memory>
 #include <unordered_map>
+#include <utility>
 
+#include "../search/budget.hpp"
 #include "../search/run.hpp"
+#include "../search/workers.hpp"
 #include "queries.hpp"
 
 // --- a branch --------------------------------------------------------------------------------------------------------
@@ -49,12 +57,13 @@ struct FairBranch {
     std::vector<Pair> pairs;
 };
 
-// Decodes a branch from the numbers that driver/fairness.py sends. Each method returns false if they are malformed.
+// Decodes branches from the numbers that driver/fairness.py sends. Each method returns false if they are malformed.
 class BranchReader {
 public:
     explicit BranchReader(const std::vector<u32>& numbers) : numbers(numbers) {}
 
     bool branch(FairBranch& read);
+    bool is_over() const { return at == numbers.size(); }
 
 private:
     const std::vector<u32>& numbers;
@@ -123,7 +132,7 @@ bool BranchReader::branch(FairBranch& read) {
         Pair& pair = read.pairs.back();
         if (!predicate(pair.request, false) || !predicate(pair.response, false)) return false;
     }
-    return at == numbers.size();
+    return true;
 }
 
 // --- memory ----------------------------------------------------------------------------------------------------------
@@ -185,19 +194,28 @@ struct FairProduct {
     NodeNumbers index;    // Tarjan's low-link of each visited node
     NodeNumbers part_of;  // the number of the subgraph or component that each node belongs to
     ByNode<Mark> marks;
+    const std::atomic<bool>& is_needless;  // another worker sets this to end the searches, which then throw `Needless`
 
-    explicit FairProduct(const FairBranch& branch)
+    FairProduct(const FairBranch& branch, const std::atomic<bool>& is_needless)
         : branch(branch),
           facts(edge_facts()),
           index(branch.nodes.size()),
           part_of(branch.nodes.size()),
-          marks(branch.nodes.size()) {}
+          marks(branch.nodes.size()),
+          is_needless(is_needless) {}
 };
+
+struct Needless {};
 
 class FairSearch {
 public:
     explicit FairSearch(FairProduct& of)
-        : branch(of.branch), facts(of.facts), index(of.index), part_of(of.part_of), marks(of.marks) {}
+        : branch(of.branch),
+          facts(of.facts),
+          index(of.index),
+          part_of(of.part_of),
+          marks(of.marks),
+          is_needless(of.is_needless) {}
 
     // Return true if a fair cycle is reachable from an initial node of the product graph.
     bool finds() { return finds_from(entries()); }
@@ -269,6 +287,7 @@ private:
     bool stays_on_cycles = false;
     NodeNumbers &index, &part_of;
     ByNode<Mark>& marks;
+    const std::atomic<bool>& is_needless;
     LargeArray<Frame> frames;
     LargeArray<u64> path;      // Tarjan's stack: finished nodes whose strongly connected component is incomplete
     std::vector<Part> parts;   // the subgraphs that wait to be searched again
@@ -351,6 +370,7 @@ private:
 
     void enter(u64 node) {
         if (++visited == ~u32(0)) throw Fault{FaultKind::MEMORY, TOO_LARGE};
+        if (UNLIKELY(is_needless.load(std::memory_order_relaxed))) throw Needless{};
         index[node] = visited;
         frames.push_back(Frame{state_of(node), tableau_node_of(node), 0, 0, 1});
     }
@@ -633,79 +653,162 @@ public:
 // themselves and mark all fair cycles in them. Then they search for a path from an initial node to a marked cycle.
 class EmptinessTest {
 public:
-    EmptinessTest(const FairBranch& branch, u32 workers)
-        : product(branch), workers(workers), candidates(u64(workers) * GROUPS) {}
+    enum Outcome { EMPTY, VIOLATED, TOO_MANY };
 
-    // Return true if there is certainly no fair behaviour; false is inconclusive. Give up early if very many product
-    // nodes lie on cycles. A search from the initial nodes is then cheaper, because it skips the unreachable nodes.
-    bool is_surely_empty() {
-        if (any_worker(&EmptinessTest::collects_too_many)) return false;
-        if (!any_worker(&EmptinessTest::marks_cycles)) return true;
-        return !any_worker(&EmptinessTest::reaches_cycle);
+    // With one worker, any worker may run the test.
+    EmptinessTest(const FairBranch& branch, const std::atomic<bool>& is_needless, u32 workers)
+        : product(branch, is_needless), workers(workers), candidates(u64(workers) * GROUPS) {}
+
+    // Give up early if more than `most` product nodes may lie on cycles, or more than `most_in_group` in components
+    // that one worker would get.
+    Outcome run(u64 most, u64 most_in_group) {
+        auto collect = [&](u64 piece) { return collects_too_many(piece, most, most_in_group); };
+        if (any_piece(state_count / PIECE_STATES + 1, collect)) return TOO_MANY;
+        std::atomic<bool> has_cycles{};
+        in_parallel(workers, GROUPS, [&](u64 group) {
+            if (marks_cycles(group)) has_cycles = true;
+        });
+        return has_cycles && reaches_cycle() ? VIOLATED : EMPTY;
     }
 
 private:
     struct alignas(64) Nodes : LargeArray<u64> {};
     // Strongly connected components are hashed into this many groups, which workers claim one at a time.
     static constexpr u32 GROUPS = 251;
-    using Phase = bool (EmptinessTest::*)(u32 worker);
+    static constexpr u64 PIECE_STATES = 1 << 12;
 
     FairProduct product;
     const u32 workers;
     // The product nodes that may lie on a fair cycle, in one list per worker and group of components.
     std::vector<Nodes> candidates;
-    u32 next_group = 0;
-    Phase phase;
-    bool outcome;
+    std::atomic<u64> collected{}, collected_in[GROUPS] = {};
 
-    bool any_worker(Phase next) {
-        static EmptinessTest* shared;
-        shared = this;
-        phase = next;
-        outcome = false;
-        run_on(workers, [](u32 worker) {
-            if ((shared->*shared->phase)(worker)) __atomic_store_n(&shared->outcome, true, __ATOMIC_RELAXED);
+    // Return true if `test` holds for one of the numbers below `count`.
+    template <class Test>
+    bool any_piece(u64 count, Test test) {
+        std::atomic<bool> is_found{};
+        in_parallel(workers, count, [&](u64 piece) {
+            if (!is_found && test(piece)) is_found = true;
         });
-        return outcome;
-    }
-
-    u64 first_state(u32 worker) const { return state_count * worker / workers; }
-
-    bool collects_too_many(u32 worker) {
-        FairSearch search(product);
-        search.on_cycles();
-        u64 count = 0;
-        for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++) {
-            search.for_candidates(state, [&](u64 node) {
-                candidates[worker * GROUPS + product.facts.components[state] % GROUPS].push_back(node);
-                count++;
-            });
-            if (count > state_count / std::max(workers, 2u) + FEW_NODES) return true;
-        }
-        return false;
-    }
-
-    bool marks_cycles(u32) {
-        bool is_found = false;
-        for (u32 group; (group = __atomic_fetch_add(&next_group, 1, __ATOMIC_RELAXED)) < GROUPS;)
-            for (u32 collector = 0; collector < workers; collector++)
-                if (const Nodes& starts = candidates[collector * GROUPS + group]; !starts.empty())
-                    is_found |= FairSearch(product).on_cycles().finds_from(starts);
         return is_found;
     }
 
-    bool reaches_cycle(u32 worker) {
-        u64 entries = product.branch.is_anywhere ? state_count : initial;
-        return FairSearch(product).reaches_marked(entries * worker / workers, entries * (worker + 1) / workers);
+    bool collects_too_many(u64 piece, u64 most, u64 most_in_group) {
+        Nodes* lists = &candidates[workers == 1 ? 0 : worker_index * GROUPS];
+        FairSearch search(product);
+        search.on_cycles();
+        u64 counts[GROUPS] = {}, count = 0;
+        for (u64 state = piece * PIECE_STATES; state < std::min(state_count, (piece + 1) * PIECE_STATES); state++) {
+            search.for_candidates(state, [&](u64 node) {
+                const u32 group = product.facts.components[state] % GROUPS;
+                lists[group].push_back(node);
+                counts[group]++;
+                count++;
+            });
+        }
+        for (u32 group = 0; group < GROUPS; group++)
+            if (counts[group] != 0 && (collected_in[group] += counts[group]) > most_in_group) return true;
+        return (collected += count) > most;
+    }
+
+    bool marks_cycles(u64 group) {
+        bool is_found = false;
+        for (u32 collector = 0; collector < workers; collector++)
+            if (const Nodes& starts = candidates[collector * GROUPS + group]; !starts.empty())
+                is_found |= FairSearch(product).on_cycles().finds_from(starts);
+        return is_found;
+    }
+
+    bool reaches_cycle() {
+        const u64 entries = product.branch.is_anywhere ? state_count : initial, pieces = workers;
+        return any_piece(pieces, [&](u64 piece) {
+            return FairSearch(product).reaches_marked(entries * piece / pieces, entries * (piece + 1) / pieces);
+        });
     }
 };
 
-bool serve_fairness(u32 workers, const std::vector<u32>& asked) {
+// --- several branches ------------------------------------------------------------------------------------------------
+
+// The check of one branch.
+struct BranchCheck {
     FairBranch branch;
-    if (!BranchReader(asked).branch(branch)) return false;
-    if (EmptinessTest(branch, workers).is_surely_empty()) return answer_numbers({});
-    // A single worker finds the counterexample, so that it is deterministic.
-    FairProduct product(branch);
-    FairSearch search(product);
-    return answer_numbers(search.finds() ? search.states() : std::vector<u32>{});
+    std::atomic<bool> is_needless{};  // true once an earlier branch has a violation or an error
+    bool is_tested = false;           // true if a further `EmptinessTest` would not help
+    std::unique_ptr<FairProduct> product;
+    std::unique_ptr<FairSearch> search;  // the search that has found a fair component, or null
+    Fault fault = {};
+
+    // Run the emptiness test. If very many nodes lie on cycles, a search from the initial
+    // nodes is cheaper than this test, because it skips the unreachable nodes.
+    EmptinessTest::Outcome test(u32 workers, u64 most_in_group = ~u64(0)) {
+        const u64 most = (workers == 1 ? state_count / 2 : state_count) + FEW_NODES;
+        return EmptinessTest(branch, is_needless, workers).run(most, most_in_group);
+    }
+
+    // Decide the branch on the calling worker alone, so that a counterexample is always the same. Return true if it
+    // has a violation or an error.
+    bool fails_alone() {
+        try {
+            if (is_needless || (!is_tested && test(1) == EmptinessTest::EMPTY)) return false;
+            auto own_product = std::make_unique<FairProduct>(branch, is_needless);
+            auto own_search = std::make_unique<FairSearch>(*own_product);
+            if (!own_search->finds()) return false;
+            product = std::move(own_product);
+            search = std::move(own_search);
+        } catch (const Needless&) {
+            return false;
+        } catch (const Fault& met) {
+            fault = met;
+        }
+        return true;
+    }
+};
+
+// Return how many of the checks can run at once in memory, or else 1.
+static u32 affordable_workers(u32 workers, const std::vector<BranchCheck*>& checks) {
+    constexpr u64 NODE_BYTES = 48;  // at worst: the numbers of a node, and its places in the stacks and lists
+    u64 nodes = 0;
+    for (const BranchCheck* check : checks) nodes = std::max<u64>(nodes, check->branch.nodes.size() * state_count);
+    workers = u32(std::min<u64>(workers, checks.size()));
+    while (workers > 1 && !has_room(workers * nodes * NODE_BYTES)) workers--;
+    return std::max(workers, 1u);
+}
+
+// Give each check to one worker. Return the first that has a violation, whichever is found first, or else null.
+static BranchCheck* first_violated(u32 workers, const std::vector<BranchCheck*>& checks) {
+    in_parallel(affordable_workers(workers, checks), checks.size(), [&](u64 number) {
+        if (!checks[number]->fails_alone()) return;
+        for (u64 later = number + 1; later < checks.size(); later++) checks[later]->is_needless = true;
+    });
+    for (BranchCheck* check : checks) {
+        if (check->fault.what != nullptr) throw check->fault;
+        if (check->search != nullptr) return check;
+    }
+    return nullptr;
+}
+
+bool serve_fairness(u32 workers, u64 count, const std::vector<u32>& asked) {
+    constexpr u64 PARTS = 32;  // a component is large if it has more nodes than 1 / PARTS of the states
+    std::vector<BranchCheck> checks(count);
+    BranchReader reader(asked);
+    for (BranchCheck& check : checks)
+        if (!reader.branch(check.branch)) return false;
+    if (!reader.is_over()) return false;
+    edge_facts();  // only worker 0 may compute them
+    const bool has_others = workers > 1 && count > 1;
+    std::vector<BranchCheck*> left;
+    for (BranchCheck& check : checks) {
+        const EmptinessTest::Outcome outcome =
+            check.test(workers, has_others ? state_count / PARTS + FEW_NODES : ~u64(0));
+        check.is_tested = !has_others || outcome == EmptinessTest::VIOLATED;
+        if (outcome != EmptinessTest::EMPTY) left.push_back(&check);
+        // The later branches are needed only if the ones so far hold.
+        if (outcome != EmptinessTest::VIOLATED && &check != &checks.back()) continue;
+        if (const BranchCheck* violated = first_violated(workers, std::exchange(left, {}))) {
+            std::vector<u32> found = violated->search->states();
+            found.push_back(u32(violated - checks.data()));
+            return answer_numbers(found);
+        }
+    }
+    return answer_numbers(std::vector<u32>{});
 }

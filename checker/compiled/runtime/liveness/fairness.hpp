@@ -7,7 +7,7 @@
 
 #include "predicate_bits.hpp"
 
-// Answer the Python process's query `fair 0 COUNT`, which asks for a liveness counterexample. `asked` encodes one
-// disjunct of the negated property. Reply with the states of a fair behaviour that satisfies this disjunct, in no
-// particular order. If there is no such behaviour, reply with no states.
-bool serve_fairness(u32 workers, const std::vector<u32>& asked);
+// Answer the Python process's query `fair BRANCHES COUNT`, which asks for a liveness counterexample. `asked` encodes so
+// many disjuncts of the negated property. For the first that a fair behaviour satisfies, reply with the states of that
+// behaviour in no particular order, and then the disjunct's index. If there is none, reply with no numbers.
+bool serve_fairness(u32 workers, u64 branches, const std::vector<u32>& asked);

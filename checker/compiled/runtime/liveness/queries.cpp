@@ -166,7 +166,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "predicate") == 0)
         return read_numbers(asked, count) && serve_predicate(workers, number, asked);
     if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
-    if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
+    if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, number, asked);
     if (std::strcmp(what, "ancestors") == 0) return read_numbers(asked, count) && answer_numbers(ancestors_of(asked));
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
     if (std::strcmp(what, "values") == 0) return read_numbers(asked, count) && answer_values(asked);

@@ -124,6 +124,10 @@ bool is_memory_short(u64 more) {
     return are_files_allowed() && more >= WORTH_A_FILE && resident().own + sparse_bytes() + more > array_limit;
 }
 
+bool has_room(u64 more) {
+    return !is_memory_short(more) && (memory_limit == 0 || resident().own + sparse_bytes() + more <= memory_limit);
+}
+
 void return_free_memory() {
 #ifdef __GLIBC__
     malloc_trim(0);

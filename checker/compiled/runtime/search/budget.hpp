@@ -12,6 +12,7 @@ void start_budget(u64 limit, u64 spill_at);
 void allow_files(u64 bytes);  // Let large arrays move to files once the process owns so much; ~0 means never.
 bool are_files_allowed();
 bool is_memory_short(u64 more);  // Return true if an array that needs `more` bytes should get them in a file.
+bool has_room(u64 more);         // Return true if so many more bytes fit in memory, without any file.
 void return_free_memory();       // Give the freed parts of the heap back to the operating system.
 
 bool can_spill();
