@@ -1,4 +1,4 @@
-"""Keeps a compiled search within its memory budget, by continuing it on disk. numpy is imported only then."""
+"""Keeps a compiled search within its memory budget, by continuing it on disk."""
 
 from __future__ import annotations
 

@@ -11,9 +11,8 @@ import os
 import signal
 import subprocess
 from array import array
-from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from math import ceil, inf
 from pathlib import Path
 from typing import Any
@@ -307,21 +306,6 @@ class SearchProcess:
         found = self._reply()
         assert isinstance(found, bytes)
         return found
-
-    def frames(self) -> Iterator[bytes]:
-        """Read replies up to an empty one."""
-        return iter(self.frame, b"")
-
-    @contextmanager
-    def stream(self, what: str) -> Iterator[Iterator[bytes]]:
-        """Request a part of a search that has outgrown memory. If it cannot be stored, skip the rest of it."""
-        self._send(f"{what}\n".encode())
-        frames = self.frames()
-        try:
-            yield frames
-        except OSError:
-            deque(frames, maxlen=0)
-            raise
 
     def _reply(self) -> bytes | dict[str, Any]:
         process = self._process

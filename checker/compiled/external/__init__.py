@@ -8,8 +8,9 @@ many states are sorted by fingerprint, and looked up in sorted files in one pass
 "round", which `search.py` directs.
 
 Python owns everything that lasts: the fingerprints, the queue, and the links from states to their parents (`store.py`).
-A child process does the evaluating (`slices.py`), and has only caches. So when its interned values have filled the
-memory, it is simply replaced. For that to work, a fingerprint must depend on values alone, and never on addresses.
+But it only names their files. A child process reads and writes them on all its workers, and does the evaluating
+(`slices.py`). The child has only caches, so when its interned values have filled the memory, it is simply replaced.
+For that to work, a fingerprint must depend on values alone, and never on addresses.
 
 Bytes that are written never change (`files.py`), and a `Store` is only an immutable list of files. So a round that
 fails leaves the old store valid, and a checkpoint is little more than hard links to its files.

@@ -112,11 +112,11 @@ class Scratch:
     def release_reserve(self) -> None:
         self._lock.truncate(0)
 
-    def write(self, kind: str, pieces: Iterable[Data]) -> File:
-        """Create a file."""
+    def new_file(self, kind: str) -> File:
+        """Name an empty file, which exists once it is extended."""
         path = self.path / _unique_name(kind)
         self._made.add(path)
-        return File(path).extended(pieces)
+        return File(path)
 
     def keep_only(self, files: Iterable[File]) -> None:
         for path in self._made - {file.path for file in files}:

@@ -18,16 +18,16 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from functools import partial
+from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
-
-import numpy as np
 
 from ...engine.interface import Limits
 from ...results.check_result import Stats, Usage
 from ..driver.answer import Answer, answer_of
 from ..driver.budget import resident_bytes
 from ..driver.process import (
+    WORD,
     Answering,
     EncodingOverflow,
     OverBudget,
@@ -42,10 +42,10 @@ from .files import Scratch, synchronise
 from .position import Position
 from .ranks import Ranks, Relay, Resources
 from .slices import PREDICATE_KINDS, Reply, SliceProcess
-from .store import LINK, ORDINALS, ORIGIN, Block, LinkIndex, Store, restore, verify
+from .store import ORDINALS, ORIGIN, Blocks, LinkIndex, Store, restore, verify
 
 CHILD_SHARE = 0.8
-"""The child's share of the free memory. This process needs the rest for the fingerprints of a round."""
+"""The child's share of the free memory. This process needs the rest for what the ranks exchange in a round."""
 ROUND_SECONDS = 5.0
 """Progress and interrupts wait for the end of a round, so expanding is to take no longer than this."""
 EXPANSION_RATIO = 4
@@ -108,7 +108,7 @@ class ExternalSearch:
     def __init__(self, job: Job, own: Resources, ranks: Ranks, leader: Leader | None = None) -> None:
         self._job, self._own, self._ranks, self._leader = job, own, ranks, leader
         self._relay = Relay(ranks, leader.answering if leader else None)
-        self._key_type = seen.KEY_TYPES[job.fingerprint]
+        self._key_bytes = seen.KEY_BYTES[job.fingerprint]
         self._child: SliceProcess | None = None
         self._child_limit = int(own.budget.remaining_bytes() * CHILD_SHARE)
         self._scratch = ranks.attempt(lambda: Scratch(own.budget.folder))
@@ -146,20 +146,19 @@ class ExternalSearch:
         return True
 
     def _receive(self, child: SearchProcess, answer: Answer) -> None:
-        scratch, start = self._scratch, 0
-        with child.stream("seen") as frames:
-            store = Store((seen.write_run(scratch, (np.sort(seen.keys_of(part, self._key_type)) for part in frames)),))
-        with child.stream("links") as frames:
-            for links in frames:
-                store = store.linked(scratch, start, ORIGIN if start < answer.initial else 0, links)
-                start += len(links) // LINK.size
-        with child.stream("queue") as frames:
-            self._store = store.enqueued(scratch.write("queue", frames), answer.distinct - answer.queue, answer.queue)
+        scratch = self._scratch
+        keys = slices.write(child, "keys", scratch.new_file("seen"))
+        store = Store((seen.whole_run(keys, answer.distinct, self._key_bytes),))
+        for start, stop, base in ((0, answer.initial, ORIGIN), (answer.initial, answer.distinct, 0)):
+            append = partial(slices.write, child, "links", first=start, count=stop - start)
+            store = store.linked(scratch, start, stop - start, base, append) if start < stop else store
+        queue = slices.write(child, "queue", scratch.new_file("queue"), count=answer.queue)
+        self._store = store.enqueued(queue, answer.distinct - answer.queue, answer.queue)
 
     def _resume(self, saved: Saved) -> None:
         share = (saved.folder, saved.stores, self._ranks.index, self._ranks.count)
         self._ranks.attempt(lambda: verify(*share))
-        self._store = self._ranks.attempt(lambda: restore(*share, self._key_type))
+        self._store = self._ranks.attempt(lambda: restore(*share, self._key_bytes))
         self.position = saved.position
         self._started -= saved.position.seconds
         self._audit()
@@ -168,20 +167,25 @@ class ExternalSearch:
         """Raise Renumbered unless this program finds some stored behaviours again, with the stored fingerprints."""
         distinct = self.position.distinct
         for state in range(distinct - 1, -1, -(distinct // AUDITED_PATHS + 1)):
-            keys = np.sort(seen.keys_of(self._audited_keys(state), self._key_type))
-            self._ranks.attempt(partial(_require_none_missing, self._look_up(keys)[1]))
+            self._audit_path(state)
         self._end_child()
         self._is_begun = True
 
-    def _audited_keys(self, state: int) -> bytes:
-        """Return the keys of the behaviour to a state or, if its values do not fit in memory, to an earlier state."""
+    def _audit_path(self, state: int) -> None:
+        """Audit the behaviour to a state or, if its values do not fit in memory, that to an earlier state."""
+
+        def look_up_own() -> None:  # each rank has generated the whole behaviour
+            if self._running().look_up(self._store.runs, [b""] * self._ranks.count)[1]:
+                raise Renumbered("the stored fingerprints differ from those of this program")
+
         try:
-            return self._path(state, with_steps=False)[0]
+            self._path(state, with_steps=False)
+            self._ranks.attempt(look_up_own)
         except OverBudget:
             if state == 0:
                 raise
-        self._end_child()
-        return self._audited_keys(state // 2)
+            self._end_child()
+            self._audit_path(state // 2)
 
     def _enumerate_initial(self) -> None:
         """Queue all that Init generates as level 0, which is then expanded like any other. Rank 0 does it alone."""
@@ -190,7 +194,7 @@ class ExternalSearch:
             if self._ranks.index != 0:
                 return {}
             child = self._running()
-            file = self._scratch.write("queue", child.initial_states())
+            file = self._scratch.new_file("queue").extended(child.initial_states())
             reply = child.reply()
             self._store = self._store.enqueued(file, ORIGIN, reply["generated"])
             return reply
@@ -272,73 +276,97 @@ class ExternalSearch:
         blocks, store = self._deal(size)
         start, stop = (blocks[0].start, blocks[-1].stop) if blocks else (at.next, at.next)
         began = time.monotonic()
-        keys = seen.keys_of(ranks.attempt(lambda: child.expand(at.level, blocks)), self._key_type)
+        keys = ranks.attempt(lambda: child.expand(at.level, blocks))
         expanded = time.monotonic()
-        are_new, added = self._look_up(keys)
-        del keys
+        keys = ranks.exchange(keys)
+        are_known, added = ranks.attempt(lambda: child.look_up(store.runs, keys))
+        keys.clear()
+        are_known = ranks.exchange(are_known)
         seconds = max(ROUND_SECONDS, EXPANSION_RATIO * (time.monotonic() - expanded))
-        links, finding = ranks.attempt(lambda: child.check(are_new))
+        checked = ranks.attempt(lambda: child.check(are_known))
         if stop > start:
             self._capacity = child.capacity(self._child_limit, at.distinct // ranks.count)
             self._timely = max(self._job.block_states, int((stop - start) * seconds / max(expanded - began, 1e-6)))
         self._measure(store)
-        done = ranks.gather(Slice(start, stop, len(links) // LINK.size, finding))
+        done = ranks.gather(Slice(start, stop, checked["new"], checked))
+        own = done[ranks.index]
         # The slices are in the order of the ranks. So are the numbers of their new states, and their findings.
         first = at.distinct + sum(one.new for one in done[: ranks.index])
-        limit = self._limit(start, first, links)
+        limit = self._limit(own, first)
         found = next((one for one in done if "found" in one.finding), None)
         if found is not None and (limit is None or found.start + found.finding["order"] // ORDINALS < limit):
-            return self._violation(found, done[ranks.index], links)
+            return self._violation(found, own)
         end = max(one.stop for one in done) if limit is None else limit
-        after = self._counted(done[ranks.index], end, 0)._replace(next=end)
+        after = self._counted(own, end, 0)._replace(next=end)
         if limit is not None:
             self.save(self._job.checkpoint)  # as it was before this round
             return self._answer("incomplete", after)
-
-        def write() -> Store:
-            written = store._replace(runs=seen.with_keys(self._scratch, store.runs, added))
-            if not links:
-                return written
-            file = self._scratch.write("queue", child.new_states())
-            return written.enqueued(file, first, done[ranks.index].new).linked(self._scratch, first, start, links)
-
-        written = ranks.attempt(write)
+        assert sum(ranks.gather(added)) == after.distinct - at.distinct, "the new states and their keys differ"
+        written = ranks.attempt(lambda: self._with_states(self._with_keys(store, added), own, first))
         self._measure(written)
         self._store, self.position = written, after
         ranks.attempt(lambda: self._scratch.keep_only(written.files))
         return None
 
-    def _deal(self, size: int) -> tuple[list[Block], Store]:
+    def _with_keys(self, store: Store, count: int) -> Store:
+        """Add the keys that the child's last lookup did not find."""
+        if count == 0:
+            return store
+        child, new_file = self._running(), partial(self._scratch.new_file, "seen")
+        runs = [*store.runs, seen.whole_run(slices.write(child, "keys", new_file()), count, self._key_bytes)]
+        first = seen.first_to_merge(runs)
+        if len(similar := runs[first:]) > 1:
+            merged = child.merge(similar, new_file())
+            runs[first:] = [seen.whole_run(merged, sum(run.size for run in similar), self._key_bytes)]
+        return store._replace(runs=tuple(runs))
+
+    def _with_states(self, store: Store, own: Slice, first: int) -> Store:
+        """Add the new states of this rank's slice, which are numbered from `first` on, and their links."""
+        if own.new == 0:
+            return store
+        write = partial(slices.write, self._running(), count=own.new)
+        store = store.enqueued(write("queue", self._scratch.new_file("queue")), first, own.new)
+        return store.linked(self._scratch, first, own.new, own.start, partial(write, "links"))
+
+    def _deal(self, size: int) -> tuple[list[Blocks], Store]:
         """Return this rank's slice of the head of the queue, and the store without that head.
 
         A queued block is on the disk of the rank that found its states, so the ranks first hand the blocks around.
         """
-        at, ranks = self.position, self._ranks
-        blocks, store = ranks.attempt(lambda: self._store.dequeued(min(at.level_end, at.next + size * ranks.count)))
-        hands: list[list[Block]] = [[] for _ in range(ranks.count)]
-        for block in blocks:
-            hands[(block.start - at.next) // size].append(block)
-        blocks = sorted(block for hand in ranks.exchange(hands) for block in hand)
+        at, ranks, store = self.position, self._ranks, self._store
+        blocks: list[Blocks] = []
+        parcels: list[list[tuple[Blocks, bytes]]] = [[] for _ in range(ranks.count)]
+
+        def pack() -> None:
+            nonlocal store
+            for rank, parcel in enumerate(parcels):
+                hand, store = store.dequeued(min(at.level_end, at.next + size * (rank + 1)))
+                if rank == ranks.index:
+                    blocks.extend(hand)
+                else:
+                    parcel.extend((one, one.file.read(one.offset, one.size)) for one in hand)
+
+        def unpack(received: list[list[tuple[Blocks, bytes]]]) -> None:
+            for one, data in chain.from_iterable(received):
+                blocks.append(one._replace(file=self._scratch.new_file("queue").extended([data]), offset=0))
+
+        ranks.attempt(pack)
+        ranks.attempt(partial(unpack, ranks.exchange(parcels)))
+        blocks.sort()
         counts = ranks.gather((sum(one.stop - one.start for one in blocks), blocks[-1].stop if blocks else at.next))
         assert 0 < sum(count for count, _ in counts) == max(end for _, end in counts) - at.next, "the queue has a gap"
         return blocks, store
 
-    def _look_up(self, keys: seen.Keys) -> tuple[bytes, seen.Keys]:
-        """Return for each of the sorted keys whether it is new, and the new keys of all ranks that this rank owns."""
-        ranks = self._ranks
-        batches = ranks.exchange(np.split(keys, keys.searchsorted(seen.boundaries(ranks.count, self._key_type))))
-        answers, added = ranks.attempt(lambda: seen.select_new(self._store.runs, batches, self._own.workers))
-        return b"".join(mask.tobytes() for mask in ranks.exchange(answers)), added
-
-    def _limit(self, start: int, first: int, links: bytes) -> int | None:
+    def _limit(self, own: Slice, first: int) -> int | None:
         """Return the first state that `max_states` leaves unexpanded, if this round reaches it within a level."""
         if not self._job.limits.max_states:
             return None
-        own = end = self.position.level_end
-        offset = (self._job.limits.max_states - 1 - first) * LINK.size
-        if 0 <= offset < len(links):  # this rank has found the last state that is allowed; its parent is the last one
-            own = start + LINK.unpack_from(links, offset)[0] // ORDINALS + 1
-        limit = min(self._ranks.gather(own))
+        end, last = self.position.level_end, self._job.limits.max_states - 1 - first
+
+        def own_limit() -> int:  # if this rank has found the last state that is allowed, its parent is the last one
+            return own.start + self._running().link(last) // ORDINALS + 1 if 0 <= last < own.new else end
+
+        limit = min(self._ranks.gather(self._ranks.attempt(own_limit)))
         return limit if limit < end else None
 
     def _counted(self, own: Slice, parent: int, successors: int) -> Position:
@@ -351,7 +379,7 @@ class ExternalSearch:
 
     # --- results ------------------------------------------------------------------------------------------------------
 
-    def _violation(self, found: Slice, own: Slice, links: bytes) -> Answer | None:
+    def _violation(self, found: Slice, own: Slice) -> Answer | None:
         """Return the answer for a violation or error, or prepare to repeat the round without the violated predicate."""
         at, finding = self.position, found.finding
         parent, ordinal = divmod(found.start * ORDINALS + finding["order"], ORDINALS)
@@ -362,7 +390,7 @@ class ExternalSearch:
             path = [[parent - ORIGIN, state] for _, state in finding["path"]]
         else:
             try:
-                path = self._path(parent, with_steps=True)[1] + finding["path"]
+                path = self._path(parent, with_steps=True) + finding["path"]
             except OverBudget as error:
                 reason = f"the search found a violation or error while expanding depth {at.level:,}"
                 raise BehaviourTooLarge(
@@ -374,12 +402,11 @@ class ExternalSearch:
             self.position = at._replace(violations=[*at.violations, violation])
             return None
         # A successor joins the queue only after it passes its checks.
-        is_new = at.level > 0 and own == found and np.uint64(finding["order"]) in np.frombuffer(links, np.uint64)
-        queue = after.queue - 1 if any(self._ranks.gather(is_new)) else after.queue
+        queue = after.queue - 1 if at.level > 0 and finding["is_queued"] else after.queue
         return self._answer("violation", after, **_finding_fields(finding), path=path, queue=queue)
 
-    def _path(self, state: int, *, with_steps: bool) -> tuple[bytes, list[Any]]:
-        """Return the keys and the steps of the behaviour by which a state was first reached."""
+    def _path(self, state: int, *, with_steps: bool) -> list[Any]:
+        """Let the child generate the behaviour by which a state was first reached. Return its steps if asked."""
         ranks = self._ranks
         index = ranks.attempt(lambda: LinkIndex(self._store.links))
         ordinals: list[int] = []
@@ -392,14 +419,20 @@ class ExternalSearch:
     def _answer(self, verdict: str, at: Position, **more: Any) -> Answer:
         self._end_child()
         self._measure(self._store)
-        runs = self._store.runs if self._job.fingerprint == "64" else ()
-        distance = min(self._ranks.gather(self._ranks.attempt(lambda: seen.least_distance(runs))))
+        distance = min(self._ranks.gather(self._ranks.attempt(self._least_distance)))
         usage = self._total_usage()
         names = ("generated", "distinct", "initial", "depth", "queue", "actions", "hits", "violations")
         fields = {name: getattr(at, name) for name in names}
-        fields |= {"table_bytes": at.distinct * self._key_type.itemsize, "least_distance": distance}
+        fields |= {"table_bytes": at.distinct * self._key_bytes, "least_distance": distance}
         fields |= {"memory_bytes": usage.memory_bytes, "disk_bytes": usage.disk_bytes}
         return answer_of({"verdict": verdict, **fields, **more})
+
+    def _least_distance(self) -> int:
+        if self._job.fingerprint != "64" or not self._store.runs:
+            return WORD
+        distance = self._running().least_distance(self._store.runs)
+        self._end_child()
+        return distance
 
     def save(self, folder: Path | None) -> None:
         """Write a checkpoint with its files in `folder`, and append the outcome to `not_saved`."""
@@ -440,7 +473,8 @@ class ExternalSearch:
             arguments = {"workers": own.workers, "check_deadlock": job.check_deadlock, "fingerprint": job.fingerprint}
             sizes = {"memory_bytes": self._child_limit, "block_states": job.block_states}
             self._child = SliceProcess(own.executable, arguments | sizes, self._relay.answer)
-            self._child.prepare((one["found"], one["index"]) for one in self.position.violations)
+            skipped = [(one["found"], one["index"]) for one in self.position.violations]
+            self._child.prepare(self._ranks.index, self._ranks.count, skipped)
         return self._child
 
     def _end_child(self) -> None:
@@ -468,11 +502,6 @@ def follow(job: Job, own: Resources, ranks: Ranks) -> None:
     """Take part in the search that rank 0 leads."""
     with closing(ExternalSearch(job, own, ranks)) as search:
         search.run()
-
-
-def _require_none_missing(missing: seen.Keys) -> None:
-    if len(missing):
-        raise Renumbered("the stored fingerprints differ from those of this program")
 
 
 def _finding_fields(reply: Reply) -> Reply:

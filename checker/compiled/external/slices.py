@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import os
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from ..driver.process import Answering, SearchProcess, start_child
-from .store import Block
+from .files import File
+from .seen import SortedRun, owned_range
+from .store import Blocks
 
 PREDICATE_KINDS = ("invariant", "initial", "action")
 """The violations after which a search can continue, in the order of the runtime's `PredicateKind`."""
@@ -23,20 +26,53 @@ That spreads the fixed costs of a round, and keeps a rank's memory proportional 
 """
 FILL = 0.65
 """The share of its free memory that a child is planned to use. The rest allows for tables that double."""
+PAGE_KEYS = 512
+"""The least number of keys that the child reads from a run at a time."""
 Reply = dict[str, Any]
 
 
+def _encoded(*items: int | bytes | Path) -> bytes:
+    """Encode the data of a request: a number as a word, and bytes or a path as their length and their content."""
+    parts: list[bytes] = []
+    for item in items:
+        if isinstance(item, int):
+            parts.append(array("Q", [item]).tobytes())
+        else:
+            parts += [_encoded(len(data := os.fsencode(item))), data]
+    return b"".join(parts)
+
+
+def _encoded_runs(runs: Iterable[SortedRun]) -> bytes:
+    return b"".join(_encoded(run.file.path, run.start, run.stop) for run in runs)
+
+
+def write(child: SearchProcess, what: str, file: File, first: int = 0, count: int = 0, data: bytes = b"") -> File:
+    """Let a child append to a file, and return the longer file. After an OSError, the child can still be used."""
+    reply = json.loads(child.fetch(what, first, count, _encoded(*file) + data))
+    if isinstance(child, SliceProcess):
+        child.memory_bytes = reply["memory"]
+    if reply["errno"]:
+        raise OSError(reply["errno"], os.strerror(reply["errno"]))
+    return File(file.path, reply["size"], reply["checksum"])
+
+
 class SliceProcess(SearchProcess):
-    """A child process. For each slice, call `expand`, `check`, `counts` and `new_states`, in this order."""
+    """A child process. For each slice, call `expand`, `look_up`, `check` and `counts`, and then `write` its results.
+
+    The lists of keys and of flags have one entry for each rank. This rank's own entry is empty: it stays in the child.
+    """
 
     def __init__(self, executable: Path, arguments: Mapping[str, object], answering: Answering | None) -> None:
         self.answering = answering
-        self._process = start_child(executable, {"mode": "slices", **arguments}, has_input=True)
+        self._process = start_child(executable, {"mode": "slices", "page_keys": PAGE_KEYS, **arguments}, has_input=True)
         self.expanded = self.initial_bytes = self.memory_bytes = 0
+        self._ranks = 1
 
-    def prepare(self, skipped: Iterable[tuple[str, int]]) -> None:
+    def prepare(self, rank: int, ranks: int, skipped: Iterable[tuple[str, int]]) -> None:
         """Wait until the constants are built, and name the predicates that are not to be checked."""
-        self.initial_bytes = self.reply()["memory"]
+        self.initial_bytes, self._ranks = self.reply()["memory"], ranks
+        ranges = (owned_range(other, ranks) for other in range(ranks))
+        self._request("owners", rank, ranks, b"".join(_encoded(one.start, one.stop - 1) for one in ranges))
         for kind, index in skipped:
             self._request("skip", PREDICATE_KINDS.index(kind), index)
 
@@ -51,36 +87,50 @@ class SliceProcess(SearchProcess):
     def initial_states(self) -> Iterator[bytes]:
         """Yield all that Init generates, as blocks. Then `reply` gives the number of states, and any error."""
         self._request("initial")
-        return self.frames()
+        return iter(self.frame, b"")
 
-    def expand(self, level: int, blocks: list[Block]) -> bytes:
-        """Expand the states of `blocks`, which is emptied. Return the sorted keys of the successors that may be new."""
+    def expand(self, level: int, blocks: Sequence[Blocks]) -> list[bytes]:
+        """Expand some states. Return, for each rank, the keys that it owns of the successors that may be new."""
         self._request("remember")
-        self._request("expand", level, len(blocks))
-        self.expanded += sum(block.stop - block.start for block in blocks)
-        for first in range(0, len(blocks), 16):
-            self._send(b"".join(block.data for block in blocks[first : first + 16]))
-        blocks.clear()
-        return b"".join(self.frames())
+        places = b"".join(_encoded(one.file.path, one.offset, one.headers) for one in blocks)
+        self._request("expand", level, len(blocks), places)
+        self.expanded += sum(one.stop - one.start for one in blocks)
+        return [self.frame() for _ in range(self._ranks)]
 
-    def check(self, are_new: bytes) -> tuple[bytes, Reply]:
-        """Check the successors that are flagged. Return their links, and the first violation or error of the slice."""
-        self._request("check", data=are_new)
-        return self.frame(), self.reply()
+    def look_up(self, runs: Sequence[SortedRun], keys: Sequence[bytes]) -> tuple[list[bytes], int]:
+        """Return, for each rank, which of its `keys` are known. Also return how many keys are new, of all ranks."""
+        self._request("look_up", 0, len(runs), _encoded_runs(runs))
+        for batch in keys:
+            self._send(_encoded(batch))
+        return [self.frame() for _ in keys], self.reply()["added"]
+
+    def check(self, are_known: Sequence[bytes]) -> Reply:
+        """Check the successors that are not known. Return their number, and the first violation or error."""
+        self._request("check", data=_encoded(*are_known))
+        return self.reply()
 
     def counts(self, end: int) -> Reply:
         """Return the statistics of the steps whose link is less than `end`, and release what they printed."""
         self._request("counts", end)
         return self.reply()
 
-    def new_states(self) -> Iterator[bytes]:
-        self._request("states")
-        return self.frames()
+    def link(self, number: int) -> int:
+        """Return the link of one of the slice's new states."""
+        self._request("link", number)
+        return self.reply()["link"]
 
-    def path(self, ordinals: Sequence[int], *, with_steps: bool) -> tuple[bytes, list[Any]]:
-        """Generate the behaviour that takes these choices. Return the keys of its states, and its steps if asked."""
+    def merge(self, runs: Sequence[SortedRun], file: File) -> File:
+        return write(self, "merge", file, 0, len(runs), _encoded_runs(runs))
+
+    def least_distance(self, runs: Sequence[SortedRun]) -> int:
+        """Return the smallest gap between two 64-bit keys."""
+        self._request("distance", 0, len(runs), _encoded_runs(runs))
+        return self.reply()["distance"]
+
+    def path(self, ordinals: Sequence[int], *, with_steps: bool) -> list[Any]:
+        """Generate the behaviour that takes these choices, and return its steps if asked. `look_up` can follow."""
         self._request("path", len(ordinals), int(with_steps), array("Q", ordinals).tobytes())
-        return self.frame(), self.reply()["path"]
+        return self.reply()["path"]
 
     def capacity(self, limit: int, stored: int) -> int:
         """Estimate how many states a new child should expand within `limit` bytes, if the rank has `stored` states."""

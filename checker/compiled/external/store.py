@@ -6,17 +6,16 @@ and says which successor of which state it was, so a counterexample can be gener
 
 from __future__ import annotations
 
+import os
 import struct
 from bisect import bisect_right
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import numpy as np
-
 from ...engine.interface import damaged_checkpoint
 from .files import File, Scratch
-from .seen import SortedRun, owned_part
+from .seen import SortedRun, owned_part, owned_range
 
 BLOCK_HEADER = struct.Struct("II")
 """The number of states in a block and the size of its body; see `runtime/search/blocks.hpp`."""
@@ -29,12 +28,15 @@ ORIGIN = -(1 << 62)
 """The states that Init generates, duplicates included, are numbered from here. They are the initial states' parents."""
 
 
-class Block(NamedTuple):
-    """The serialised states with the numbers from `start` to before `stop`."""
+class Blocks(NamedTuple):
+    """The serialised states with the numbers from `start` to before `stop`, in `size` bytes of a file."""
 
     start: int
     stop: int
-    data: bytes
+    file: File
+    offset: int
+    size: int
+    headers: bytes
 
 
 class Segment(NamedTuple):
@@ -44,6 +46,20 @@ class Segment(NamedTuple):
     start: int
     stop: int
     offset: int = 0
+
+    def head(self, end: int) -> Blocks:
+        """Return the blocks that start before state `end`. Only their headers are read."""
+        at, offset, end, headers = self.start, self.offset, min(end, self.stop), bytearray()
+        with self.file.path.open("rb", buffering=0) as stream:
+            descriptor, width = stream.fileno(), BLOCK_HEADER.size
+            while at < end:
+                if len(header := os.pread(descriptor, width, offset)) != width:
+                    raise OSError(f"{self.file.path.name} is truncated")
+                states, size = BLOCK_HEADER.unpack(header)
+                headers += header
+                at += states
+                offset += width + size
+        return Blocks(self.start, at, self.file, self.offset, offset - self.offset, bytes(headers))
 
 
 class Store(NamedTuple):
@@ -59,34 +75,26 @@ class Store(NamedTuple):
     def files(self) -> list[File]:
         return [*(run.file for run in self.runs), *(segment.file for segment in self.queue), *self.links]
 
-    def dequeued(self, end: int) -> tuple[list[Block], Store]:
+    def dequeued(self, end: int) -> tuple[list[Blocks], Store]:
         """Return the blocks that start before state `end`, and the store without them."""
-        blocks: list[Block] = []
+        taken: list[Blocks] = []
         rest: list[Segment] = []
-        for file, start, stop, offset in self.queue:
-            at, position = start, offset
-            if start < end:
-                with file.path.open("rb") as stream:
-                    stream.seek(offset)
-                    while at < min(stop, end):
-                        header = stream.read(BLOCK_HEADER.size)
-                        states, size = BLOCK_HEADER.unpack(header)
-                        blocks.append(Block(at, at + states, header + stream.read(size)))
-                        at += states
-                    position = stream.tell()
-            if at < stop:
-                rest.append(Segment(file, at, stop, position))
-        return blocks, self._replace(queue=tuple(rest))
+        for segment in self.queue:
+            if segment.start < end:
+                taken.append(head := segment.head(end))
+                segment = segment._replace(start=head.stop, offset=head.offset + head.size)
+            if segment.start < segment.stop:
+                rest.append(segment)
+        return taken, self._replace(queue=tuple(rest))
 
     def enqueued(self, file: File, start: int, states: int) -> Store:
         return self._replace(queue=(*self.queue, Segment(file, start, start + states))) if states else self
 
-    def linked(self, scratch: Scratch, start: int, base: int, links: bytes) -> Store:
-        """Add the links of the states from number `start` on."""
-        pieces = (LINKS_HEADER.pack(start, len(links) // LINK.size, base), links)
-        if self.is_sealed:
-            return self._replace(links=(*self.links, scratch.write("links", pieces)), is_sealed=False)
-        return self._replace(links=(*self.links[:-1], self.links[-1].extended(pieces)))
+    def linked(self, scratch: Scratch, start: int, count: int, base: int, append: Callable[[File], File]) -> Store:
+        """Add the links of `count` states from number `start` on, which `append` writes."""
+        *others, last = (*self.links, scratch.new_file("links")) if self.is_sealed else self.links
+        file = append(last.extended([LINKS_HEADER.pack(start, count, base)]))
+        return self._replace(links=(*others, file), is_sealed=False)
 
     def description(self) -> dict[str, Any]:
         """Describe the store as JSON, for `restore`."""
@@ -109,13 +117,12 @@ def verify(folder: Path, stores: Sequence[Mapping[str, Any]], rank: int, ranks: 
             raise damaged_checkpoint(file.path)
 
 
-def restore(folder: Path, stores: Sequence[Mapping[str, Any]], rank: int, ranks: int, kind: np.dtype[Any]) -> Store:
+def restore(folder: Path, stores: Sequence[Mapping[str, Any]], rank: int, ranks: int, key_bytes: int) -> Store:
     """Return this rank's share of the stores in a checkpoint, which any number of ranks may have written."""
     files = _files(folder, stores)
     runs, queue, links = ([one for store in stores for one in store[part]] for part in ("runs", "queue", "links"))
-    owned = (
-        owned_part(SortedRun(files[name], start, stop, np.empty(0, kind)), rank, ranks) for name, start, stop in runs
-    )
+    fingerprints = owned_range(rank, ranks)
+    owned = (owned_part(SortedRun(files[name], start, stop), fingerprints, key_bytes) for name, start, stop in runs)
     return Store(
         tuple(sorted(filter(None, owned), key=lambda run: -run.size)),
         tuple(Segment(files[name], *numbers) for name, *numbers in queue[rank::ranks]),

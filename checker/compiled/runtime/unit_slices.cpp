@@ -2,5 +2,7 @@
 #include "search/budget.cpp"
 #include "search/files.cpp"
 #include "search/large_array.cpp"
+#include "search/stored_files.cpp"
+#include "search/sorted_runs.cpp"
 #include "search/slices.cpp"
 #include "search/depth_first.cpp"

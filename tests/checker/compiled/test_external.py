@@ -5,26 +5,28 @@ from __future__ import annotations
 import errno
 import json
 import re
+import shutil
 import subprocess
 import sys
-from collections.abc import Iterable
+import zlib
+from array import array
 from contextlib import closing
-from itertools import count
+from itertools import count, pairwise
 from pathlib import Path
+from random import Random
 from unittest.mock import Mock
 
-import numpy as np
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver.budget import Budget, group_limits
-from comitia.checker.compiled.driver.process import OverBudget, SearchProcess
-from comitia.checker.compiled.external import seen
-from comitia.checker.compiled.external.files import Data, File, Scratch
+from comitia.checker.compiled.driver.process import OverBudget
+from comitia.checker.compiled.external import seen, slices
+from comitia.checker.compiled.external.files import File, Scratch
 from comitia.checker.compiled.external.slices import SliceProcess
 from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.results.check_result import CheckResult, Verdict
-from comitia.checker.runs.checkpoints.header import FILE, STATES, read_header
+from comitia.checker.runs.checkpoints.header import FILE, STATES, line_of, read_header
 from comitia.checker.runs.checkpoints.locks import reserved
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
@@ -36,6 +38,7 @@ from ..interpreted.models import problem
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
+RELEASED = Path(__file__).parents[2] / "testdata" / "checkpoints"
 MODULE = r"""---- MODULE Mail ----
 EXTENDS Integers, FiniteSets, TLC
 CONSTANT P
@@ -84,6 +87,19 @@ def spilled(posed: Problem, limits: Limits = Limits(), **options) -> CheckResult
         return CompiledEngine(2).check(posed, limits, None, Options(**options))
 
 
+def fail_writing(monkeypatch: pytest.MonkeyPatch, writes: int) -> None:
+    """Let the child meet an error when it writes a file, after so many have succeeded, and leave that file torn."""
+    calls, write = count(), slices.write
+
+    def failing(child, what, file, *arguments, **named):
+        if next(calls) == writes:
+            file.extended([b"torn"])
+            file = file._replace(path=Path("/dev/full" if sys.platform == "linux" else "/"))
+        return write(child, what, file, *arguments, **named)
+
+    monkeypatch.setattr(slices, "write", failing)
+
+
 @pytest.mark.slow(quick=1)
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize(("config", "options"), CASES)
@@ -116,12 +132,24 @@ def test_a_search_moves_to_disk_and_resumes(tmp_path: Path, fingerprint: str) ->
 
 
 @pytest.mark.slow
-def test_a_checkpoint_is_verified(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("fingerprint", ["64", "128"])
+def test_a_released_checkpoint_resumes(tmp_path: Path, fingerprint: str) -> None:
+    """Release 0.4.0 wrote these in the middle of a level of `mail`, those with 128 bits on three ranks."""
+    posed, folder = mail(tmp_path), shutil.copytree(RELEASED / f"format-5-{fingerprint}", tmp_path / "saved")
+    result = spilled(posed, fingerprint=fingerprint, checkpointing=Checkpointing(folder, resume=folder))
+    assert facts(result) == facts(InterpretedEngine().check(posed)) and not result.warnings
+
+
+@pytest.mark.slow
+def test_a_checkpoint_is_verified(tmp_path: Path) -> None:
     posed, folder = mail(tmp_path), tmp_path / "saved"
-    resuming, keys_of = Checkpointing(folder, resume=folder), seen.keys_of
-    with monkeypatch.context() as patch:  # as if a version with another hash function wrote it
-        patch.setattr(seen, "keys_of", lambda *given: keys_of(*given) >> np.uint64(1))
-        spilled(posed, Limits(60), checkpointing=Checkpointing(folder))
+    resuming = Checkpointing(folder, resume=folder)
+    spilled(posed, Limits(60), checkpointing=Checkpointing(folder))
+    header = read_header(folder / FILE)
+    for path in (folder / STATES).glob("*.seen"):  # as if a version with another hash function wrote it
+        path.write_bytes(data := array("Q", [key >> 1 for key in array("Q", path.read_bytes())]).tobytes())
+        header["stores"][0]["files"][path.name] = [len(data), zlib.crc32(data)]
+    (folder / FILE).write_bytes(line_of(header))
     for path in (folder / STATES).iterdir():
         data = path.read_bytes()
         path.write_bytes(bytes([data[0] ^ 1]) + data[1:])
@@ -133,21 +161,16 @@ def test_a_checkpoint_is_verified(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.slow(quick=1)
-@pytest.mark.parametrize(("writes", "has_folder"), [(13, False), (14, True), (15, False)])
+@pytest.mark.parametrize(("writes", "has_folder"), [(12, False), (13, True), (14, False), (15, True)])
 def test_a_full_disk_ends_in_a_checkpoint(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, writes: int, has_folder: bool
 ) -> None:
-    posed, calls, extended = mail(tmp_path), count(), File.extended
-
-    def failing(file: File, pieces: Iterable[Data]) -> File:
-        if next(calls) != writes:
-            return extended(file, pieces)
-        extended(file, [b"torn"])
-        raise OSError(errno.ENOSPC, "No space left on device")
-
-    monkeypatch.setattr(File, "extended", failing)
+    posed = mail(tmp_path)
+    fail_writing(monkeypatch, writes)
     error = spilled(posed, spill=tmp_path, checkpointing=Checkpointing(tmp_path / "to") if has_folder else None).error
-    assert error is not None and error.exit_code == 153 and "No space left" in error.message
+    assert (
+        error is not None and error.exit_code == 153 and ("No space left" in error.message or sys.platform != "linux")
+    )
     folder = Path(str(error.hint).partition("--resume ")[2].rstrip("`"))
     assert read_header(folder / FILE)["position"]["distinct"] > 5
     expected = facts(InterpretedEngine().check(posed))
@@ -156,14 +179,14 @@ def test_a_full_disk_ends_in_a_checkpoint(
 
 @pytest.mark.slow
 def test_a_round_that_runs_out_of_memory_is_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    posed, calls, new_states, period = mail(tmp_path), count(1), SliceProcess.new_states, 4
+    posed, calls, write, period = mail(tmp_path), count(1), slices.write, 4
 
-    def failing(child: SliceProcess) -> Iterable[bytes]:
-        if next(calls) % period == 0:
+    def failing(child, what, *arguments, **named):
+        if what == "queue" and next(calls) % period == 0:
             raise OverBudget("too large")
-        return new_states(child)
+        return write(child, what, *arguments, **named)
 
-    monkeypatch.setattr(SliceProcess, "new_states", failing)
+    monkeypatch.setattr(slices, "write", failing)
     expected = facts(InterpretedEngine().check(posed))
     assert facts(spilled(posed)) == expected
     period = 1
@@ -189,24 +212,54 @@ def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -
     assert found["usage"]["disk_bytes"] > 0 and 0 < found["resident_bytes"] <= 90 << 20
 
 
-@pytest.mark.parametrize("fingerprint", ["64", "128"])
-def test_the_seen_set_agrees_with_a_set(tmp_path: Path, fingerprint: str) -> None:
-    random, kind = np.random.default_rng(1), seen.KEY_TYPES[fingerprint]
-    pool = seen.keys_of(random.choice(np.array([0, 0, 128, 255], np.uint8), 8000).tobytes(), kind)
-    runs, known = (), set()
-    with on_disk(20), closing(Scratch(tmp_path)) as scratch:
-        for _ in range(20):
-            batches = [np.unique(random.choice(pool, random.integers(30))) for _ in range(random.integers(1, 4))]
-            masks, added = seen.select_new(runs, batches)
-            for batch, mask in zip(batches, masks, strict=True):
-                assert mask.tolist() == [key not in known for key in batch.tolist()]
-                known.update(batch.tolist())
-            runs = seen.with_keys(scratch, runs, added)
-        ordered = np.array(sorted(known), kind)
-        for rank, owned in enumerate(np.split(ordered, ordered.searchsorted(seen.boundaries(2, kind)))):
-            parts = [part.chunks() for run in runs if (part := seen.owned_part(run, rank, 2))]
-            assert np.concatenate(list(seen.merged(parts))).tolist() == owned.tolist()
-        assert fingerprint == "128" or seen.least_distance(runs) == np.diff(ordered).min()
+@pytest.fixture
+def child_arguments(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[Path, dict]:
+    """Return the executable and the arguments of a child for a search on disk."""
+    with monkeypatch.context() as patch:
+        patch.setattr(slices, "start_child", start := Mock(wraps=slices.start_child))
+        spilled(mail(tmp_path), Limits(1))
+    return start.call_args.args
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fingerprint", "page_keys", "is_even"), [("64", 2, True), ("64", 1, False), ("128", 3, False)]
+)
+def test_the_seen_set_agrees_with_a_set(tmp_path, child_arguments, fingerprint, page_keys, is_even) -> None:
+    """The child is rank 1 of 3. Uneven keys, which are no real fingerprints, mislead its interpolation search."""
+    random, width, owned = Random(1), seen.KEY_BYTES[fingerprint], seen.owned_range(1, 3)
+    shift, order = 8 * (width - 8), sys.byteorder if width == 8 else "big"
+    firsts = [
+        owned.start + random.randrange(1 << 62) // (1 if is_even else 1 << random.randrange(63)) for _ in range(3000)
+    ]
+    pool = sorted({first << shift | random.getrandbits(shift) for first in [*firsts, owned.stop - 1]})
+
+    def encoded(keys):
+        return b"".join(key.to_bytes(width, order) for key in keys)
+
+    executable, arguments = child_arguments
+    child = SliceProcess(executable, arguments | {"fingerprint": fingerprint, "page_keys": page_keys}, None)
+    runs, known = [], set()
+    with child, closing(Scratch(tmp_path)) as scratch:
+        child.prepare(1, 3, ())
+        for _ in range(30):
+            batches = [sorted(random.sample(pool, random.choice((0, 3, 30, 200)))) for _ in range(3)]
+            before, (flags, added) = len(known), child.look_up(runs, list(map(encoded, batches)))
+            for batch, are_known in zip(batches, flags, strict=True):
+                assert list(are_known) == [key in known for key in batch]
+                known.update(batch)
+            assert added == len(known) - before
+            if added:
+                runs.append(seen.whole_run(slices.write(child, "keys", scratch.new_file("seen")), added, width))
+                similar = runs[(first := seen.first_to_merge(runs)) :]
+                merged = child.merge(similar, scratch.new_file("seen"))
+                runs[first:] = [seen.whole_run(merged, sum(run.size for run in similar), width)]
+        ordered, whole = sorted(known), child.merge(runs, scratch.new_file("seen"))
+        assert len(runs) > 1 and whole.is_intact() and whole.path.read_bytes() == encoded(ordered)
+        assert width == 16 or child.least_distance(runs) == min(b - a for a, b in pairwise(ordered))
+        middle = range(ordered[10] >> shift, ordered[-10] >> shift)
+        part = seen.owned_part(seen.SortedRun(whole, 0, len(ordered)), middle, width)
+        assert ordered[part.start : part.stop] == [key for key in ordered if key >> shift in middle]
 
 
 def test_only_the_files_of_killed_searches_are_removed(tmp_path: Path) -> None:
@@ -250,15 +303,9 @@ def test_the_imports_of_a_move_to_disk_do_not_end_an_accepted_search(tmp_path, m
 @pytest.mark.slow
 @pytest.mark.parametrize("writes", [0, 1, 3])
 def test_a_disk_that_fills_during_the_move_leaves_a_checkpoint_elsewhere(tmp_path, monkeypatch, writes):
-    posed, folder, calls, extended = mail(tmp_path), tmp_path / "saved", count(), File.extended
+    posed, folder = mail(tmp_path), tmp_path / "saved"
     CompiledEngine().check(posed, Limits(max_depth=3), None, Options(checkpointing=Checkpointing(tmp_path / "first")))
-
-    def failing(file, pieces):
-        if next(calls) == writes:
-            raise OSError(errno.ENOSPC, "No space left on device")
-        return extended(file, pieces)
-
-    monkeypatch.setattr(File, "extended", failing)
+    fail_writing(monkeypatch, writes)
     error = spilled(posed, checkpointing=Checkpointing(folder, resume=tmp_path / "first")).error
     assert error.exit_code == 153 and f"--resume {folder}" in error.hint
     assert read_header(folder / FILE)["position"]["level"] == 3
@@ -290,15 +337,15 @@ def test_the_interpreter_ends_at_the_limit(tmp_path):
 
 @pytest.mark.slow
 def test_a_search_that_lacks_the_memory_to_move_starts_again_on_disk(tmp_path, monkeypatch):
-    posed, stream = mail(tmp_path), SearchProcess.stream
+    posed, write = mail(tmp_path), slices.write
     CompiledEngine().check(posed, Limits(max_depth=3), None, Options(checkpointing=Checkpointing(tmp_path)))
 
-    def failing(child, what):
-        if what == "queue":
+    def failing(child, what, *arguments, **named):
+        if what == "queue" and not isinstance(child, SliceProcess):
             raise OverBudget("too large")
-        return stream(child, what)
+        return write(child, what, *arguments, **named)
 
-    monkeypatch.setattr(SearchProcess, "stream", failing)
+    monkeypatch.setattr(slices, "write", failing)
     expected = facts(InterpretedEngine().check(posed))
     assert facts(spilled(posed, checkpointing=Checkpointing(tmp_path, resume=tmp_path))) == expected
 
@@ -307,10 +354,10 @@ def test_a_search_that_lacks_the_memory_to_move_starts_again_on_disk(tmp_path, m
 def test_a_search_is_saved_if_its_child_is_killed(tmp_path, monkeypatch):
     posed, calls, check = mail(tmp_path), count(), SliceProcess.check
 
-    def killed(child, are_new):
+    def killed(child, are_known):
         if next(calls) == 5:
             child._process.kill()
-        return check(child, are_new)
+        return check(child, are_known)
 
     monkeypatch.setattr(SliceProcess, "check", killed)
     assert spilled(posed, checkpointing=Checkpointing(tmp_path)).verdict is Verdict.ERROR

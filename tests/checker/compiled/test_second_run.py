@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import errno
 import json
 import shlex
 import shutil
 import subprocess
 import sys
 from collections import Counter
-from itertools import count
 from pathlib import Path
 from random import Random
 from string import Template
@@ -17,7 +15,6 @@ from tempfile import mkdtemp
 
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
-from comitia.checker.compiled.external.files import File
 from comitia.checker.compiled.generate import outlining
 from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.compiled.toolchain.incremental import Linkage
@@ -35,7 +32,7 @@ from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.problem import Problem
 from comitia.model.verifying import VERIFY_VARIABLE
 
-from .test_external import spilled
+from .test_external import fail_writing, spilled
 
 pytestmark = pytest.mark.slow
 
@@ -215,16 +212,10 @@ def test_emitted_code_does_not_depend_on_earlier_runs(project: Project) -> None:
 def test_a_cached_search_leaves_a_checkpoint_when_its_disk_fills(project: Project) -> None:
     project.check(actions=CHOICES["actions"][1])
     expected = facts(project.check(actions=CHOICES["actions"][0], guard=CHOICES["guard"][2]))  # its numbers have gaps
-    problem, calls, extended = project.problem(), count(), File.extended
-
-    def failing(file: File, pieces: list[bytes]) -> File:
-        if next(calls) == 8:
-            raise OSError(errno.ENOSPC, "No space left on device")
-        return extended(file, pieces)
-
+    problem = project.problem()
     spilled(problem, spill=project.folder)
     project.work.clear()
-    project.patch.setattr(File, "extended", failing)
+    fail_writing(project.patch, 8)
     assert spilled(problem, spill=project.folder).error and not project.work
     (folder,) = project.folder.glob("comitia-checkpoint-*")
     assert facts(spilled(problem, checkpointing=Checkpointing(folder, resume=folder))) == expected

@@ -21,7 +21,7 @@ from random import Random
 from unittest import mock
 
 from comitia.checker.compiled.driver.process import EncodingOverflow, Outgrown, UnorderedString
-from comitia.checker.compiled.external import files, mpi, seen, slices
+from comitia.checker.compiled.external import files, mpi, slices
 from comitia.checker.compiled.external.mpi import World
 from comitia.checker.compiled.external.ranks import JOINED, Resources, Task
 from comitia.checker.compiled.mode import Cause, Feature, Mode
@@ -52,7 +52,7 @@ def on_disk(slice_states: int) -> Iterator[None]:
     with (
         mock.patch.multiple(spilling, SPILL_SHARE=0, BLOCK_STATES=slice_states // 6 + 1),
         mock.patch.multiple(slices, FIRST_SLICE=slice_states, MAX_SLICE=slice_states),
-        mock.patch.multiple(seen, PAGE_KEYS=slice_states // 4 + 1, WINDOW_PAGES=3),
+        mock.patch.object(slices, "PAGE_KEYS", slice_states // 40 + 1),
     ):
         yield
 

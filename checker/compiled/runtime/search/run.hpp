@@ -70,6 +70,8 @@ struct Result {
 bool should_continue();
 bool pause_for_queries(u64 states);  // Do the same at once, for a graph of so many states.
 
+u32 workers_for(u64 states);  // Return how many workers should share a short task for each of so many states.
+
 // Add the successors of a state to the batch that awaits checking, and return how many states were generated.
 u32 expand(u64 position, const V* queued);
 

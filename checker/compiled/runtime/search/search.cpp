@@ -290,7 +290,7 @@ static void expand_together() {
 
 constexpr u64 WORTH_SHARING = 4096;  // for fewer states, waking the other workers costs more than they save
 
-static u32 workers_for(u64 states) { return states < WORTH_SHARING ? 1 : options.workers; }
+u32 workers_for(u64 states) { return states < WORTH_SHARING ? 1 : options.workers; }
 
 // Fill `rows` with `value`. The workers share the cost of the page faults.
 static void fill_rows(Rows<u32>& rows, u32 value) {

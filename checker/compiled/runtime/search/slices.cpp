@@ -1,22 +1,26 @@
-// The child's side of a search on disk. compiled/external/search.py directs that search and owns its files.
+// The child's side of a search on disk. compiled/external/search.py directs that search and owns its files. It only
+// names them: the workers here read and write them, so that no state passes through a single thread.
 //
 // A level that does not fit in memory is cut into slices of consecutive states. A slice is explored like a level of a
-// search in memory. Its successors are only candidates, though, until the parent process has looked them up on disk.
-// The invariants are checked after that. For each slice, the parent sends these requests, in this order:
+// search in memory. Its successors are only candidates, though, until they have been looked up on disk. The invariants
+// are checked after that. A process looks up the range of fingerprints that it owns, and the parent brings it the
+// candidates of the other owners, if the search is distributed. For each slice, the parent sends these requests:
 //
 //   remember  Keep the last slice's candidates in this process's seen set, which is only a cache of the disk.
-//   expand    Read the slice, expand it, and send the sorted fingerprints of the candidates.
-//   check     Read which candidates are new. Check those, and send their ranks and the first finding.
+//   expand    Expand the slice, and send the keys of the candidates for each other owner.
+//   look_up   Look up the owned candidates of all processes, and tell each other owner which of its are known.
+//   check     Read the replies of the other owners. Check the new states, and send their number and the first finding.
 //   counts    Send the statistics up to a rank. Only the parent knows where in the slice the search ends.
-//   states    Send the new states, for the next level's queue.
+//   keys      Write the owned keys that were new, as a run of the seen set. `merge` writes several runs as one.
+//   queue     Write the new states, for the next level.
+//   links     Write their ranks. `link` sends one of them.
 //
-// Before that, `initial` sends all that Init generates, and `skip` names a predicate that is already violated. `path`
-// rebuilds a counterexample. A long reply is a "stream": a series of frames that ends with an empty one.
+// Before that, `owners` divides the fingerprints, `initial` sends all that Init generates, and `skip` names a predicate
+// that is already violated. `path` rebuilds a counterexample, and `distance` finds the two closest fingerprints.
 #include "slices.hpp"
 
 #include <unistd.h>
 
-#include <atomic>
 #include <cstdio>
 #include <functional>
 #include <utility>
@@ -28,6 +32,7 @@
 #include "initial.hpp"
 #include "output.hpp"
 #include "run.hpp"
+#include "sorted_runs.hpp"
 #include "violations.hpp"
 #include "workers.hpp"
 
@@ -35,35 +40,58 @@ namespace slices {
 
 // One block of the slice (blocks.hpp), and what expanding it generated.
 struct Input {
-    u64 first, count;  // the positions of the block's states in the slice
-    std::string body;
-    u64 generated;
-    std::vector<u32> generated_by;
+    u64 first, count;   // the positions of the block's states in the slice
+    u64 file;           // an index into `input_paths`
+    u64 offset, bytes;  // the place of the block's body in that file
+    u64 generated = 0;
+    std::vector<u32> generated_by = {};
 };
 
 static u64 block_states = 256;
+static std::vector<std::string> input_paths;
 static std::vector<Input> inputs;
-static Rows<V> parents;                                 // the decoded states of the slice
-static std::vector<std::vector<RankedKey>> candidates;  // for each partition of the seen set, sorted by key
-static Rows<u64> new_ranks;                             // how each new state was reached, in search order
+static Rows<V> parents;                  // the decoded states of the slice
+static std::vector<KeyList> candidates;  // for each partition of the seen set
+static std::vector<std::string> added;   // the owned keys that the last lookup did not find
+static Rows<u64> new_ranks;              // how each new state was reached, in search order
 static Rows<u32> new_labels;
+static std::vector<KeyRange> owned;  // the fingerprints of each process of the search
+static u64 own;                      // the index of this process among them
 
 static V* parent_at(u64 position) { return parents.data() + position * SPECIFICATION.words; }
 
+// --- talking to the parent -------------------------------------------------------------------------------------------
+
 static void receive(void* bytes, u64 size) {
-    if (std::fread(bytes, 1, size, stdin) != size) _exit(1);  // the parent Python process has exited
+    if (size != 0 && std::fread(bytes, 1, size, stdin) != size) _exit(1);  // the parent Python process has exited
+}
+
+static u64 receive_number() {
+    u64 number;
+    receive(&number, sizeof number);
+    return number;
+}
+
+// Read a length, and so many bytes.
+static std::string receive_bytes() {
+    const u64 size = receive_number();
+    note_allocation(size);
+    std::string bytes(size, 0);
+    receive(bytes.data(), size);
+    return bytes;
+}
+
+static std::vector<SortedRun> receive_runs(u64 count) {
+    std::vector<SortedRun> runs;
+    while (runs.size() < count) runs.push_back(SortedRun{receive_bytes(), receive_number(), receive_number()});
+    return runs;
 }
 
 static void send(const void* bytes, u64 size) {
     if (!answer_bytes(bytes, size)) _exit(1);
 }
 
-template <class Items>
-static void send(const Items& items) {
-    send(items.data(), items.size() * sizeof(*items.data()));
-}
-
-static void end_stream() { send("", 0); }
+static void send(const std::string& bytes) { send(bytes.data(), bytes.size()); }
 
 // Send a JSON object. Each of the `fields` starts with a comma.
 static void send_object(Text& fields) {
@@ -74,57 +102,98 @@ static void send_object(Text& fields) {
     send(fields.bytes, fields.size);
 }
 
-// Share the numbers below `count` among the workers. Each worker gets its numbers in ascending order.
-static void in_parallel(u64 count, const std::function<void(u64)>& body) {
-    static std::atomic<u64> next;
-    static u64 end;
-    static const std::function<void(u64)>* task;
-    // `run_on` takes a plain function, so the arguments pass through static variables.
-    next = 0;
-    end = count;
-    task = &body;
-    run_on(count <= 1 ? 1 : options.workers, [](u32) {
+static void send_number(const char* name, u64 number) {
+    Text text;
+    add_number_field(text, name, number);
+    send_object(text);
+}
+
+// Read the description of a file, and let `append` extend it. Send its new description, and the `errno` of a failure.
+static void extend_file(const std::function<int(StoredFile&)>& append) {
+    StoredFile file{receive_bytes(), receive_number(), u32(receive_number())};
+    Text text;
+    add_number_field(text, "errno", u64(append(file)));
+    add_number_field(text, "size", file.size);
+    add_number_field(text, "checksum", file.checksum);
+    send_object(text);
+}
+
+// --- writing files ---------------------------------------------------------------------------------------------------
+
+static u64 pieces_for(u64 count, u64 size) { return (count + size - 1) / size; }
+
+// Append the first `count` states of the queue, in blocks.
+static void write_queue(u64, u64 count) {
+    const u64 piece_states = block_states * std::clamp<u64>(count / block_states / (64 * options.workers), 1, 16);
+    auto make_piece = [&](u64 number) {
+        std::string bytes;
+        BlockWriter writer;
+        for (u64 at = number * piece_states, end = std::min(count, at + piece_states); at < end; at++) {
+            writer.add(state_at(at));
+            if (writer.count == block_states || at + 1 == end) bytes += std::exchange(writer, BlockWriter()).finish();
+        }
+        return bytes;
+    };
+    extend_file([&](StoredFile& file) { return file.append(pieces_for(count, piece_states), make_piece); });
+}
+
+// Append one word for each of `count` states from number `first` on.
+template <class F>
+static void write_words(u64 first, u64 count, F word_of) {
+    constexpr u64 PIECE_WORDS = 1 << 13;
+    auto make_piece = [&](u64 number) {
+        const u64 start = number * PIECE_WORDS, size = std::min(PIECE_WORDS, count - start);
+        std::string bytes(size * sizeof(u64), 0);
+        for (u64 i = 0; i < size; i++) {
+            const u64 word = word_of(first + start + i);
+            std::memcpy(&bytes[i * sizeof word], &word, sizeof word);
+        }
+        return bytes;
+    };
+    extend_file([&](StoredFile& file) { return file.append(pieces_for(count, PIECE_WORDS), make_piece); });
+}
+
+static void write_new_links(u64 first, u64 count) {
+    write_words(first, count, [](u64 at) { return new_ranks[at]; });
+}
+
+static void write_added(u64, u64) {
+    extend_file([](StoredFile& file) {
+        return file.append(added.size(), [](u64 number) { return std::move(added[number]); });
+    });
+}
+
+static void write_merged(u64, u64 count) {
+    extend_file([&](StoredFile& file) { return append_merged(file, receive_runs(count), owned[own]); });
+}
+
+// --- evaluating ------------------------------------------------------------------------------------------------------
+
+// Share the numbers below `count` among the workers, for work that evaluates or that changes the queue.
+static void explore(u64 count, const std::function<void(u64)>& body) {
+    auto explore_one = [&](u64 number) {
         level_of_state = level_number;
-        for (u64 number; (number = next++) < end;) (*task)(number);
+        body(number);
+    };
+    in_parallel(options.workers, count, explore_one, [] {
         end_logging();
         merge_hits();
     });
 }
 
-static u64 blocks_for(u64 states) { return (states + block_states - 1) / block_states; }
-
-// Send the `count` states of the queue as a stream of blocks. Workers encode several blocks at a time, as many as fit
-// in about BUFFERED_BYTES.
-static void send_queue(u64 count) {
-    constexpr u64 BUFFERED_BYTES = 1 << 20;
-    for (u64 first = 0, together = 1; first < blocks_for(count);) {
-        std::vector<std::string> blocks(std::min(together, blocks_for(count) - first));
-        in_parallel(blocks.size(), [&](u64 number) {
-            BlockWriter writer;
-            u64 start = (first + number) * block_states;
-            for (u64 at = start; at < std::min(count, start + block_states); at++) writer.add(state_at(at));
-            blocks[number] = writer.finish();
-        });
-        for (u64 i = 1; i < blocks.size(); i++) blocks[0] += blocks[i];
-        send(blocks[0]);
-        first += blocks.size();
-        together = std::clamp<u64>(BUFFERED_BYTES * blocks.size() / blocks[0].size(), 1, 16 * options.workers);
-    }
-    end_stream();
-}
-
-static void write_first_finding(Text& text) {
+// Write the first finding, if there is one, and return its rank.
+static u64 write_first_finding(Text& text) {
     const Finding finding = first_finding(level_number == 0);
-    if (finding.what == Found::NONE) return;
+    if (finding.what == Found::NONE) return finding.rank;
     write_finding(text, finding.what, finding.index, finding.fault);
     add_number_field(text, "order", finding.rank);
     text.add(",\"path\":[");
     if (finding.state != nullptr) write_step(text, ordinal_of_rank(finding.rank), finding.state);
     text.add("]");
+    return finding.rank;
 }
 
-// --- requests --------------------------------------------------------------------------------------------------------
-
+// Send the states as a series of frames that ends with an empty one.
 static void send_initial(u64, u64) {
     static BlockWriter writer;
     static u64 count;
@@ -145,7 +214,7 @@ static void send_initial(u64, u64) {
                    .is_enough = [] { return false; }});
     send_output(take_output());
     if (writer.count > 0) send(writer.finish());
-    end_stream();
+    send("");
     Text text;
     add_number_field(text, "generated", count);
     write_first_finding(text);
@@ -173,7 +242,11 @@ static u32 expand_initial(u64 position) {
 
 static void expand_block(u64 number) {
     Input& input = inputs[number];
-    BlockReader(std::exchange(input.body, {})).read(parent_at(input.first), input.count);
+    note_allocation(input.bytes);
+    std::string body(input.bytes, 0);
+    InputFile(input_paths[input.file]).read(input.offset, body.data(), input.bytes);
+    BlockReader(body).read(parent_at(input.first), input.count);
+    input.generated_by.resize(SPECIFICATION.labels);
     join_round();
     begin_segment();
     successors.size = 0;
@@ -188,46 +261,85 @@ static void expand_block(u64 number) {
     check_pending();
 }
 
-static void expand_slice(u64 level, u64 blocks) {
-    level_number = level;
+// Read where the slice lies: for each of `files` files, its path, an offset, and the headers of the blocks from there
+// on. Return the number of states.
+static u64 receive_slice(u64 files) {
+    input_paths.clear();
     inputs.clear();
     u64 count = 0;
-    for (BlockHeader header; inputs.size() < blocks; count += header.states) {
-        receive(&header, sizeof header);
-        note_allocation(header.bytes);
-        inputs.push_back({count, header.states, std::string(header.bytes, 0), 0, {}});
-        inputs.back().generated_by.resize(SPECIFICATION.labels);
-        receive(&inputs.back().body[0], header.bytes);
+    for (u64 file = 0; file < files; file++) {
+        input_paths.push_back(receive_bytes());
+        u64 offset = receive_number();
+        std::vector<BlockHeader> headers(receive_number() / sizeof(BlockHeader));
+        receive(headers.data(), headers.size() * sizeof(BlockHeader));
+        for (const BlockHeader& header : headers) {
+            inputs.push_back({count, header.states, file, offset + sizeof header, header.bytes});
+            count += header.states;
+            offset += sizeof header + header.bytes;
+        }
     }
-    parents.resize(count * SPECIFICATION.words);
+    return count;
+}
+
+static void expand_slice(u64 level, u64 files) {
+    level_number = level;
+    parents.resize(receive_slice(files) * SPECIFICATION.words);
     merge_hits();
     std::fill_n(all_hits, SPECIFICATION.points * 2, 0);
     start_round();
-    in_parallel(blocks, expand_block);
+    explore(inputs.size(), expand_block);
     candidates.resize(part_count());
-    in_parallel(part_count(), [](u64 part) { candidates[part] = sorted_level_keys(part); });
-    std::vector<u64> words;
-    for (const std::vector<RankedKey>& keys : candidates) {
-        for (const RankedKey& key : keys) {
-            words.push_back(key.fingerprint);
-            if (identity != Identity::WORD) words.push_back(key.second);
-        }
-        if (words.size() >= 1 << 13) send(std::exchange(words, {}));
+    in_parallel(workers_for(level_size()), part_count(), [](u64 part) { candidates[part] = sorted_level_keys(part); });
+    for (u64 owner = 0; owner < owned.size(); owner++) {
+        std::string keys;
+        if (owner != own)
+            for (KeyList& list : candidates)
+                for (const RankedKey& key : KeySpan(list, owned[owner])) put_key(keys, key);
+        send(keys);
     }
-    if (!words.empty()) send(words);
-    end_stream();
 }
 
-// Read a flag for each candidate, in the order in which they were sent, and take the known ones off the queue.
+// Read the runs, and the keys from each process. Of equal keys, that of the first process is the new one.
+static void look_up(u64, u64 run_count) {
+    const std::vector<SortedRun> runs = receive_runs(run_count);
+    std::vector<KeyList> received(owned.size());
+    std::vector<KeyList*> lists;
+    for (u64 sender = 0; sender < owned.size(); sender++) {
+        const std::string keys = receive_bytes();
+        note_allocation(keys.size() / key_bytes() * sizeof(RankedKey));
+        received[sender].reserve(keys.size() / key_bytes());
+        for (u64 at = 0; at < keys.size(); at += key_bytes()) received[sender].push_back(stored_key(&keys[at]));
+        lists.push_back(&received[sender]);
+        if (sender == own)
+            for (KeyList& list : candidates) lists.push_back(&list);
+    }
+    added = flag_known(runs, lists, owned[own]);
+    for (const KeyList& list : received) {
+        std::string are_known;
+        for (const RankedKey& key : list) are_known.push_back((key.rank & KNOWN) != 0);
+        send(are_known);
+    }
+    u64 bytes = 0;
+    for (const std::string& keys : added) bytes += keys.size();
+    send_number("added", bytes / key_bytes());
+}
+
+// Read the flags from each owner, in the order in which its keys were sent. Take the known candidates off the queue.
 static void drop_known() {
-    std::vector<std::vector<u8>> are_new;
-    for (const std::vector<RankedKey>& keys : candidates)
-        receive(are_new.emplace_back(keys.size()).data(), keys.size());
-    in_parallel(part_count(), [&](u64 part) {
-        const std::vector<RankedKey> keys = std::move(candidates[part]);
-        for (u64 i = 0; i < keys.size(); i++)
-            if (!are_new[part][i]) supersede_state(keys[i].rank);
-    });
+    for (u64 owner = 0; owner < owned.size(); owner++) {
+        const std::string are_known = receive_bytes();
+        if (owner == own) continue;
+        u64 at = 0;
+        for (KeyList& list : candidates)
+            for (RankedKey& key : KeySpan(list, owned[owner]))
+                if (at++ < are_known.size() && are_known[at - 1]) key.rank |= KNOWN;
+        if (at != are_known.size()) throw Fault{FaultKind::CONTRADICTION, "a lookup has answered for other states"};
+    }
+    auto drop = [](u64 part) {
+        for (const RankedKey& key : std::exchange(candidates[part], {}))
+            if (key.rank & KNOWN) supersede_state(key.rank & ~KNOWN);
+    };
+    in_parallel(workers_for(level_size()), part_count(), drop, end_logging);
 }
 
 static void check_new(u64, u64) {
@@ -235,23 +347,24 @@ static void check_new(u64, u64) {
     const u64 count = begin_level(~u64(0));
     new_ranks.resize(count);
     new_labels.resize(count);
-    in_parallel(options.workers, [](u64) {
+    run_on(workers_for(count), [](u32) {
         take_segments([](u64 at, const Origin& origin) {
             new_ranks[at] = origin.rank;
             new_labels[at] = origin.label;
         });
     });
     end_level();
-    in_parallel(blocks_for(count), [&](u64 block) {
+    explore(pieces_for(count, block_states), [&](u64 block) {
         for (u64 at = block * block_states; at < std::min(count, (block + 1) * block_states); at++) {
             u64 position = parent_of_rank(new_ranks[at]);
             if (position > __atomic_load_n(&stop_position, __ATOMIC_RELAXED)) return;
             check_new_state(level_number == 0 ? nullptr : parent_at(position), state_at(at), new_ranks[at]);
         }
     });
-    send(new_ranks);
     Text text;
-    write_first_finding(text);
+    add_number_field(text, "new", count);
+    const u64 rank = write_first_finding(text);
+    add_number_field(text, "is_queued", std::binary_search(new_ranks.data(), new_ranks.data() + count, rank));
     send_object(text);
 }
 
@@ -295,18 +408,19 @@ static void send_counts(u64 end, u64) {
     send_object(text);
 }
 
-static void send_new(u64, u64) { send_queue(new_ranks.size()); }
-
 // Move the candidates to this process's seen set, which saves lookups on disk in later slices.
 static void remember(u64, u64) {
+    const u32 workers = workers_for(level_size());
     begin_level(~u64(0));
     begin_merging_level(~u64(0));
-    in_parallel(options.workers, [](u64) { merge_level(); });
+    run_on(workers, [](u32) { merge_level(); });
 }
 
+// Generate a behaviour again. Its states become the candidates, so that the parent can have them looked up.
 static void send_path(u64 length, u64 has_steps) {
-    std::vector<u64> ordinals(length), keys;
+    std::vector<u64> ordinals(length);
     receive(ordinals.data(), length * sizeof(u64));
+    candidates.assign(1, {});
     Text text;
     text.add(",\"path\":[");
     follow_path(ordinals, [&](u64 ordinal, const V* state) {
@@ -314,24 +428,21 @@ static void send_path(u64 length, u64 has_steps) {
         is_checking_successor = true;
         StateKey key = key_of_state(state);
         is_checking_successor = false;
-        keys.push_back(key.fingerprint);
-        keys.insert(keys.end(), key.words, key.words + extra_words());
+        candidates[0].push_back(RankedKey{key.fingerprint, extra_words() == 0 ? 0 : key.words[0], 0});
     });
+    std::sort(candidates[0].begin(), candidates[0].end());
     text.add("]");
-    send(keys);
     send_object(text);
 }
 
-static void serve() {
-    static const std::pair<const char*, void (*)(u64, u64)> requests[] = {
-        {"initial", send_initial}, {"skip", skip},       {"expand", expand_slice}, {"check", check_new},
-        {"counts", send_counts},   {"states", send_new}, {"remember", remember},   {"path", send_path}};
-    start_constants();
-    start_states(options.workers, false);
-    start_successor_checks();
-    delays_state_checks = true;
-    Text ready;
-    send_object(ready);
+// --- requests --------------------------------------------------------------------------------------------------------
+
+struct Request {
+    const char* name;
+    void (*answer)(u64 number, u64 count);
+};
+
+static void serve(std::initializer_list<Request> requests) {
     char line[80], what[16];
     unsigned long long number, count;
     while (std::fgets(line, sizeof line, stdin) && std::sscanf(line, "%15s %llu %llu", what, &number, &count) == 3)
@@ -339,33 +450,61 @@ static void serve() {
             if (std::strcmp(what, name) == 0) answer(number, count);
 }
 
+static void receive_owners(u64 index, u64 count) {
+    own = index;
+    owned.resize(count);
+    receive(owned.data(), count * sizeof(KeyRange));
+}
+
+static void send_link(u64 number, u64) { send_number("link", new_ranks[number]); }
+
+static void send_distance(u64, u64 count) {
+    send_number("distance", least_stored_distance(receive_runs(count), owned[own]));
+}
+
+static void serve_slices() {
+    start_constants();
+    start_states(options.workers, false);
+    start_successor_checks();
+    delays_state_checks = true;
+    Text ready;
+    send_object(ready);
+    serve({{"owners", receive_owners},
+           {"initial", send_initial},
+           {"skip", skip},
+           {"remember", remember},
+           {"expand", expand_slice},
+           {"look_up", look_up},
+           {"check", check_new},
+           {"counts", send_counts},
+           {"keys", write_added},
+           {"merge", write_merged},
+           {"queue", write_queue},
+           {"links", write_new_links},
+           {"link", send_link},
+           {"path", send_path},
+           {"distance", send_distance}});
+}
+
 // --- handing over a search in memory ---------------------------------------------------------------------------------
 
-static void send_words(std::vector<u64>& words) {
-    if (!words.empty()) send(words);
-    words.clear();
+static std::string seen_keys(u64 part) {
+    const KeyList keys = sorted_earlier_keys(part);
+    std::string bytes;
+    bytes.reserve(keys.size() * key_bytes());
+    for (const RankedKey& key : keys) put_key(bytes, key);
+    return bytes;
 }
 
-static void send_seen() {
-    std::vector<u64> words;
-    for_earlier_states([&](const u64* key, StateId) {
-        if (!words.empty() && part_of(key[0]) != part_of(words[0])) send_words(words);
-        words.insert(words.end(), key, key + 1 + extra_words());
-    });
-    send_words(words);
-    end_stream();
+static void write_seen(u64, u64) {
+    extend_file([](StoredFile& file) { return file.append(part_count(), seen_keys); });
 }
 
-// Send each state's link as one word. The initial states get frames of their own.
-static void send_links() {
-    std::vector<u64> words;
-    for (u64 state = 0; state < distinct; state++) {
-        if (state == initial || words.size() == 1 << 16) send_words(words);
+static void write_links(u64 first, u64 count) {
+    write_words(first, count, [](u64 state) {
         const Link& link = links[state];
-        words.push_back(state < initial ? rank_of_state(link.ordinal, 0) : rank_of_state(link.parent, link.ordinal));
-    }
-    send_words(words);
-    end_stream();
+        return state < initial ? rank_of_state(link.ordinal, 0) : rank_of_state(link.parent, link.ordinal);
+    });
 }
 
 }  // namespace slices
@@ -373,9 +512,10 @@ static void send_links() {
 int slices_main() {
     start_budget(number_argument("memory_bytes"), 0);
     slices::block_states = number_argument("block_states");
+    page_keys = number_argument("page_keys");
     start_helpers(options.workers);
     auto first_worker = [](void*) -> void* {
-        run_or_exit(slices::serve);
+        run_or_exit(slices::serve_slices);
         return nullptr;
     };
     pthread_join(start_thread(first_worker, nullptr), nullptr);
@@ -384,10 +524,5 @@ int slices_main() {
 
 void serve_search() {
     using namespace slices;
-    char what[16];
-    while (std::scanf("%15s", what) == 1) {
-        if (std::strcmp(what, "seen") == 0) send_seen();
-        if (std::strcmp(what, "links") == 0) send_links();
-        if (std::strcmp(what, "queue") == 0) send_queue(distinct - level_base);
-    }
+    serve({{"keys", write_seen}, {"links", write_links}, {"queue", write_queue}});
 }

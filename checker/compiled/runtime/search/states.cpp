@@ -115,6 +115,13 @@ static u64 next_level_capacity(u64 capacity) {
     return capacity == 0 ? FIRST_SLOTS : capacity < SOME_SLOTS ? capacity * 4 : capacity + capacity / 2;
 }
 
+// Add a key to sorted ones. This insertion sort is quick, since the slots of a table are nearly in order.
+static void insert_sorted(std::vector<RankedKey>& keys, const RankedKey& key) {
+    RankedKey* at = &keys.emplace_back();
+    for (; at != keys.data() && key < at[-1]; at--) *at = at[-1];
+    *at = key;
+}
+
 // --- earlier levels --------------------------------------------------------------------------------------------------
 
 struct Seen {
@@ -201,6 +208,16 @@ static void for_seen(F body) {
 
 void for_earlier_states(const std::function<void(const u64* known, StateId id)>& take) {
     for_seen([&](const u64* known) { take(known, id_in(known)); });
+}
+
+std::vector<RankedKey> sorted_earlier_keys(u64 number) {
+    const Seen& part = seen[number];
+    std::vector<RankedKey> keys;
+    note_allocation(part.size * sizeof(RankedKey));
+    keys.reserve(part.size);
+    for (u64* slot = part.slots; slot != part.slots + part.capacity * seen_width(); slot += seen_width())
+        if (*slot != 0) insert_sorted(keys, RankedKey{slot[0], extra == 0 ? 0 : slot[1], 0});
+    return keys;
 }
 
 // Save the seen set, which is a hash table split into partitions. The resuming process needs the size of each
@@ -442,10 +459,20 @@ StateId found_before(const StateKey& known, u64 rank) {
     return is_known && rank_of(slot) <= rank ? id_in(slot) : NO_ID;
 }
 
+// A bit for each partition that the end of the level must merge or shrink. A narrow level has few.
+static u64 used_parts[MAX_PARTS / 64];
+
+static void note_used(u64 part) {
+    const u64 bit = u64(1) << part % 64;
+    if ((__atomic_load_n(&used_parts[part / 64], __ATOMIC_RELAXED) & bit) == 0)
+        __atomic_fetch_or(&used_parts[part / 64], bit, __ATOMIC_RELAXED);
+}
+
 // Make sure that this worker has a free slot reserved in the table. Return false if the table is full.
 static bool has_allowance(LevelTable* table, u64 part) {
     Allowance& own = allowances[part];
     if (own.serial == table->serial && own.left > 0) return true;
+    note_used(part);
     u64 wanted = std::max<u64>(1, table->capacity / (64 * u64(adders)));
     if (is_full(__atomic_fetch_add(&table->reserved, wanted, __ATOMIC_RELAXED) + wanted, table->capacity)) return false;
     own = Allowance{table->serial, wanted};
@@ -575,12 +602,7 @@ std::vector<RankedKey> sorted_level_keys(u64 part) {
     if (level_tables[part] == nullptr) return keys;
     note_allocation(level_tables[part]->reserved * sizeof(RankedKey));
     keys.reserve(level_tables[part]->reserved);
-    auto insert = [&](u64* slot) {  // an insertion sort, since the slots are nearly in order
-        const RankedKey key{slot[0], extra == 0 ? 0 : slot[1], rank_of(slot)};
-        RankedKey* at = &keys.emplace_back();
-        for (; at != keys.data() && key < at[-1]; at--) *at = at[-1];
-        *at = key;
-    };
+    auto insert = [&](u64* slot) { insert_sorted(keys, RankedKey{slot[0], extra == 0 ? 0 : slot[1], rank_of(slot)}); };
     for_level_slots(part, [](u64) {}, insert);
     return keys;
 }
@@ -588,6 +610,7 @@ std::vector<RankedKey> sorted_level_keys(u64 part) {
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
 static u64 last_merged_rank;
+static std::vector<u64> merged_parts;
 constexpr u64 MUCH_LARGER = 8;
 
 // Prepare one partition of the hash table for the next level. Reuse the emptied table, unless it was far too large for
@@ -605,7 +628,6 @@ static void renew_level_table(u64 part, u64 size) {
 
 // Move one partition of the new level into the table of earlier levels. No other worker touches either partition.
 static void merge_part(u64 part) {
-    if (level_tables[part] == nullptr) return;
     u64 size = 0, count = 0;
     make_room(seen[part], level_tables[part]->reserved);
     auto expect = [&](u64 fingerprint) { prefetch_seen(seen[part], fingerprint); };
@@ -620,16 +642,24 @@ static void merge_part(u64 part) {
     });
     seen[part].size += count;
     renew_level_table(part, size);
+    if (level_tables[part]->capacity > FIRST_SLOTS) note_used(part);
 }
 
 void begin_merging_level(u64 last_rank) {
     free_retired_tables();
     last_merged_rank = last_rank;
     next_part = 0;
+    merged_parts.clear();
+    for (u64 word = 0; word < part_count() / 64; word++)
+        for (u64& bits = used_parts[word]; bits != 0; bits &= bits - 1)
+            merged_parts.push_back(word * 64 + u64(__builtin_ctzll(bits)));
     for (u32 worker = 0; worker < adders; worker++) __atomic_store_n(&added[worker].states, 0, __ATOMIC_RELAXED);
 }
 
-void merge_level() { for_parts(merge_part); }
+void merge_level() {
+    for (u64 next; (next = __atomic_fetch_add(&next_part, 1, __ATOMIC_RELAXED)) < merged_parts.size();)
+        merge_part(merged_parts[next]);
+}
 
 void release_states() {
     for (u64 part = 0; part < part_count(); part++) {

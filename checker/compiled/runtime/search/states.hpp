@@ -54,7 +54,8 @@ struct RankedKey {
     }
 };
 
-std::vector<RankedKey> sorted_level_keys(u64 part);  // Return one partition of the level being filled.
+std::vector<RankedKey> sorted_level_keys(u64 part);    // Return one partition of the level being filled.
+std::vector<RankedKey> sorted_earlier_keys(u64 part);  // Return one of the earlier levels, without ranks.
 
 // Move the newly found states, up to position `last_rank` in the search order, into the hash table of earlier levels.
 // Then empty the table of newly found states. Call `begin_merging_level` once, then `merge_level` on any number of

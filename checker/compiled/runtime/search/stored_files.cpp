@@ -1,0 +1,159 @@
+// Reads the files of a search on disk, and lets all workers write to one of them at once.
+#include "stored_files.hpp"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <map>
+#include <vector>
+
+#include "run.hpp"
+#include "workers.hpp"
+
+// --- reading ---------------------------------------------------------------------------------------------------------
+
+[[noreturn]] COLD static void fail_reading(int error) {
+    const std::string message = std::string("a file of its states cannot be read: ") + std::strerror(error);
+    exit_with_fault(Fault{FaultKind::DISK, message.c_str()});
+}
+
+InputFile::InputFile(const std::string& path) : descriptor(open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
+    if (descriptor < 0) fail_reading(errno);
+}
+
+InputFile::~InputFile() { close(descriptor); }
+
+void InputFile::read(u64 offset, void* bytes, u64 size) const {
+    for (u64 taken = 0; taken < size;) {
+        const ssize_t more = pread(descriptor, static_cast<char*>(bytes) + taken, size - taken, off_t(offset + taken));
+        if (more > 0)
+            taken += u64(more);
+        else if (more == 0 || errno != EINTR)
+            fail_reading(more == 0 ? EIO : errno);
+    }
+}
+
+// --- CRC-32, as in zlib ----------------------------------------------------------------------------------------------
+
+namespace crc {
+
+// A checksum is a polynomial over GF(2), whose highest bit is the coefficient of x^0.
+constexpr u32 POLYNOMIAL = 0xedb88320, ONE = u32(1) << 31;
+
+constexpr u32 times_x(u32 value) { return value >> 1 ^ (value & 1 ? POLYNOMIAL : 0); }
+
+// Row n holds the remainder of each byte that n further bytes follow.
+static const auto TABLE = [] {
+    std::array<std::array<u32, 256>, 8> table{};
+    for (u32 byte = 0; byte < 256; byte++) {
+        u32 value = byte;
+        for (auto& row : table) {
+            for (int bit = 0; bit < 8; bit++) value = times_x(value);
+            row[byte] = value;
+        }
+    }
+    return table;
+}();
+
+static u32 of_bytes(const std::string& bytes) {
+    u32 value = ~u32(0);
+    u64 at = 0;
+    for (u64 word; at + 8 <= bytes.size(); at += 8) {
+        std::memcpy(&word, &bytes[at], 8);
+        word ^= value;
+        auto of = [&](int byte) { return TABLE[7 - byte][word >> 8 * byte & 0xff]; };
+        value = of(0) ^ of(1) ^ of(2) ^ of(3) ^ of(4) ^ of(5) ^ of(6) ^ of(7);
+    }
+    for (; at < bytes.size(); at++) value = value >> 8 ^ TABLE[0][(value ^ u8(bytes[at])) & 0xff];
+    return ~value;
+}
+
+static u32 product(u32 one, u32 other) {
+    u32 sum = 0;
+    for (; one != 0; one <<= 1, other = times_x(other)) sum ^= one & ONE ? other : 0;
+    return sum;
+}
+
+// Return x^(8 * bytes). The checksum of A followed by B is that of A times `shift(size of B)`, plus that of B.
+static u32 shift(u64 bytes) {
+    u32 power = ONE;
+    for (u32 square = ONE >> 8; bytes != 0; bytes >>= 1, square = product(square, square))
+        if (bytes & 1) power = product(power, square);
+    return power;
+}
+
+}  // namespace crc
+
+// --- writing ---------------------------------------------------------------------------------------------------------
+
+struct FilePiece {
+    std::string bytes;
+    u32 checksum, shift;
+    u64 offset;
+};
+
+// Gives the pieces their places in a file. That is possible only once all earlier pieces have their sizes. So a piece
+// that is made early is left here, and the worker that closes the gap writes it too.
+class PieceOrder {
+public:
+    explicit PieceOrder(StoredFile& file) : file(file) {}
+
+    // Add a piece, and return those that the caller must write.
+    std::vector<FilePiece> place(u64 number, FilePiece piece) {
+        constexpr u64 MAX_EARLY_BYTES = 2 << 20;
+        std::vector<FilePiece> placed;
+        pthread_mutex_lock(&lock);
+        while (number != next && early_bytes > MAX_EARLY_BYTES) pthread_cond_wait(&has_advanced, &lock);
+        early_bytes += piece.bytes.size();
+        early.emplace(number, std::move(piece));
+        for (; !early.empty() && early.begin()->first == next; early.erase(early.begin()), next++) {
+            FilePiece& first = placed.emplace_back(std::move(early.begin()->second));
+            first.offset = file.size;
+            file.size += first.bytes.size();
+            file.checksum = crc::product(file.checksum, first.shift) ^ first.checksum;
+            early_bytes -= first.bytes.size();
+        }
+        if (!placed.empty()) pthread_cond_broadcast(&has_advanced);
+        pthread_mutex_unlock(&lock);
+        return placed;
+    }
+
+private:
+    StoredFile& file;
+    std::map<u64, FilePiece> early;
+    u64 next = 0, early_bytes = 0;
+    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_cond_t has_advanced = PTHREAD_COND_INITIALIZER;
+};
+
+static int write_piece(int descriptor, const FilePiece& piece) {
+    for (u64 written = 0; written < piece.bytes.size();) {
+        const ssize_t more =
+            pwrite(descriptor, &piece.bytes[written], piece.bytes.size() - written, off_t(piece.offset + written));
+        if (more > 0)
+            written += u64(more);
+        else if (more == 0 || errno != EINTR)
+            return more == 0 ? ENOSPC : errno;
+    }
+    return 0;
+}
+
+int StoredFile::append(u64 count, const std::function<std::string(u64 number)>& make_piece) {
+    const int descriptor = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    if (descriptor < 0) return errno;
+    std::atomic<int> error{};
+    PieceOrder order(*this);
+    in_parallel(options.workers, count, [&](u64 number) {
+        // After a failure, the pieces are empty. They must still be placed, because other workers may wait for them.
+        FilePiece made{error == 0 ? make_piece(number) : std::string(), 0, 0, 0};
+        made.checksum = crc::of_bytes(made.bytes);
+        made.shift = crc::shift(made.bytes.size());
+        for (const FilePiece& piece : order.place(number, std::move(made)))
+            if (const int failure = write_piece(descriptor, piece)) error = failure;
+    });
+    return close(descriptor) != 0 && error == 0 ? errno : error.load();
+}
