@@ -44,7 +44,7 @@ def _run_on_ranks(lead: Callable[[Checks], int], request: Request) -> int:
 
     interruption = Interruption()
     world = World(interruption)
-    if not world.has_one_version():
+    if not world.begin():
         return SpecError.exit_code
     memory_bytes = budget_of(request.options.memory_bytes, None, world.neighbours).memory_bytes
     options = replace(request.options, memory_bytes=memory_bytes)

@@ -9,7 +9,9 @@ import pickle
 import stat
 import sys
 import termios
+import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -19,11 +21,12 @@ from typing import Any, TextIO
 
 from .... import __version__  # pyright: ignore[reportMissingImports]
 from ....model.diagnostics import InputError, InternalError, SpecError
-from ...engine.interface import Interruption, Options
+from ...engine.interface import Checkpointing, Interruption, Options
 from ..driver.budget import budget_of
 from ..toolchain.build import machine
 from ..toolchain.cache import PROGRAM, find_or_make
 from .ranks import JOINED, Ranks, Resources, T, Task
+from .sharing import unshared_folder
 
 MIN_SLEEP_SECONDS, MAX_SLEEP_SECONDS = 0.0001, 0.01
 DRAIN_SECONDS = 10.0
@@ -32,6 +35,13 @@ SLOT_BYTES = 256
 SOURCES = (".py", ".cpp", ".hpp", ".tla")
 SHARED = "is_raised_on_all_ranks"
 """Marks an exception after which the ranks are still in step."""
+LAUNCHED = ("PMI_SIZE", "OMPI_COMM_WORLD_SIZE", "SLURM_STEP_NUM_TASKS")
+"""The variables in which MPICH, Open MPI and Slurm say how many processes they have started.
+
+Slurm's comes last, because the other launchers may start their own helpers through Slurm.
+"""
+PATIENCE_SECONDS = 30.0
+"""Rank 0 reports a wait of this length. It goes on waiting, since a slow host looks like a lost one."""
 
 
 def installation() -> str:
@@ -40,6 +50,47 @@ def installation() -> str:
     paths = sorted(path for folder in folders for path in folder.rglob("*.*") if path.suffix in SOURCES)
     code = hashlib.sha256(b"".join(map(Path.read_bytes, paths)))
     return f"comitia {__version__} ({code.hexdigest()[:8]}), numpy {version('numpy')}, {machine()}"
+
+
+def _require_one_job(count: int, library: str) -> None:
+    """Raise InputError if a launcher has started several processes, but MPI takes this one for a whole job."""
+    name = next((name for name in LAUNCHED if name in os.environ), None)
+    if count == 1 and name is not None and os.environ[name] != "1":
+        raise InputError(
+            f"the launcher has started {os.environ[name]} processes (${name}), but they have not formed one MPI job",
+            hint=f"mpi4py uses {library}: start the job with its `mpiexec`, or pick its interface in `srun --mpi`",
+        )
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count} {noun}{'s' * (count != 1)}"
+
+
+class Watchdog:
+    """Reports long waits. It has a thread of its own, because a wait may be within a call of MPI."""
+
+    def __init__(self) -> None:
+        self._since: float | None = None
+
+    def start(self) -> None:
+        threading.Thread(target=self._watch, daemon=True).start()
+
+    @contextmanager
+    def waiting(self) -> Iterator[None]:
+        self._since = time.monotonic()
+        try:
+            yield
+        finally:
+            self._since = None
+
+    def _watch(self) -> None:
+        while True:
+            time.sleep(PATIENCE_SECONDS / 2)
+            since = self._since
+            if since is not None and (seconds := time.monotonic() - since) >= PATIENCE_SECONDS:
+                advice = "if a host is unreachable, end the job and --resume it on the others"
+                print(f"distributed: waiting for the other ranks for {seconds:.0f} s; {advice}", file=sys.stderr)
+                time.sleep(PATIENCE_SECONDS / 2)
 
 
 class World(Ranks):
@@ -55,9 +106,14 @@ class World(Ranks):
         self._interruption = interruption
         self._is_in_step = True
         self.index, self.count = self._group.Get_rank(), self._group.Get_size()
+        _require_one_job(self.count, MPI.get_vendor()[0])
+        self._watchdog = Watchdog()
+        if self.index == 0:
+            self._watchdog.start()
         host = os.uname().nodename
         processors = host, os.sched_getaffinity(0) if hasattr(os, "sched_getaffinity") else None
-        self.neighbours = self.gather(host).count(host)
+        self._hosts = Counter(self.gather(host))
+        self.neighbours = self._hosts[host]
         self.competitors = self.gather(processors).count(processors)
         """The number of ranks that run on the same processors as this one."""
 
@@ -68,12 +124,17 @@ class World(Ranks):
     def gather(self, value: T) -> list[T]:
         data, slots = pickle.dumps(value), bytearray(SLOT_BYTES * self.count)
         own = (data if len(data) <= SLOT_BYTES else b"").ljust(SLOT_BYTES, b"\0")
-        _wait(self._group.Iallgather(own, slots))
+        with self._watchdog.waiting():
+            _wait(self._group.Iallgather(own, slots))
         if not all(slots[::SLOT_BYTES]):  # a pickle never starts with 0, so some rank's value was too large
             return self.exchange([value] * self.count)
         return [pickle.loads(slots[start : start + SLOT_BYTES]) for start in range(0, len(slots), SLOT_BYTES)]
 
     def exchange(self, values: list[T]) -> list[T]:
+        with self._watchdog.waiting():
+            return self._exchange(values)
+
+    def _exchange(self, values: list[T]) -> list[T]:
         _wait(self._group.Ibarrier())  # the long wait for the slowest rank, with less polling than below
         others = [rank for rank in range(self.count) if rank != self.index]
         sends, received = [self._group.isend(values[rank], rank) for rank in others], list(values)
@@ -103,17 +164,30 @@ class World(Ranks):
                 raise error
         return result
 
-    def has_one_version(self) -> bool:
-        """Compare the installations. If they differ, raise InputError on rank 0, and return False on the others."""
-        installations = self.gather(installation())
-        other = next((rank for rank, one in enumerate(installations) if one != installations[0]), None)
-        if other is not None and self.index == 0:
-            raise InputError(f"rank {other} has another version", expected=installations[0], got=installations[other])
-        return other is None
+    def begin(self, checkpointing: Checkpointing | None = None) -> bool:
+        """Print the ranks and hosts, and check that they can work together.
+
+        If they cannot, raise InputError on rank 0, and return False on the others.
+        """
+        if self.index == 0:
+            hosts = ", ".join(f"{host} ({count})" for host, count in self._hosts.items())
+            size = f"{_counted(self.count, 'rank')} on {_counted(len(self._hosts), 'host')}"
+            print(f"distributed: {size}: {hosts}", file=sys.stderr, flush=True)
+        error = self._other_version() or unshared_folder(self, checkpointing)
+        if error is not None and self.index == 0:
+            raise error
+        return error is None
+
+    def _other_version(self) -> InputError | None:
+        first, *others = self.gather(installation())
+        for rank, other in enumerate(others, 1):
+            if other != first:
+                return InputError(f"rank {rank} has another version", expected=first, got=other)
+        return None
 
     def run(self, lead: Callable[[], int], workers: int, options: Options) -> int:
         """Call `lead` on rank 0, while the others serve its searches. Return this rank's exit code."""
-        if not self.has_one_version():
+        if not self.begin(options.checkpointing):
             return SpecError.exit_code
         if self.index != 0:
             self._follow(workers, options)

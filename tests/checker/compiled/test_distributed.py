@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -10,6 +11,9 @@ import sys
 from pathlib import Path
 
 import pytest
+from comitia.checker.compiled.external.ranks import Ranks
+from comitia.checker.compiled.external.sharing import unshared_folder
+from comitia.checker.engine.interface import Checkpointing
 
 from ...tools.benchmarks.scale import ISOLATED, mpiexec
 from .test_external import PLAIN, VIOLATED, mail
@@ -39,7 +43,11 @@ def run(folder: Path, ranks: int, arguments: list[str], fault: str = "") -> subp
         (folder / "empty").mkdir(exist_ok=True)
         first, other = ([sys.executable, "-c", START.format(one), *arguments, "--distributed"] for one in ("", fault))
         command = [*ISOLATED, *mpiexec(1), *first, ":", "-n", str(ranks - 1), "-wdir", str(folder / "empty"), *other]
-    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+    if ranks:
+        assert done.stderr.startswith(f"distributed: {ranks} ranks on 1 host: {os.uname().nodename} ({ranks})\n")
+        done.stderr = re.sub(r"(?m)^distributed: .*\n", "", done.stderr)
+    return done
 
 
 def check(folder: Path, ranks: int, options: str = "", fault: str = "") -> tuple[int, dict, str]:
@@ -82,7 +90,7 @@ def test_a_search_resumes_with_other_ranks(tmp_path: Path) -> None:
         ("", "mpi.version = lambda _: '0'", "rank 1 has another version"),
         ("", "slices.SliceProcess.check = lambda *_: mpi.os.kill(mpi.os.getpid(), 9)", ""),
         ("", "slices.SliceProcess.check = None", "rank 1: internal error"),
-        ("--checkpoint saved", "slices.SliceProcess.new_states = lambda _: open('absent')", "the search is saved"),
+        ("--checkpoint saved", "slices.write = lambda *_, **__: open('absent')", "the search is saved"),
         ("--property <>(x=2)", "", "temporal properties"),
         ("--invariant TLCSet(1,x)", "", "Python evaluates `TLCSet`"),
         ("--spill empty", "", "on rank 1"),
@@ -92,6 +100,24 @@ def test_a_failure_ends_all_ranks_without_a_verdict(tmp_path: Path, options: str
     mail(tmp_path)
     code, report, errors = check(tmp_path, 2, options, fault)
     assert code != 0 and report.get("verdict", "error") == "error" and message in errors and "Traceback" not in errors
+
+
+def test_processes_that_form_no_job_are_refused(tmp_path: Path) -> None:
+    """Without its connection to the launcher, MPI takes each process for a job, as under another library's launcher."""
+    mail(tmp_path)
+    command = ["env", "-u", "PMI_FD", sys.executable, "-m", "comitia", "check", "Mail.tla", "--distributed"]
+    done = subprocess.run(
+        [*ISOLATED, *mpiexec(2), *command], cwd=tmp_path, capture_output=True, text=True, timeout=120, check=False
+    )
+    assert done.returncode != 0 and not done.stdout and "started 2 processes ($PMI_SIZE)" in done.stderr
+
+
+@pytest.mark.parametrize("folder", ["a/b", "Mail.tla/b"])
+def test_the_test_of_a_shared_folder_leaves_nothing(tmp_path: Path, folder: str) -> None:
+    mail(tmp_path)
+    before = set(tmp_path.iterdir())
+    assert unshared_folder(Ranks(), Checkpointing(tmp_path / folder, resume=tmp_path / "absent")) is None
+    assert set(tmp_path.iterdir()) == before
 
 
 STEPS = r"""---- MODULE Steps ----
