@@ -124,7 +124,7 @@ def _report(
 
 def _outcome(target: str, values: dict[str, str], result: Summary, expect: str) -> Outcome:
     name = ", ".join([target, *(assignment(*one) for one in values.items())])
-    text = f"{name}: {HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)}\n"
+    text = f"{name}: {HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)}\n{result.reason}"
     return result.outcome(name, target, text, exit_code_expecting(expect, result.is_violated, result.exit_code))
 
 

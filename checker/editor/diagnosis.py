@@ -21,7 +21,7 @@ from ...model.source import Source, Span
 from ..lint import lint
 from ..targets.catalog import MODELS, SUFFIX, Target
 from ..targets.loading import load_problem
-from .project import is_config, library_of, targets_of
+from .project import guessed_targets, is_config, library_of, listed_targets
 
 LOCATED = re.compile(r"(?s)(?P<file>.+?):(?P<line>\d+):(?P<column>\d+): (?P<text>.*)")
 RANGED = re.compile(r"(?s)line (?P<line>\d+), col (?P<column>\d+) to line \d+, col \d+ of (?P<file>.+?): (?P<text>`.*)")
@@ -65,7 +65,7 @@ def _of_module(source: Source, path: Path, library: tuple[Path, ...]) -> list[Fi
         module = _resolved(path, library, prefers_algorithm=False)
         found, is_doubtful = list(_warnings(source, [*module.warnings, *lint(module)])), bool(module.warnings)
         if holds_config(source):
-            found += _warnings(source, load_problem(Target(path.stem, path, path, library=library)).warnings)
+            found += _of_model(source, Target(path.stem, path, path, library=library))
     except SpecError as error:
         found, is_doubtful = _errors(source, error), True
     # While the user edits an algorithm, the file still has its old translation, which hides the new mistakes.
@@ -78,24 +78,30 @@ def _of_module(source: Source, path: Path, library: tuple[Path, ...]) -> list[Fi
         more = [one for one in more if one.span.line in lines]
         errors = {(one.span.line, one.span.column) for one in more if one.severity == "Error"}
         found = [*(one for one in found if (one.span.line, one.span.column) not in errors), *more]
-    return list({(one.span.line, one.span.column, one.text): one for one in found}.values())
+    return _distinct(found)
 
 
 def _of_config(source: Source, path: Path, library: Sequence[Path]) -> list[Finding]:
+    """Check a configuration with every module that a suite lists for it. Of guessed modules, one must fit."""
     config = read_config(source)
-    failures: list[list[Finding]] = []
-    for target in targets_of(path, library):
-        try:
-            return list(_warnings(source, load_problem(target).warnings))
-        except SpecError as error:
-            found = _errors(source, error)
-        if target.module.stem != path.stem:
-            found = [one._replace(text=f"{one.text}\nnote: the module is {target.module.name}") for one in found]
-        failures.append(found)
-    if failures:
-        return failures[0]
+    if listed := listed_targets(path, library):
+        return _distinct(one for target in listed for one in _of_model(source, target))
+    if guesses := [_of_model(source, target) for target in guessed_targets(path, library)]:
+        return min(guesses, key=lambda found: any(one.severity == "Error" for one in found))
     text = f"only the syntax is checked, since no module of this folder fits; name the module in a {MODELS}"
     return [Finding("Information", _word(source, 1, 1), text), *_warnings(source, config.warnings)]
+
+
+def _of_model(source: Source, target: Target) -> list[Finding]:
+    try:
+        return list(_warnings(source, load_problem(target).warnings))
+    except SpecError as error:
+        note = "" if target.module.stem == target.config.stem else f"\nnote: the module is {target.module.name}"
+        return [one._replace(text=one.text + note) for one in _errors(source, error)]
+
+
+def _distinct(findings: Iterable[Finding]) -> list[Finding]:
+    return list({(one.span.line, one.span.column, one.text): one for one in findings}.values())
 
 
 def _is_in(source: Source, name: str) -> bool:

@@ -16,6 +16,7 @@ from ...model.semantics.operators import BUILT_IN_MODULES, STANDARD, Operator, e
 from .declarations import Declaration, File, Module, file_of
 
 MAX_HOVER_LINES = 20
+BINDERS = ("QUANTIFIER", "CHOOSE", "LAMBDA", "NEW", "PICK", "TAKE")
 FORWARD = ("label", "procedure")
 """The kinds of names that may be used before their declarations, like RECURSIVE operators."""
 COMMENT_MARKS = re.compile(r"(?m)^[ \t]*(?:\\\*+|\(\*+\)?|\*+(?= |$))|\*+\)[ \t]*$")
@@ -89,7 +90,10 @@ class Navigator:
             one
             for one in declared
             if (one.index <= index or one.kind in FORWARD or name in here.module.recursive)
-            and (one.unit is None or one.unit.first <= index <= one.unit.last)
+            and (
+                one.unit is None
+                or (one.unit.first <= index <= one.unit.last and not _is_rebound(here.file, one, index))
+            )
         ]
         nearest = [one for one in known if one.index <= index and one.unit]
         own = [one for one in known if one.routine and one.routine.first <= index <= one.routine.last]
@@ -143,6 +147,16 @@ def _is_field(file: File, index: int) -> bool:
     while at >= 0 and tokens[at].type != "DEFEQ" and tokens.after(at) <= index:
         at = tokens.before(at)
     return tokens[at].type == "LSQUARE" and tokens[at + 2].type in ("MAPSTO", "COLON")
+
+
+def _is_rebound(file: File, local: Declaration, index: int) -> bool:
+    """Test whether the name of a LET is bound again before a token. Nothing may shadow it, so the LET has ended."""
+    tokens = file.tokens
+    return any(
+        tokens[at - 1].type in BINDERS or (tokens[at - 1].value in ("[", "{", ",") and tokens[at + 1].type == "MEMBER")
+        for at in range(local.last + 1, index + 1)
+        if tokens[at].value == tokens[local.index].value
+    )
 
 
 def excerpt(place: Place) -> str:

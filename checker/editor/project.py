@@ -12,8 +12,9 @@ from ...model.config import read_config
 from ...model.config.statements import KEYWORDS
 from ...model.diagnostics import SpecError
 from ...model.files import is_file, read_source
+from ...model.modules.library import Library
 from ..targets.catalog import MODELS, SUFFIX, CatalogModel, CatalogProof, Settings, Suite, Target
-from .navigation import Navigator
+from .navigation import Navigator, open_file
 
 CONFIG_SUFFIX = ".cfg"
 STATEMENT = re.compile(rf"(?m)^\s*(?:{'|'.join(KEYWORDS)})\b")
@@ -39,24 +40,40 @@ def _is_same(path: Path, other: Path) -> bool:
     return os.path.realpath(path) == os.path.realpath(other)
 
 
+def _uses(entry: CatalogModel | CatalogProof, module: Path) -> bool:
+    """Test whether the module of an entry is `module`, or mentions it, perhaps through others."""
+    files = [entry.root / entry.module]
+    library = Library(files[0], entry.library)
+    names = set(library.names())
+    for file in files:
+        mentioned = {token.value for token in open_file(file).tokens.all} & names
+        names -= mentioned
+        files += filter(None, map(library.find, mentioned))
+    return any(_is_same(file, module) for file in files)
+
+
 def library_of(module: Path, given: Sequence[Path]) -> tuple[Path, ...]:
-    """Return the `given` folders, then those of the suite's entries, beginning with the entries of this module."""
-    entries = sorted(_entries(module), key=lambda one: not _is_same(one.root / one.module, module))
+    """Return the `given` folders, then those of the suite's entries, beginning with the entries that use the module."""
+    entries = [*{(one.module, one.library): one for one in _entries(module)}.values()]
+    if len({one.library for one in entries}) > 1:
+        entries.sort(key=lambda one: (not _is_same(one.root / one.module, module), not _uses(one, module)))
     return tuple(dict.fromkeys([*given, *(folder for entry in entries for folder in entry.library)]))
 
 
-def targets_of(config: Path, given: Sequence[Path]) -> list[Target]:
-    """List the models that a configuration may belong to, the likeliest first.
+def listed_targets(config: Path, given: Sequence[Path]) -> list[Target]:
+    """List a model of `models.toml` for each module that a configuration is used with."""
+    targets: dict[object, Target] = {}
+    for entry in sorted(_entries(config), key=lambda one: len(one.constants)):
+        if _is_same(entry.root / entry.config, config):
+            # An entry's own properties would replace those of the file, and so hide their mistakes.
+            library, settings = (*given, *entry.library), Settings(entry.settings.constants)
+            target = Target(entry.name, entry.root / entry.module, config, library=library, settings=settings)
+            targets.setdefault((entry.module, library), target)
+    return list(targets.values())
 
-    They are those of `models.toml`, or else the module of the same name, or else the modules of its folder that
-    declare most of the names that it uses.
-    """
-    entries = [one for one in _entries(config) if _is_same(one.root / one.config, config)]
-    if listed := [one.target() for one in sorted(entries, key=lambda one: len(one.constants))]:
-        # An entry's own properties would replace those of the file, and so hide their mistakes.
-        target = listed[0]
-        library, settings = (*given, *target.library), Settings(target.settings.constants)
-        return [Target(target.name, target.module, config, library=library, settings=settings)]
+
+def guessed_targets(config: Path, given: Sequence[Path]) -> list[Target]:
+    """List the module of a configuration's name, or else those of its folder that declare most of its names."""
     namesake = config.with_suffix(SUFFIX)
     modules = [namesake] if is_file(namesake) else _nearby_modules(config, given)
     return [Target(one.stem, one, config, library=library_of(one, given)) for one in modules]

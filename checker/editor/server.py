@@ -32,7 +32,7 @@ from ..targets.catalog import SUFFIX
 from .declarations import ROUTINES, Declaration, File
 from .diagnosis import Finding, diagnose
 from .navigation import Navigator, Place, comment, excerpt, open_file, token_at
-from .project import CONFIG_SUFFIX, is_config, library_of, targets_of
+from .project import CONFIG_SUFFIX, guessed_targets, is_config, library_of, listed_targets
 
 PAUSE_SECONDS = 0.05
 """A diagnosis starts this long after an edit, so that a burst of edits causes only one."""
@@ -180,8 +180,10 @@ class Server(LanguageServer):
                 return None
             if path.suffix == SUFFIX:
                 return Navigator(path, library_of(path, self._library)).find(file, index)
-            for target in targets_of(path, self._library) if is_config(path) else ():
-                return Navigator(target.module, target.library).find(file, index)
+            if is_config(path) and (
+                targets := listed_targets(path, self._library) or guessed_targets(path, self._library)
+            ):
+                return Navigator(targets[0].module, targets[0].library).find(file, index)
         return None
 
     def _definition(self, params: lsp.DefinitionParams) -> lsp.Location | None:
@@ -208,7 +210,7 @@ class Server(LanguageServer):
         with self._reading():
             file = open_file(path)
         children: defaultdict[Declaration | None, list[lsp.DocumentSymbol]] = defaultdict(list)
-        groups = [group for module in file.modules for group in module.names.values()]
+        groups = [group for module in file.modules[1:] or file.modules for group in module.names.values()]
         # A translation repeats the names of its algorithm, which comes first.
         shown = [
             one

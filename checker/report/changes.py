@@ -17,7 +17,9 @@ def changes_object(counterexample: Counterexample) -> dict[str, object]:
     """Return the steps of a behaviour. An infinite one also has `loop`, and the step back to there as `closing`."""
     steps = counterexample.steps
     pairs = zip((None, *steps), steps, strict=False)
-    trace: dict[str, object] = {"steps": [{"index": i, **_step_object(*pair)} for i, pair in enumerate(pairs)]}
+    # The keys of an explanation refer to a state by its index, and its sentences by its number, as the text does.
+    numbered = [{"index": index, "number": index + 1, **_step_object(*pair)} for index, pair in enumerate(pairs)]
+    trace: dict[str, object] = {"steps": numbered}
     if closing := counterexample.closing_step:
         trace |= {"loop": counterexample.loop, "closing": _step_object(steps[-1], closing)}
     return trace

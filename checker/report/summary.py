@@ -7,6 +7,7 @@ from typing import NamedTuple
 from ...model.diagnostics import error_object
 from ..results.check_result import Checked, CheckResult, Stats, Verdict
 from ..results.outcome import Outcome
+from .explanation_text import explanation_lines
 
 NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE)
 
@@ -26,6 +27,8 @@ class Summary(NamedTuple):
     checked: Checked | None
     place: tuple[str, int] | None
     """The file and line of the error, the FALSE conjunct, or the first action that is blocked in a deadlock."""
+    reason: str = ""
+    """The explanation of the violation, as text."""
 
     def outcome(self, name: str, target: str, text: str, code: int) -> Outcome:
         """Describe the result for a CI server. It has passed if `code` is 0."""
@@ -70,4 +73,5 @@ def summary_of(result: CheckResult) -> Summary:
         result.is_violated,
         result.checked,
         span and (span.source.name, span.line),
+        "\n".join(line.plain for line in explanation_lines(why)) if why else "",
     )

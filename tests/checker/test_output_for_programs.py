@@ -116,6 +116,7 @@ def test_a_compact_trace_has_only_the_changes():
     assert trace["steps"][0]["state"] == {"stock": "(ann :> 2)", "sold": "{}", "queue": "<<1, 2, 3>>"}
     assert trace["steps"][2] == {
         "index": 2,
+        "number": 3,
         "action": "Sell",
         "arguments": {"c": "ann"},
         "location": "Shop.tla:7:1",
@@ -157,6 +158,7 @@ def test_an_annotation_begins_with_the_reason():
     assert message.startswith("Shop: invariant Stocked is violated\n\nwhy, in state 3:")
     assert message.index("stock[ann] > 0") < message.index("initial state")
     assert annotation(run("check Shop.tla --invariant Stoked --github"))[1].split("\n")[0].endswith("`Stoked`")
+    assert "stock[ann] > 0" in annotation(run("sweep Shop.tla --constant ann=1..1 --invariant Stocked --github"))[1]
 
 
 @pytest.mark.parametrize("trace", ["\n     x  1 -> 2" * 5000, "\N{DUCK}" * 5000])

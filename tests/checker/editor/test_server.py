@@ -176,6 +176,9 @@ def test_local_names_are_unknown_elsewhere(editor, tmp_path):
     assert [target(editor, bank, one) for one in ("= |sum\n", "|sum + S")] == [("Bank.tla", 11), None]
     assert [target(editor, branch, one) for one in ("|Secret", "+ |Small")] == [None, None]
     assert target(editor, bank, "+ |Secret") == ("Bank.tla", 16)
+    editor.type(bank, BANK.replace("====", "Z == <<LET m == 1 IN m, \\E m \\in {2} : m = 2>>\n====\njunk == 1"))
+    assert [target(editor, bank, one) for one in ("IN |m", "|m = 2")] == [("Bank.tla", 22), None]
+    assert outline(editor, bank).endswith("Spec Z")
     assert target(editor, bank, "WF_|balance") == ("Bank.tla", 5)
 
 
@@ -241,6 +244,17 @@ def test_a_suite_names_the_module_and_the_library(editor, tmp_path):
     (project / "models.toml").write_text(f"[[model]]\n{entry}")
     assert checked(editor, project / "Branch.tla", BRANCH) == checked(editor, project / "a.cfg", text) == []
     assert [one[1] for one in checked(editor, project / "a.cfg", text + "INVARIANT No")] == ["No"]
+
+
+def test_each_entry_of_a_suite_counts_with_its_own_library(editor, tmp_path):
+    modules = {"one/Base": "K1 == 1", "two/Base": "K2 == 2", "A": "EXTENDS Base\nInv == TRUE", "B": "EXTENDS Part"}
+    for name, text in {**modules, "Part": "EXTENDS Base\nP == K2"}.items():
+        (path := tmp_path / f"{name}.tla").parent.mkdir(exist_ok=True)
+        path.write_text(f"---- MODULE {path.stem} ----\n{text}\n====")
+    entry = '[[model]]\nname = "{1}"\nmodule = "{0}.tla"\nconfig = "m.cfg"\nlibrary = ["{1}"]\n'
+    (tmp_path / "models.toml").write_text(entry.format("A", "one") + entry.format("B", "two"))
+    assert checked(editor, tmp_path / "m.cfg", "CONSTANT Inv = 1")[0][2].startswith("module B has no constant `Inv`")
+    assert checked(editor, path, path.read_text()) == []
 
 
 def test_other_files_are_left_alone(editor, tmp_path):
