@@ -179,18 +179,8 @@ def run_tlc(
     """
     with staged(module, config, check_deadlock, workers, library) as (command, folder):
         start = time.monotonic()
-        done = subprocess.run(
-            command,
-            cwd=folder,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            encoding="utf-8",
-            errors="replace",
-            timeout=timeout_seconds,
-            check=False,
-        )
-    return parse_output(done.stdout, done.returncode, time.monotonic() - start)
+        code, output = _run(command, folder, timeout_seconds)
+    return parse_output(output, code, time.monotonic() - start)
 
 
 @contextmanager
@@ -213,10 +203,29 @@ def staged(
     with tempfile.TemporaryDirectory(prefix="comitia-tlc-") as scratch:
         folder = Path(scratch)
         for place in (STANDARD_FOLDER, *library, module.parent):
-            for file in place.glob("*.tla"):
-                shutil.copyfile(file, folder / file.name)
+            _copy_modules(place, folder)
         (folder / "TlcModel.cfg").write_text(text, encoding="utf-8")
         yield tlc.command_in(folder, *options, "-metadir", str(folder / "meta"), module.stem), folder
+
+
+def _copy_modules(source: Path, folder: Path) -> None:
+    for file in source.glob("*.tla"):
+        shutil.copyfile(file, folder / file.name)
+
+
+def _run(command: list[str], folder: Path, timeout_seconds: float | None) -> tuple[int, str]:
+    done = subprocess.run(
+        command,
+        cwd=folder,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+        errors="replace",
+        timeout=timeout_seconds,
+        check=False,
+    )
+    return done.returncode, done.stdout
 
 
 def parse_output(output: str, exit_code: int, seconds: float) -> TlcResult:
