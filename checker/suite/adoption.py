@@ -70,15 +70,11 @@ class Draft:
             fields["config"] = str(pairing.config)
         if pairing.library:
             fields["library"] = list(map(str, pairing.library))
-        if pairing.allows_deadlock:
-            fields["deadlock"] = False
         return fields | self.measured | ({"undecided": self.undecided} if self.undecided else {})
 
     def lines(self) -> Iterator[str]:
-        pairing = self.pairing
-        flag = pairing.allows_deadlock and f"{pairing.allows_deadlock} passes -deadlock, which allows deadlocks"
         yield ""
-        for comment in (pairing.reason, flag, *(f"warning: {one}" for one in self.warnings)):
+        for comment in (self.pairing.reason, *(f"warning: {one}" for one in self.warnings)):
             if comment:
                 yield f"# {_one_line(comment)}"
         yield "[[model]]"
@@ -156,6 +152,8 @@ def _run(drafts: Sequence[Draft], seconds: float, workers: int) -> Iterator[Draf
         else:
             yield draft
     for draft, found in _check_each(deadlocked, seconds, workers, deadlock=False):
+        if place := draft.pairing.deadlock_flag:
+            draft.result += _one_line(f" ({place} mentions TLC's -deadlock)")
         draft.result += f"; if deadlocks are allowed: {found.result}"
         draft.offer = {"deadlock": False} | found.offer
         yield draft
@@ -172,13 +170,13 @@ def _check_each(
     for key, end in run_each(checks, workers, None, seconds):
         draft = drafts[key]
         result = f"no result within {seconds:g} s" if isinstance(end, Stopped) else "no result; memory may have run out"
-        yield draft, end.result or Draft(draft.name, draft.pairing, result, offer={"skip": "too large"})
+        yield draft, end.result or Draft(draft.name, draft.pairing, result, offer={"skip": "too slow"})
 
 
 def _model(draft: Draft, deadlock: bool) -> CatalogModel:
     pairing = draft.pairing
     model = CatalogModel(draft.name, str(pairing.module), str(pairing.config), Verdict.PASS, library=pairing.library)
-    return replace(model, deadlock=deadlock and not pairing.allows_deadlock)
+    return replace(model, deadlock=deadlock)
 
 
 def _check(draft: Draft, model: CatalogModel, request: Request) -> Draft:
@@ -189,7 +187,8 @@ def _check(draft: Draft, model: CatalogModel, request: Request) -> Draft:
         with silenced():
             found = check_model(model, request, records=True)
     except ForbiddenEffect as error:
-        return new(_one_line(f"not checked, since {error.message}; read it before you let it run"))
+        result = _one_line(f"not checked, since {error.message}; read it before you let it run")
+        return new(result, offer={"skip": "has effects"})
     except MemoryError:
         raise
     except Exception as cause:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import takewhile
 from operator import eq
 from pathlib import Path
@@ -23,6 +23,9 @@ SCRIPT = re.compile(r"[^.]+|.*\.(?:sh|bash|mk|just|py|ps1|bat|cmd|ya?ml|nix|md|r
 MAX_BYTES = 1 << 20
 LINE = re.compile(r"(?:.*\\\n)*.*\n?")
 """Matches a line with those that continue it."""
+COMMENT = re.compile(r"(?<!\S)#.*", re.DOTALL)
+CHANGES_FOLDER = re.compile(r"\b(?:cd|pushd|chdir|cwd|working-directory)\b")
+FLAG = re.compile(r"(?<![\w-])--?(config|deadlock)\b")
 SEPARATOR = re.compile(r"&&|;|\|\|")
 VARIABLE = re.compile(r"\$[({]?\w+[)}]?")
 WORD = re.compile(r"[\w./+$-]*[\w$]")
@@ -36,7 +39,7 @@ class Mention(NamedTuple):
     place: str
     is_command: bool
     """True if the line checks its only module with the configuration. False if it may be prose."""
-    allows_deadlock: bool
+    names_deadlock_flag: bool
 
 
 def common_length(first: Sequence[str], second: Sequence[str]) -> int:
@@ -52,35 +55,37 @@ def distance(file: Path, other: Path) -> int:
 
 def find_mentions(files: Iterable[Path], configs: Sequence[Path], modules: Sequence[Path]) -> dict[Path, list[Mention]]:
     """Return the lines of `files` that mention each configuration."""
-    names, found = _Names([*configs, *modules]), defaultdict[Path, list[Mention]](list)
+    by_name, found = defaultdict[str, list[Path]](list), defaultdict[Path, list[Mention]](list)
+    for path in dict.fromkeys([*configs, *modules]):
+        by_name[path.name].append(path)
     for script in files:
-        for number, text in _commands(script):
-            words, flags = _words(text), set(re.findall(r"(?<![\w-])--?(config|deadlock)\b", text))
-            runs_tlc = bool(RUNS_TLC.search(text))
-            named = [one for word in words if word.endswith(".cfg") and (one := names.find(word, script))]
-            if not any(word.endswith(".cfg") for word in words) and "config" not in flags:
-                if script.suffix == ".cfg":
-                    named = [script]  # a comment in a configuration is about that configuration
-                elif runs_tlc and len(only := names.modules(words, script)) == 1:
-                    named = [only[0].with_suffix(".cfg")]
-            for config in named:
-                if beside := names.modules(words, script, config):
-                    is_command = len(beside) == len(named) == 1 and (runs_tlc or "config" in flags)
-                    found[config].append(Mention(beside, f"{script}:{number}", is_command, "deadlock" in flags))
+        text = _read(script)
+        names = _Names(by_name, None if CHANGES_FOLDER.search(text) else script.parent)
+        for number, line in _commands(text, has_shell_comments=script.suffix not in (".cfg", SUFFIX)):
+            flags, pairs = set(FLAG.findall(line)), names.pairs(_words(line), script, bool(RUNS_TLC.search(line)))
+            for config, named in pairs.items():
+                is_command = len(pairs) == len(named) == 1 and "config" in flags
+                found[config].append(Mention(named, f"{script}:{number}", is_command, "deadlock" in flags))
     return dict(found)
 
 
-def _commands(script: Path) -> Iterator[tuple[int, str]]:
-    """Yield each command or line that may be about a model, with its line number."""
+def _read(script: Path) -> str:
+    """Return the text of a file that may say how to run a model, and otherwise nothing."""
     if not SCRIPT.fullmatch(script.name) or not os.path.isfile(script) or os.path.getsize(script) > MAX_BYTES:
-        return
+        return ""
     try:
         text = read_source(script).text
     except InputError:
-        return  # it is no text, or private; the pairing then rests on the models alone
+        return ""  # it is no text, or private; the pairing then rests on the models alone
+    return text if ".cfg" in text or SUFFIX in text or RUNS_TLC.search(text) else ""
+
+
+def _commands(text: str, *, has_shell_comments: bool) -> Iterator[tuple[int, str]]:
+    """Yield each command or line, with its line number."""
     number = 1
-    for line in LINE.findall(text) if ".cfg" in text or SUFFIX in text or RUNS_TLC.search(text) else ():
-        yield from ((number, command) for command in SEPARATOR.split(line))
+    for line in LINE.findall(text):
+        live = COMMENT.sub("", line) if has_shell_comments else line
+        yield from ((number, command) for command in SEPARATOR.split(live))
         number += line.count("\n")
 
 
@@ -91,26 +96,36 @@ def _words(text: str) -> list[str]:
     return [word.removesuffix(".cfg") + ".cfg" if before in ("-config", "--config") else word for before, word in pairs]
 
 
-class _Names:
-    """Resolves the paths in a script, whose working directory is not known."""
+class _Names(NamedTuple):
+    """Resolves the paths in a script. `folder` is its working directory, or None if the script changes that."""
 
-    def __init__(self, paths: Iterable[Path]) -> None:
-        self._by_name = defaultdict[str, list[Path]](list)
-        for path in dict.fromkeys(paths):
-            self._by_name[path.name].append(path)
+    by_name: Mapping[str, Sequence[Path]]
+    folder: Path | None
 
-    def find(self, word: str, script: Path, config: Path | None = None) -> Path | None:
-        """Return the file whose path ends most like `word`, and then the nearest. Return None if that leaves two."""
-        parts, beside = Path(word).parts, Path(os.path.normpath(script.parent / word))
+    def pairs(self, words: Sequence[str], script: Path, runs_tlc: bool) -> dict[Path, tuple[Path, ...]]:
+        """Return the configurations that a line names beyond doubt, each with all modules that it may name."""
+        configs = [word for word in words if word.endswith(".cfg")]
+        modules = [word for word in words if word.endswith(SUFFIX)] or [word + SUFFIX for word in words]
+        modules = [word for word in modules if word.rpartition("/")[2] in self.by_name]
+        if not configs and script.suffix == ".cfg":  # a comment in a configuration is about that configuration
+            return {script: named} if (named := self._modules(modules, script, script.name)) else {}
+        if not configs and runs_tlc and len(modules) == 1:
+            configs = [modules[0].removesuffix(SUFFIX) + ".cfg"]
+        known = {paths[0]: word for word in configs if len(paths := self._matches(word)) == 1}
+        return {path: named for path, word in known.items() if (named := self._modules(modules, path, word))}
 
-        def rank(path: Path) -> tuple[int, bool, int]:
-            common = common_length(parts[::-1], path.parts[::-1])
-            return -common, path != beside and config is None, distance(config or script, path)
+    def _modules(self, words: Sequence[str], config: Path, config_word: str) -> tuple[Path, ...]:
+        found: list[Path] = []
+        for word in words:
+            beside = config.with_name(Path(word).name)
+            is_beside = Path(word).parent == Path(config_word).parent and beside in self.by_name[beside.name]
+            found += [beside] if is_beside else self._matches(word)
+        return tuple(dict.fromkeys(found))
 
-        best = sorted(self._by_name.get(parts[-1], ()), key=rank)[:2] if parts else []
-        return best[0] if len(best) == len(set(map(rank, best))) > 0 else None
-
-    def modules(self, words: Sequence[str], script: Path, config: Path | None = None) -> tuple[Path, ...]:
-        """Return the modules that a line names with their suffix, or else without it."""
-        files = [word for word in words if word.endswith(SUFFIX)] or [word + SUFFIX for word in words]
-        return tuple(dict.fromkeys(filter(None, (self.find(word, script, config) for word in files))))
+    def _matches(self, word: str) -> list[Path]:
+        """Return the file that a path names in the working directory, or else the files whose paths end most alike."""
+        parts, paths = Path(word).parts[::-1], self.by_name.get(Path(word).name, ())
+        if self.folder is not None and (exact := Path(os.path.normpath(self.folder / word))) in paths:
+            return [exact]
+        lengths = {path: common_length(parts, path.parts[::-1]) for path in paths}
+        return [path for path in paths if lengths[path] == max(lengths.values())]

@@ -4,11 +4,11 @@ A module *fits* a configuration if the two load together: it defines the names t
 its constants gets a value. Nothing is evaluated. The evidence counts in this order:
 
 1. A command in the repository runs the two together, or the module has the configuration's name and place, and fits.
-2. Of the modules that fit, the repository's documents name only one beside the configuration.
-3. Of the nearest modules that fit, only one is left, or the configuration's name singles it out. A module that merely
+2. Of the nearest modules that fit, only one is left, or the configuration's name singles it out. A module that merely
    extends another, and adds nothing that the configuration uses, is no rival: it gives the same model.
 
-Where that leaves a choice, the pairing is a guess, and carries a doubt for the user to settle.
+Where that leaves a choice, the pairing is a guess, and carries a doubt for the user to settle. Comments and prose
+often compare a model with another, so they can improve a guess or raise a doubt, but never settle one.
 """
 
 from __future__ import annotations
@@ -46,8 +46,8 @@ class Pairing(NamedTuple):
     reason: str = ""
     """The evidence for the pairing, if it needs any."""
     doubt: str = ""
-    allows_deadlock: str = ""
-    """The place of a command that runs the model with TLC's `-deadlock`, if all its commands do."""
+    deadlock_flag: str = ""
+    """The place of a line that names the model together with TLC's `-deadlock`, if there is one."""
 
 
 class _Loaded(NamedTuple):
@@ -107,8 +107,8 @@ class Repository:
 
     def _pairing(self, module: Path, config: Path, reason: str = "", doubt: str = "") -> Pairing:
         loaded = self._load(module)
-        commands = [one for one in self._mentions.get(config, ()) if one.is_command and one.modules == (module,)]
-        place = commands[0].place if commands and all(one.allows_deadlock for one in commands) else ""
+        mentions = (one for one in self._mentions.get(config, ()) if module in one.modules)
+        place = next((one.place for one in mentions if one.names_deadlock_flag), "")
         return Pairing(module, config, loaded.library, reason, doubt or loaded.doubt, place)
 
     def _search(self, config: Path, parsed: ModelConfig, mentions: Sequence[Mention]) -> list[Pairing]:
@@ -116,18 +116,16 @@ class Repository:
         names = {part for name in _used_names(parsed) for part in re.findall(r"\w+", name)} - TRANSLATED
         if (namesake := config.with_suffix(SUFFIX)) in self._modules and self._load(namesake).module is None:
             return [self._pairing(namesake, config)]
-        places = {module: one.place for one in reversed(mentions) for module in one.modules}
-        mentioned = [fit for path in places if (fit := self._fit(path, parsed))]
-        if len({fit.meaning for fit in mentioned}) == 1:
-            path = min(mentioned, key=lambda fit: _rank(fit, config)).path
-            return [self._pairing(path, config, f"{places[path]} names this module for the configuration")]
+        mentioned = {module for one in mentions for module in one.modules}
         unloadable: list[Path] = []
+        fits: list[_Fit] = []
         for _, tier in groupby(self._candidates(config), key=lambda path: distance(config, path)):
             plausible = [path for path in tier if self._may_fit(path, parsed, names, path.parent == config.parent)]
             unloadable += [path for path in plausible if self._load(path).module is None]
             if fits := [fit for path in plausible if (fit := self._fit(path, parsed))]:
-                return [self._choose(config, fits, unloadable)]
-        return self._nearest(config, names)
+                break
+        fits += [fit for path in sorted(mentioned - {one.path for one in fits}) if (fit := self._fit(path, parsed))]
+        return [self._choose(config, fits, mentioned, unloadable)] if fits else self._nearest(config, names)
 
     def _may_fit(self, path: Path, config: ModelConfig, names: set[str], is_beside: bool) -> bool:
         """Judge by a module's words, to avoid parsing them all. One in another folder needs some positive evidence."""
@@ -135,38 +133,34 @@ class Repository:
         is_related = bool(_used_names(config)) and (not constants or not constants.isdisjoint(words))
         return names <= words and (is_beside or is_related)
 
-    def _choose(self, config: Path, fits: list[_Fit], unloadable: list[Path]) -> Pairing:
+    def _choose(self, config: Path, fits: list[_Fit], mentioned: set[Path], unloadable: list[Path]) -> Pairing:
         # A module that adds variables to a model leaves them without a value.
-        fewest = {
-            one.meaning: len(one.module.variables) for one in sorted(fits, key=lambda f: -len(f.module.variables))
-        }
-        fits = [one for one in fits if len(one.module.variables) == fewest[one.meaning]]
-        best = min(fits, key=lambda fit: _rank(fit, config))
+        sizes = [(one.meaning, len(one.module.variables)) for one in fits]
+        fits = [one for one in fits if not any(m == one.meaning and n < len(one.module.variables) for m, n in sizes)]
+        best = min(fits, key=lambda fit: _rank(fit, config, mentioned))
         likeness, others = _likeness(config, best.path), [one for one in fits if one.meaning != best.meaning]
-        rivals = [
-            one.path
-            for one in others
-            if not likeness.beats(theirs := _likeness(config, one.path))
-            and (one.ignored <= best.ignored or not theirs.shared <= likeness.shared)
-        ]
+
+        def is_rival(fit: _Fit) -> bool:
+            theirs = _likeness(config, fit.path)
+            is_worse = likeness.beats(theirs) or (fit.ignored > best.ignored and theirs.shared <= likeness.shared)
+            return not is_worse or (fit.path in mentioned and best.path not in mentioned)
+
         broken = [path for path in unloadable if not likeness.beats(_likeness(config, path))]
-        beside = [path for path in self._modules if path.parent == config.parent]
-        namesake, doubt = config.with_suffix(SUFFIX), ""
-        if rivals:
-            doubt = f"the module is a guess, since the configuration also fits {_listed(rivals)}"
+        beside, namesake = [path for path in self._modules if path.parent == config.parent], config.with_suffix(SUFFIX)
+        if rivals := [one.path for one in others if is_rival(one)]:
+            doubt = f"also fits {_listed(rivals)}"
         elif broken:
-            doubt = f"the module is a guess, since the configuration may be for {_listed(broken)}, which does not load"
+            doubt = f"may be for {_listed(broken)}, which does not load"
         elif namesake in beside and namesake.stem not in best.module.module_names:
-            doubt = f"the module is a guess, since the configuration is named after {namesake}, which does not fit"
+            doubt = f"is named after {namesake}, which does not fit"
         elif not likeness.is_contained and (best.ignored or (beside and best.path not in beside)):
-            why = "gives values to constants that it lacks" if best.ignored else "fits no module of its own folder"
-            doubt = f"the module is a guess, since the configuration {why}"
-        reason = "no other module nearby defines what the configuration names"
-        if others:
-            reason = (
-                "" if rivals else f"the names suggest this module, but {_listed([o.path for o in others])} would fit"
-            )
-        return self._pairing(best.path, config, reason, doubt)
+            doubt = "gives values to constants that it lacks" if best.ignored else "fits no module of its own folder"
+        elif others:
+            fitting = _listed([one.path for one in others])
+            return self._pairing(best.path, config, f"the names suggest this module, but {fitting} would fit")
+        else:
+            return self._pairing(best.path, config, "no other module nearby defines what the configuration names")
+        return self._pairing(best.path, config, doubt=f"the module is a guess, since the configuration {doubt}")
 
     def _nearest(self, config: Path, names: set[str]) -> list[Pairing]:
         """Pair a configuration that fits no module with the likeliest one, whose error then says what is missing."""
@@ -237,9 +231,9 @@ def _used_names(config: ModelConfig) -> set[str]:
     return {one.name for one in config.names() if one is not config.alias} | {r.definition for r in config.replacements}
 
 
-def _rank(fit: _Fit, config: Path) -> tuple[bool, int, int, int]:
-    likeness = _likeness(config, fit.path)
-    return not likeness.is_contained, fit.ignored, -len(likeness.shared), len(fit.module.module_names)
+def _rank(fit: _Fit, config: Path, mentioned: set[Path]) -> tuple[int, ...]:
+    likeness, size = _likeness(config, fit.path), len(fit.module.module_names)
+    return not likeness.is_contained, fit.ignored, -len(likeness.shared), fit.path not in mentioned, size
 
 
 def _likeness(config: Path, module: Path) -> _Likeness:

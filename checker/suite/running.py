@@ -57,6 +57,8 @@ class Finding:
     place: tuple[str, int] | None = None
     unexpected: tuple[Verdict, str | None] | None = None
     """The verdict of a model and the violated formula, if they are not the expected ones."""
+    error: SpecError | None = None
+    """The assertion that has failed unexpectedly, if one has."""
 
 
 Tested = tuple[Outcome, dict[str, Any]]
@@ -104,6 +106,8 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
     try:
         with silenced():
             found = _run(case, options, threads)
+        if found.error is not None:
+            raise found.error
     except SpecError as error:
         if isinstance(case.entry, CatalogModel | CatalogProof):
             locate_in_suite(error, case.entry)
@@ -162,12 +166,12 @@ def check_model(model: CatalogModel, request: Request, *, records: bool) -> Find
     """Check a model, and compare the result with the expected one. Raise SpecError if the check ends in an error."""
     problems: list[Problem] = []
     result, report = run_check(model.target(), request, loaded=problems.append), io.StringIO()
-    if result.error is not None:
+    if result.error is not None and result.verdict is not Verdict.ASSERT:
         raise result.error
     print_result(report, result, model.name)
     stats, verdict = result.stats, _phrase(result)
     if failure := _difference(model, result, report):
-        return Finding(verdict, failure, unexpected=(result.verdict, result.violated))
+        return Finding(verdict, failure, unexpected=(result.verdict, result.violated), error=result.error)
     # The expected verdict is not enough: a test must not pass because it has checked less than it claims.
     if result.unchecked:
         return Finding(verdict, "\n".join(result.unchecked))

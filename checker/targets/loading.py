@@ -22,13 +22,17 @@ DEFAULT = "<default configuration>"
 def load_problem(target: Target) -> Problem:
     """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
     with gc_paused():
-        module = load_root_module(target)
         try:
+            module = load_root_module(target)
             text = configuration(target, module)
             problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
         except SpecError as error:
             if entry := target.model or target.proof:
                 locate_in_suite(error, entry)
+            if target.generated_from is not None:
+                from .toolbox import locate_in_model
+
+                locate_in_model(error, target.generated_from, (target.module, target.config))
             raise
         problem.sources = [*module.sources, text, *problem.sources]
     problem.is_retranslated = target.settings.retranslates

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import html
 import re
 import shutil
 import tempfile
@@ -11,10 +12,11 @@ from pathlib import Path
 from typing import NamedTuple
 from xml.etree import ElementTree
 
-from ...model.diagnostics import ConfigError, InputError
-from ...model.files import is_file, read_data
+from ...model.diagnostics import ConfigError, InputError, SpecError
+from ...model.files import is_file, read_data, read_source
 from ...model.modules.loader import load_module
 from ...model.semantics.resolved import ResolvedModule
+from ...model.source import Span
 
 BEHAVIOURS = {
     "0": {},
@@ -165,6 +167,19 @@ def write_model(path: Path, library: tuple[Path, ...], *, retranslates: bool, si
     written.module.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
     written.config.write_text("".join(f"{line}\n" for line in config), encoding="utf-8")
     return written
+
+
+def locate_in_model(error: SpecError, path: Path, generated: tuple[Path, ...]) -> None:
+    """Move an error from the generated files, which will soon be gone, to the field of the Toolbox model at fault."""
+    source = read_source(path)
+    values = [" ".join(map(html.unescape, re.findall(r'value="([^"]*)', line))) for line in source.lines]
+    for one in (error, *error.others):
+        if one.span is not None and one.span.source.path in generated:
+            line = one.span.source.line(one.span.line).strip()
+            texts = filter(None, (line, one.span.text))
+            number = next((number for text in texts for number, value in enumerate(values, 1) if text in value), 1)
+            one.span = Span(source, number, 1, number, max(1, len(source.line(number))))
+            one.notes.append((f"the model's formulas give the line `{line}`", None))
 
 
 def _add_behaviour(model: _Model, behaviour: dict[str, str]) -> None:

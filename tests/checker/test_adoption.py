@@ -69,7 +69,14 @@ PAIRINGS = {
     "no added variable": ({"A.tla": CLOCK, "B.tla": "EXTENDS A\nVARIABLE h"}, "B-1.cfg", "A.tla"),
     "a command": (TWO | {"Makefile": "all:\n\t$(TLC) -config A-1 \\\n B\n"}, "A-1.cfg", "B.tla"),
     "two commands": (TWO | {"run.sh": "tlc -config x.cfg A.tla && tlc B -config x.cfg"}, "x.cfg", "A.tla B.tla"),
-    "a table": (TWO | {"README.md": "| `x.cfg` | `B.tla` |"}, "x.cfg", "B.tla"),
+    "a table": (TWO | {"README.md": "| `x.cfg` | `B.tla` |"}, "x.cfg", "B.tla?"),
+    "prose against a name": (TWO | {"README.md": "A-1.cfg has the bounds of B.tla"}, "A-1.cfg", "A.tla?"),
+    "a disabled command": (TWO | {"run.sh": "# tlc -config x.cfg B.tla"}, "x.cfg", "A.tla?"),
+    "a change of folder": (
+        {"A.tla": CLOCK, "v/A.tla": CLOCK, "run.sh": "cd v && tlc -config ../m/x.cfg A.tla"},
+        "m/x.cfg",
+        "A.tla?",
+    ),
     "prose about a namesake": (TWO | {"README.md": "A.cfg is like B.tla"}, "A.cfg", "A.tla"),
     "two fit": (TWO, "x.cfg", "A.tla?"),
     "a variable of a script": (TWO | {"run.sh": "tlc -config x.cfg ${B}"}, "x.cfg", "A.tla?"),
@@ -115,19 +122,21 @@ def test_only_passes_are_accepted_and_the_offers_accept_the_rest() -> None:
     write({f"lib/{name.lower()}.cfg": f"{CONFIG}PROPERTY {name}" for name in ("Always", "Late", "Grows")})
     write({"lib/A.toolbox/A___ok.launch": launch("Small"), "lib/A.toolbox/A___no.launch": launch("n # 2")})
     write({"s/S.tla": STOPS, "s/S.cfg": CONFIG, "s/told.cfg": CONFIG, "run.sh": "tlc -deadlock -config s/told.cfg s/S"})
+    write({"F.tla": "EXTENDS Naturals, TLC\n" + CLOCK.replace("% 3", '% 3 /\\ Assert(n < 1, "no")'), "F.cfg": CONFIG})
     before = {path: path.read_bytes() for path in Path().rglob("*.*") if path.is_file()}
     entries = adopt()
     assert {path: path.read_bytes() for path in before} == before
-    assert {name for name, one in entries.items() if "undecided" not in one} == {"M", "A-ok", "told"}
-    assert entries["M"]["library"] == ["lib"] and entries["A-ok"]["distinct"] == 3 and not entries["told"]["deadlock"]
-    assert not any("verdict" in one or "skip" in one for one in entries.values()) and "deadlock" not in entries["S"]
+    assert {name for name, one in entries.items() if "undecided" not in one} == {"M", "A-ok"}
+    assert entries["M"]["library"] == ["lib"] and entries["A-ok"]["distinct"] == 3
+    assert not any(one.keys() & {"verdict", "skip", "deadlock"} for one in entries.values())
+    assert "run.sh:1 mentions" in entries["told"]["undecided"] and entries["F"]["undecided"] == "an assertion fails"
     result = run("test", "--workers", "1")
-    assert result.exit_code == 1 and result.stdout.endswith("\n3 passed, 8 undecided\n")
+    assert result.exit_code == 1 and result.stdout.endswith("\n2 passed, 10 undecided\n")
     assert run("check", "./A-no").exit_code == 12
     accept_offers()
     result = run("test", "--record", "--workers", "1")
     assert result.exit_code == 0 and result.stdout.endswith(
-        "not run: model ./bad: does not run\n10 passed, 1 skipped\n"
+        "not run: model ./bad: does not run\n11 passed, 1 skipped\n"
     )
     assert "will not overwrite models.toml" in run("new", ".", "--adopt").stderr
 
@@ -169,6 +178,11 @@ def test_a_module_may_hold_a_second_configuration() -> None:
     write({"A.tla": f"{CLOCK}====\n---- CONFIG A ----\n{CONFIG}", "A.cfg": CONFIG + "Tiny"})
     assert [(one["config"], "undecided" in one) for one in adopt().values()] == [("A.cfg", True), ("A.tla", False)]
     assert run("test", "--strict").stdout.endswith("\n1 passed, 1 undecided\n")
+
+
+def test_an_error_of_a_toolbox_model_names_its_field() -> None:
+    write({"A.tla": CLOCK, "A.toolbox/A___m.launch": launch("Small").replace('value="Next"', 'value="n &lt; )"')})
+    assert adopt()["A-m"]["undecided"].startswith("A.toolbox/A___m.launch:3:1: syntax error")
 
 
 def test_a_folder_without_models_is_refused() -> None:
