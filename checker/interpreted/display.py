@@ -43,11 +43,7 @@ def with_arguments(program: Program, result: CheckResult) -> CheckResult:
     if any(unrepeatable_uses(program, [next_action])):
         return result
     with program.registers.muted():
-        lookup = _Lookup(_separate(program), actions)
-        shown = {id(one): lookup.completed(one) for one in found}
-    violations = tuple(replace(one, counterexample=shown[id(one.counterexample)]) for one in result.violations)
-    first = result.counterexample and shown[id(result.counterexample)]
-    return replace(result, counterexample=first, violations=violations)
+        return result.with_counterexamples(_Lookup(_separate(program), actions).completed)
 
 
 def with_edge_arguments(program: Program, result: CheckResult, identity: Identity) -> CheckResult:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.source import Span
-from ...model.structs import Struct, field
+from ...model.structs import Struct, field, replace
 
 if TYPE_CHECKING:
     from .explanation import Explanation
@@ -297,6 +297,13 @@ class CheckResult(Struct, eq=True):
     checked: Checked | None = None
     why_assumption: Explanation | None = None
     """The explanation of a FALSE assumption."""
+
+    def with_counterexamples(self, change: Callable[[Counterexample], Counterexample]) -> CheckResult:
+        """Return the result with each counterexample changed. Those that were one object stay one."""
+        found = filter(None, (self.counterexample, *(one.counterexample for one in self.violations)))
+        shown = {id(one): change(one) for one in found}
+        violations = tuple(replace(one, counterexample=shown[id(one.counterexample)]) for one in self.violations)
+        return replace(self, counterexample=shown.get(id(self.counterexample)), violations=violations)
 
     @property
     def is_violated(self) -> bool | None:

@@ -110,8 +110,4 @@ def with_display_states(program: Program, result: CheckResult) -> CheckResult:
         result = replace(result, counterexample=watched, violations=tuple(others))
     if program.problem.alias is None or result.counterexample is None:
         return result
-    alias = Alias(program, program.problem.alias.expr)
-    counterexamples = (result.counterexample, *(one.counterexample for one in result.violations))
-    shown = {id(found): alias.shown(found) for found in counterexamples}
-    violations = [replace(one, counterexample=shown[id(one.counterexample)]) for one in result.violations]
-    return replace(result, counterexample=shown[id(result.counterexample)], violations=tuple(violations))
+    return result.with_counterexamples(Alias(program, program.problem.alias.expr).shown)

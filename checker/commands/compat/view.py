@@ -23,8 +23,7 @@ def viewed(problem: Problem, view: NamedExpr, result: CheckResult) -> CheckResul
         result = replace(result, graph=replace(graph, variables=names, states=rows))
     if problem.alias is not None or result.counterexample is None:
         return result
-    violations = tuple(replace(one, counterexample=shown(one.counterexample)) for one in result.violations)
-    return replace(result, counterexample=shown(result.counterexample), violations=violations)
+    return result.with_counterexamples(shown)
 
 
 def _fields(problem: Problem, view: NamedExpr) -> tuple[tuple[str, ir.Expr], ...]:

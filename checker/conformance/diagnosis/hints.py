@@ -138,10 +138,6 @@ class HintFinder:
     def _is_spent(self) -> bool:
         return self._spent > MAX_STEPS or self.search.is_late
 
-    def _search(self, events: list[BoundEvent], initial: list[State]) -> Search:
-        search = self.search
-        return Search(search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial, deadline=search.deadline)
-
     def _state(self, at: int) -> State:
         """Return the state just before the trace event `events[at]`.
 
@@ -160,7 +156,7 @@ class HintFinder:
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
         events += self.events[following:]
-        trial = self._search(events, [self._state(at)])
+        trial = self.search.trial(events, [self._state(at)], MAX_TRIAL_STEPS)
         with suppress(StepLimitReached, SpecError):
             # If the trial replay stops with an error, the events that it matched until then still count.
             trial.run()
@@ -235,7 +231,7 @@ class HintFinder:
 
     def _states(self, at: int) -> list[State]:
         state = self._state(at)
-        scout = self._search([], [])
+        scout = self.search.trial([], [], MAX_TRIAL_STEPS)
         states = [state]
         with suppress(StepLimitReached, SpecError):
             states += [after for after, _ in islice(scout.silent_successors(state), 8)]

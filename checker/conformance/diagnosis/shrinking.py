@@ -108,9 +108,7 @@ class Shrinker:
         initial = [self.history.states[-len(events)]]
         if len(self.history.order) <= MAX_EVENTS:
             initial = search.subject.initial_states() if search.initial is None else search.initial
-        trial = Search(
-            search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial, deadline=search.deadline
-        )
+        trial = search.trial(events, initial, MAX_TRIAL_STEPS)
         try:
             is_refused = not trial.run()
         except (StepLimitReached, SpecError):

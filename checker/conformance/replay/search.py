@@ -249,6 +249,10 @@ class Search:
         self._committed = self._backtracks = 0
         self._frontier: dict[State, BudgetsLeft] = {}
 
+    def trial(self, events: list[BoundEvent], initial: list[State], max_steps: int) -> Search:
+        """Return a search for other events, with the same specification, silent steps and deadline."""
+        return Search(self.subject, events, self.silent, max_steps, initial=initial, deadline=self.deadline)
+
     def run(self) -> bool:
         """Return True if a behaviour matches the trace. Raises StepLimitReached, or SpecError if evaluation fails."""
         try:

@@ -10,7 +10,6 @@ from comitia.checker.compiled.driver.process import (
     CheckpointArguments,
     SearchFailed,
     SearchProcess,
-    run,
 )
 from comitia.checker.engine.interface import Interruption, Limits
 
@@ -29,8 +28,8 @@ def executable(folder: Path, script: str) -> Path:
 
 def answer(folder: Path, script: str) -> tuple[Answer, list[tuple[int, ...]]]:
     told: list[tuple[int, ...]] = []
-    found = run(executable(folder, script), 1, Limits(), True, lambda *figures: told.append(figures))
-    return found, told
+    with SearchProcess(executable(folder, script), 1, Limits(), True) as process:
+        return process.answer(lambda *figures: told.append(figures)), told
 
 
 def test_progress_then_the_answer(tmp_path: Path) -> None:
@@ -52,7 +51,8 @@ def test_checkpoint_paths_are_passed_and_checkpoint_events_are_read(tmp_path: Pa
 
 def test_limits_are_passed_as_arguments(tmp_path: Path) -> None:
     file = executable(tmp_path, f"echo \"$@\" > {tmp_path}/told\necho '{ANSWER}'")
-    run(file, 3, Limits(max_states=7, max_depth=9), False, lambda *figures: None)
+    with SearchProcess(file, 3, Limits(max_states=7, max_depth=9), False) as process:
+        process.answer(lambda *figures: None)
     told = (tmp_path / "told").read_text().split()
     assert {"workers=3", "max_states=7", "max_depth=9", "check_deadlock=0", "fingerprint=64"} <= set(told)
 
@@ -92,7 +92,7 @@ def test_a_contradiction_in_the_search_is_an_internal_error(tmp_path: Path) -> N
 
 def test_a_program_that_cannot_be_started(tmp_path: Path) -> None:
     with pytest.raises(SearchFailed, match="cannot be started"):
-        run(tmp_path / "missing", 1, Limits(), True, lambda *figures: None)
+        SearchProcess(tmp_path / "missing", 1, Limits(), True)
 
 
 def test_a_search_that_recorded_its_graph_stays_alive_for_queries(tmp_path: Path) -> None:
