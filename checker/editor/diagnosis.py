@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 
 from ...model.config import holds_config, read_config
 from ...model.diagnostics import InternalError, SpecError, description
-from ...model.files import read_source
+from ...model.files import is_file, read_source
 from ...model.gc_pause import gc_paused
 from ...model.modules.closure import load_closure
 from ...model.modules.library import Library, home_of
@@ -18,6 +18,7 @@ from ...model.pluscal.algorithm import find_algorithm, find_markers
 from ...model.semantics.resolve import resolve
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
+from ..conformance import mapping
 from ..lint import lint
 from ..targets.catalog import MODELS, SUFFIX, Target
 from ..targets.loading import load_problem
@@ -86,6 +87,8 @@ def _of_config(source: Source, path: Path, library: Sequence[Path]) -> list[Find
     config = read_config(source)
     if listed := listed_targets(path, library):
         return _distinct(one for target in listed for one in _of_model(source, target))
+    if not any(config.names()) and is_file(path.with_suffix(mapping.SUFFIX)):  # traces supply the other constants
+        return list(_warnings(source, config.warnings))
     if guesses := [_of_model(source, target) for target in guessed_targets(path, library)]:
         return min(guesses, key=lambda found: any(one.severity == "Error" for one in found))
     text = f"only the syntax is checked, since no module of this folder fits; name the module in a {MODELS}"

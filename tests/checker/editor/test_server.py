@@ -260,6 +260,8 @@ def test_each_entry_of_a_suite_counts_with_its_own_library(editor, tmp_path):
 def test_other_files_are_left_alone(editor, tmp_path):
     assert checked(editor, tmp_path / "setup.cfg", "[metadata]\nname = bank\n") == []
     assert [one[0] for one in checked(editor, tmp_path / "lost.cfg", "INIT Start\nNEXT Go\n")] == [3]
+    (tmp_path / "Bank.trace.toml").touch()
+    assert checked(editor, tmp_path / "Bank.cfg", "CONSTANT Limit = 3\n") == []
 
 
 def test_nothing_is_run_or_written(tmp_path, monkeypatch):
