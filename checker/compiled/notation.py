@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+import re
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain, islice
 
 from ...model.values import core, sets
 from ...model.values.core import Value, boolean, model_value, sequence
@@ -120,49 +122,73 @@ def _library_set(value: sets.LazySet, text: Callable[..., str]) -> str:
             raise NotEncodable("a lazily evaluated set")
 
 
+TOKEN = re.compile(r"b[01]|[ism{<(RXN]-?\d+;|.")
+CHUNK = 1 << 16
+"""The number of characters that are split into tokens at once, which is far faster than one by one."""
+
+
+def _token_lists(text: str) -> Iterator[list[str]]:
+    """Split a text into tokens. That of a spelled string is `x` and its hexadecimal digits."""
+    at = 0
+    while at < len(text):
+        end = text.find(";", at + CHUNK) + 1 or len(text)
+        spelled = text.find("x", at, end)
+        yield TOKEN.findall(text, at, end if spelled < 0 else spelled)
+        if spelled >= 0:
+            start = text.index(";", spelled) + 1
+            end = start + 2 * int(text[spelled + 1 : start - 1])
+            yield ["x" + text[start:end]]
+        at = end
+
+
 class Reader:
     """Decodes values from a text. `names` maps the numbers in the text to strings and model values."""
 
     def __init__(self, text: str, names: list[str]) -> None:
-        self.text = text
-        self.names = names
-        self.at = 0
+        self._names = names
+        self._tokens = chain.from_iterable(_token_lists(text))
+        self._scalars: dict[str, Value] = {}
+        """The values of the tokens met so far, since few of them make up most of a large value."""
 
-    def values(self) -> list[Value]:
-        """Decode all remaining values."""
+    def values(self, count: int | None = None) -> list[Value]:
+        """Decode this many values, or all that remain."""
+        known = self._scalars
         values: list[Value] = []
-        while self.at < len(self.text):
-            values.append(self.value())
+        # A compound value takes its parts from the same iterator, and `islice` does not count those.
+        for token in islice(self._tokens, count):
+            values.append(known[token] if token in known else self._decoded(token))
         return values
 
     def value(self) -> Value:
-        letter = self.text[self.at]
-        self.at += 1
-        match letter:
-            case "i":
-                return self._number()
-            case "b":
-                self.at += 1
-                return boolean(self.text[self.at - 1] == "1")
-            case "s":
-                return self.names[self._number()]
-            case "m":
-                return model_value(self.names[self._number()])
-            case "x":
-                size = 2 * self._number()
-                self.at += size
-                return ranked(bytes.fromhex(self.text[self.at - size : self.at]).decode())
-            case "{":
-                return frozenset([self.value() for _ in range(self._number())])
-            case "<":
-                return sequence([self.value() for _ in range(self._number())])
-            case "(":
-                return core.function({self.value(): self.value() for _ in range(self._number())})
-            case _:
-                return self._lazy_set(letter)
+        (value,) = self.values(1)
+        return value
 
-    def _lazy_set(self, letter: str) -> Value:
-        match letter:
+    def _decoded(self, token: str) -> Value:
+        match token[0]:
+            case "<":
+                return sequence(self.values(int(token[1:-1])))
+            case "(":
+                parts = self.values(2 * int(token[1:-1]))
+                return core.function(dict(zip(parts[::2], parts[1::2], strict=True)))
+            case "{":
+                return frozenset(self.values(int(token[1:-1])))
+            case "i":
+                value = int(token[1:-1])
+            case "b":
+                value = boolean(token == "b1")
+            case "s":
+                value = self._names[int(token[1:-1])]
+            case "m":
+                value = model_value(self._names[int(token[1:-1])])
+            case "x":
+                value = ranked(bytes.fromhex(token[1:]).decode())
+            case _:
+                return self._lazy_set(token)
+        self._scalars[token] = value
+        return value
+
+    def _lazy_set(self, token: str) -> Value:
+        match token[0]:
             case "I":
                 return sets.Interval(self.value(), self.value())
             case "P":
@@ -170,15 +196,14 @@ class Reader:
             case "F":
                 return sets.FunctionSet(self.value(), self.value())
             case "R":
-                self._number()
-                names = self._listed(self._opened())
+                names = self.values(int(next(self._tokens)[1:-1]))  # written as a set, but their order matters
                 return sets.RecordSet({name: self.value() for name in names})
             case "X":
-                return sets.Product(tuple(self._listed(self._number())))
+                return sets.Product(tuple(self.values(int(token[1:-1]))))
             case "Q":
                 return sets.Sequences(self.value())
             case "N":
-                return INFINITE_SETS[self._number()]
+                return INFINITE_SETS[int(token[1:-1])]
             case "K":
                 from ..interpreted.library.sets import SubsetsOfSize
 
@@ -189,19 +214,4 @@ class Reader:
 
                 return ShortSequences(self.value(), self.value())
             case _:
-                raise AssertionError(f"no value starts with {letter!r}")
-
-    def _listed(self, count: int) -> list[Value]:
-        return [self.value() for _ in range(count)]
-
-    def _opened(self) -> int:
-        """Read the `{` and the element count with which an encoded set begins, and return the count."""
-        assert self.text[self.at] == "{"
-        self.at += 1
-        return self._number()
-
-    def _number(self) -> int:
-        end = self.text.index(";", self.at)
-        number = int(self.text[self.at : end])
-        self.at = end + 1
-        return number
+                raise AssertionError(f"no value starts with {token!r}")

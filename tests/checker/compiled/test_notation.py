@@ -41,9 +41,16 @@ def test_values_round_trip(name: str) -> None:
     set_string_order(NAMES)
     value = VALUES[name]()
     written = encode(value)
-    reader = Reader(written, string_order())
-    assert reader.value() == value
-    assert reader.at == len(written)
+    assert Reader(written, string_order()).values() == [value]
+
+
+@pytest.mark.parametrize("chunk", range(12))
+def test_a_text_may_be_split_anywhere(chunk: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The hexadecimal digits of a string look like Booleans."""
+    monkeypatch.setattr("comitia.checker.compiled.notation.CHUNK", chunk)
+    set_string_order(NAMES)
+    expected = [core.sequence((-120, "°", core.TRUE, "", core.FALSE)), -120]
+    assert Reader("<5;i-120;x2;c2b0b1x0;b0i-120;", []).values() == expected
 
 
 def test_an_unknown_string_is_decoded() -> None:
