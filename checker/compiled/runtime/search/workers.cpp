@@ -110,7 +110,7 @@ struct WorkerThread {
 
 static WorkerThread worker_threads[MAX_WORKERS];
 static u32 worker_total;
-static void (*current_task)(u32 worker);
+static void (*task_body)(u32 worker);
 
 static std::mutex task_lock;  // guards `is_busy` and the following variables during a task
 static u32 busy_workers;
@@ -121,7 +121,7 @@ static u64 leading_nanoseconds;  // the time of worker 0 within tasks, and waiti
 
 // Do the calling worker's part of the task, and account for its time. `began` is a reading of its clock.
 static void take_part(u64 began) {
-    current_task(worker_index);
+    task_body(worker_index);
     const u64 ended = own_nanoseconds();
     std::lock_guard<std::mutex> held(task_lock);
     worker_threads[worker_index].is_busy = false;
@@ -149,7 +149,7 @@ static void* helper(void* number) {
 
 void run_on(u32 workers, void (*body)(u32 worker)) {
     if (workers == 1) return body(0);
-    current_task = body;
+    task_body = body;
     worker_threads[0].thread = pthread_self();
     busy_workers = workers;
     for (u32 worker = 0; worker < workers; worker++) worker_threads[worker].is_busy = true;
