@@ -172,7 +172,7 @@ class Walk(Run):
     def settle(self, progress: Property, seed: int) -> None:
         """Go on without faults, bounds or the specification, until `progress` holds, or else note a finding.
 
-        Probes become rarer, since an early one may reach a leader that is about to be replaced.
+        Probes become rarer, so that some are left for a system that recovers slowly.
         """
         rules, draw, probes = self.rules, Random(seed), deque(self.system.probes)
         names = [name for name in self.hosts if name not in self.system.paused]
@@ -194,7 +194,17 @@ class Walk(Run):
         def is_over() -> bool:
             return self.finding is not None or self._holds(progress) or self.finding is not None
 
+        def deliver() -> None:
+            postponed: list[Move] = []
+            # The limit lets timers expire even if the nodes never stop answering each other.
+            for _ in range(20 * len(names) ** 2):
+                if queue and not give(move := queue.popleft()):
+                    postponed.append(move)
+            queue.extendleft(reversed(postponed))
+
         for turn in range(SUFFIX_ROUNDS):
+            # Ask only after the last timeout has had its effect. A leader that is being replaced may lose a request.
+            deliver()
             if probes and turn >= probe_at:
                 request, takers = rules.freezer.freeze(probes[0][0], "a probe"), sorted(set(probes[0][1]) & set(names))
                 if any(give(Move(REQUEST, name, request, -1)) for name in draw.sample(takers, len(takers))):
@@ -203,12 +213,7 @@ class Walk(Run):
             for move in draw.sample(requests, len(requests)):
                 if move in requests and give(move):
                     requests = [other for other in requests if other.source != move.source]
-            postponed: list[Move] = []
-            # The limit lets timers expire even if the nodes never stop answering each other.
-            for _ in range(20 * len(names) ** 2):
-                if queue and not give(move := queue.popleft()):
-                    postponed.append(move)
-            queue.extendleft(reversed(postponed))
+            deliver()
             if is_over():
                 return
             if timers := sorted({timer for name in names for timer in self.hosts[name].timers}):

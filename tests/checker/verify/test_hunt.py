@@ -127,6 +127,34 @@ def test_a_system_that_needs_many_lone_timeouts_is_not_stuck(monkeypatch):
     assert "made progress" in comitia.verify(system, search="hunt", max_states=100, max_depth=3).report
 
 
+class Server(Caller):
+    """Serves a request only if none of its calls is open, and has one open after each timeout."""
+
+    is_served = False
+
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        self.on_timer(ctx, "call")
+
+    def on_request(self, ctx, request):
+        self.is_served = not self.is_calling
+
+
+class Answerer(Caller):
+    def on_start(self, ctx):
+        self.is_calling, self.calls = False, 0
+
+
+def is_served(nodes):
+    return nodes["a"].is_served
+
+
+def test_a_probe_waits_for_the_messages_in_flight(monkeypatch):
+    monkeypatch.setattr(hunt, "MAX_LEVELS", 1)
+    system = comitia.System(nodes={"a": Server, "b": Answerer}, progress=is_served, probes=[("serve", ["a"])])
+    assert "made progress" in comitia.verify(system, search="hunt", max_states=100, max_depth=1).report
+
+
 def test_a_hunt_refuses_shared_state_and_tasks(monkeypatch):
     for handler, message in (
         (lambda *_: SHARED.append(1), "is shared"),
