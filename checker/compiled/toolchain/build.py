@@ -130,7 +130,7 @@ class Jobs:
     def __init__(self) -> None:
         self._running: list[subprocess.Popen[str]] = []
         self._subgroups: list[Jobs] = []
-        self._is_stopped = False
+        self.is_stopped = False
         # The lock ensures that `stop` either sees a new process or prevents it from starting.
         self._lock = Lock()
 
@@ -138,14 +138,14 @@ class Jobs:
         """Return a subgroup that stops with this group, and can also be stopped alone."""
         group = Jobs()
         self._subgroups.append(group)
-        if self._is_stopped:
+        if self.is_stopped:
             group.stop()
         return group
 
     def start(self, command: Sequence[str]) -> subprocess.Popen[str]:
         """Start a compiler. Raises CompilationFailed if the group has been stopped."""
         with self._lock:
-            if self._is_stopped:
+            if self.is_stopped:
                 raise CompilationFailed("the compiler was stopped")
             process = subprocess.Popen(
                 command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, errors="replace", start_new_session=True
@@ -164,7 +164,7 @@ class Jobs:
     def _close(self) -> list[subprocess.Popen[str]]:
         """Refuse new compilers here and in the subgroups, and return those that were started."""
         with self._lock:
-            self._is_stopped = True
+            self.is_stopped = True
         return [*self._running, *(one for group in self._subgroups for one in group._close())]
 
 
@@ -359,12 +359,20 @@ def _announcing(compiler: Compiler) -> Iterator[None]:
     if FLAGS_VARIABLE in os.environ or has_runtime(compiler):
         yield
         return
-    start, erase = time.monotonic(), "\r\x1b[2K" if sys.stderr.isatty() else ""
-    text = "compiling the shared C++ runtime, which can take a minute; later checks reuse it"
-    print(f"{erase}note: {text}", file=sys.stderr, flush=True)
-    yield
-    text = f"compiling took {time.monotonic() - start:.0f} s, which the time of the search does not include"
-    print(f"{erase}note: {text}", file=sys.stderr, flush=True)
+    start = time.monotonic()
+    _note("compiling the shared C++ runtime, which can take a minute; later checks reuse it")
+    try:
+        yield
+    except CompilationFailed:
+        if compiler.jobs.is_stopped:
+            _note("the check has ended first, so compiling stops; the next long check goes on with it")
+        raise
+    _note(f"compiling took {time.monotonic() - start:.0f} s, which the time of the search does not include")
+
+
+def _note(text: str) -> None:
+    erase_progress = "\r\x1b[2K" if sys.stderr.isatty() else ""
+    print(f"{erase_progress}note: {text}", file=sys.stderr, flush=True)
 
 
 @contextmanager

@@ -121,6 +121,15 @@ def test_only_the_first_build_says_that_it_compiles_the_runtime(compiled, capsys
     assert capsys.readouterr().err == ""
 
 
+@pytest.mark.slow
+def test_a_build_that_is_no_longer_needed_says_so(zig, monkeypatch, capsys):
+    monkeypatch.delenv(build.FLAGS_VARIABLE)
+    (compiler := build.find_zig()).jobs.stop()
+    with pytest.raises(build.CompilationFailed):
+        build.build(Translation("", (), (), ""), compiler)
+    assert "the check has ended first" in capsys.readouterr().err
+
+
 @pytest.mark.parametrize(
     ("machine", "target"),
     [
