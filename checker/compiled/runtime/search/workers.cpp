@@ -1,8 +1,9 @@
 // The worker threads. Each waits until worker 0 hands it a task with `run_on`.
 //
-// This file also measures the serial time, which more workers would not shorten. That is the processor time outside
-// `run_on`, and the time that the last worker of a task spends after all others have run out of work. Processor time
-// does not pass while a thread is descheduled, so the figure holds on a busy machine too.
+// This file also measures the serial time, which more workers would not shorten. That is the processor time of worker 0
+// outside `run_on`, and the time that the last worker of a task spends after all others have run out of work. Processor
+// time does not pass while a thread is descheduled, so the figure holds on a busy machine too. The threads that report
+// progress and watch the memory do not count: no worker waits for them, and their time grows with the machine's load.
 #include "workers.hpp"
 
 #include <time.h>
@@ -109,7 +110,7 @@ struct WorkerThread {
 };
 
 static WorkerThread worker_threads[MAX_WORKERS];
-static u32 worker_total;
+static u64 starting_nanoseconds;  // the time of the process before it had workers
 static void (*task_body)(u32 worker);
 
 static std::mutex task_lock;  // guards `is_busy` and the following variables during a task
@@ -179,12 +180,9 @@ void in_parallel(u32 workers, u64 count, const std::function<void(u64 number)>& 
 }
 
 void report_work() {
-    u64 accounted = leading_nanoseconds;
-    for (u32 worker = 1; worker < worker_total; worker++)
-        accounted += processor_nanoseconds(worker_threads[worker].thread);
-    const u64 total = std::max(accounted, read_clock(CLOCK_PROCESS_CPUTIME_ID));
-    std::printf("{\"work\":[%llu,%llu,%llu]}\n", (unsigned long long)(total - accounted + alone_nanoseconds),
-                (unsigned long long)parallel_nanoseconds, (unsigned long long)total);
+    const u64 serial = starting_nanoseconds + own_nanoseconds() - leading_nanoseconds + alone_nanoseconds;
+    std::printf("{\"work\":[%llu,%llu,%llu]}\n", (unsigned long long)serial, (unsigned long long)parallel_nanoseconds,
+                (unsigned long long)read_clock(CLOCK_PROCESS_CPUTIME_ID));
 }
 
 // --- threads ---------------------------------------------------------------------------------------------------------
@@ -203,6 +201,6 @@ pthread_t start_thread(void* (*body)(void*), void* argument) {
 }
 
 void start_helpers(u32 workers) {
-    worker_total = workers;
+    starting_nanoseconds = own_nanoseconds();
     for (u64 i = 1; i < workers; i++) worker_threads[i].thread = start_thread(helper, reinterpret_cast<void*>(i));
 }
