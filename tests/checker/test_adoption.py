@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 import tomllib
 from pathlib import Path
 
@@ -221,3 +222,16 @@ def test_existing_instructions_for_agents_stay() -> None:
     write({"p/AGENTS.md": "ours"})
     assert run("new", "p").exit_code == 0 and Path("p/AGENTS.md").read_text() == "ours"
     assert run("new", "q", "--from", "paxos").exit_code == 0 and "vacuous" in Path("q/AGENTS.md").read_text()
+
+
+@pytest.mark.slow
+def test_the_instructions_for_agents_work() -> None:
+    run("new", ".")
+    text = Path("AGENTS.md").read_text()
+    write({"X.tla": f"EXTENDS Naturals\nCONSTANT Fixed\n{CLOCK}Safe == Fixed \\/ Tiny\nGoal == n = 2"})
+    write({"X.cfg": f"{CONFIG}Safe CONSTANT Fixed = TRUE", "models.toml": text.split("```toml")[1].split("```")[0]})
+    Path("Election.cfg").unlink()
+    lines = re.findall(r"`comitia (\w[^`]*)`", text)
+    results = [run(*shlex.split(line.replace("--count 10", "--count 1")), "--json", "-", "--compact") for line in lines]
+    assert [one.exit_code for one in results if "mutants" not in json.loads(one.stdout)] == [0, 0, 12, 0, 0]
+    assert json.loads(results[2].stdout)["trace"]["steps"][1].keys() >= {"index", "number", "action", "changes"}
