@@ -157,7 +157,7 @@ def _table(proof: ProofResult, width: int) -> Iterator[Text]:
         if one.goal in goals
     }
     lemmas = [one for one in (*proof.lemmas, *filter(None, [proof.refined])) if one in proof.only or not proof.only]
-    if not lemmas or not answers:
+    if not lemmas:
         return
     rows = [[answers.get((lemma, action)) for action in (None, *proof.actions)] for lemma in lemmas]
     margin = max(map(len, lemmas))
