@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from typing import TextIO
 
-from ...model.diagnostics import error_object
+from ...model.diagnostics import error_object, quantity
 from ..symbolic.results import BEHAVIOUR, Answer, Generality, Goal, Obligation, ProofResult
 from .explanation_json import explanation_object
 from .json_report import trace_object
@@ -73,7 +73,7 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
         printer.print(UNREACHABLE_HINT)
     cached = f" ({proof.cached:,} cached)" if proof.cached else ""
     queries = f"{proof.queries:,} solver queries{cached}{', rechecked by cvc5' if proof.is_rechecked else ''}"
-    printer.print(f"{len(proof.obligations):,} obligations, {queries}; {proof.seconds:.1f} s")
+    printer.print(f"{quantity(len(proof.obligations), 'obligation')}, {queries}; {proof.seconds:.1f} s")
 
 
 def _scope(generality: Generality) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 import comitia
 import pytest
+from comitia.checker.symbolic.anysize import schedule
 
 pytestmark = pytest.mark.usefixtures("without_cross_check")
 
@@ -167,6 +168,25 @@ def test_an_unused_argument_of_a_hidden_call_may_have_no_value(tmp_path, guard, 
     proof = prove(tmp_path, ABORTS % guard)
     assert open_goals(proof) == ([] if is_proved else [("Voted", "Receive")])
     assert is_proved or "with Accepts hidden" in proof.report
+
+
+COSTS = r"""VARIABLES messages, slot, n, served
+Message == [type : {"request"}, from : Node] \cup [type : {"grant"}, from : Node, epoch : Nat]
+Entry == [kind : {"no-op"}] \cup [kind : {"put"}, value : {6}]
+Init == messages = [type : {"request"}, from : Node] /\ slot = [kind |-> "put", value |-> 6] /\ n = 0 /\ served = {}
+RECURSIVE Cost(_, _, _)
+Cost(k, type, epoch) == IF k <= 0 THEN 0 ELSE (IF type = "grant" THEN epoch ELSE 1) + Cost(k - 1, type, epoch)
+Next == \E p \in Node \ served :
+  slot.kind = "put" /\ n' = n + slot.value /\ served' = served \cup {p} /\ UNCHANGED <<messages, slot>>
+Budget == \A m \in messages : m.type = "request" /\ Cost(n, m.type, m.epoch) > 40 => m.from \notin served
+Inv == messages \subseteq Message /\ slot \in Entry /\ n \in Nat /\ served \subseteq Node /\ Budget"""
+
+
+@pytest.mark.slow
+def test_an_unused_argument_of_an_abstracted_call_may_have_no_value(tmp_path, monkeypatch):
+    """The call is exact before the step, and abstracted after it. Seven nodes violate Budget."""
+    monkeypatch.setattr(schedule, "ROUNDS", schedule.ROUNDS[:1])
+    assert ("Budget", "Next") in open_goals(prove(tmp_path, COSTS, lemmas=["Budget"]))
 
 
 COPIES = r"""VARIABLES x, y

@@ -107,6 +107,10 @@ class Recursion:
         self._depth = 0
         self._defined: dict[Name, dict[Term, _Defined]] = {}
 
+    @property
+    def is_in_body(self) -> bool:
+        return self._depth > 0
+
     def call(self, definition: ir.Definition, call: ir.Call, context: Context, branches: bool) -> Value:
         """Translate a call of a RECURSIVE operator."""
         given = {param: Argument(arg, context.names) for param, arg in zip(definition.params, call.args, strict=True)}

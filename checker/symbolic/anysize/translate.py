@@ -65,8 +65,8 @@ class Translator:
         self._dead_ends: list[Context] = []
         """The contexts in which the innermost formula asked a record for a field that it lacks.
 
-        `formula` takes such a context for unreachable. So whatever is translated although TLA+ may not evaluate it,
-        and no requirement is collected for it, must be translated `tentatively`.
+        `formula` takes such a context for unreachable. So one is listed only together with a requirement that says so,
+        and that will be proved. Elsewhere the field is an unknown value, because TLA+ may never evaluate it.
         """
         self._steps = 0
         self._numbers: dict[object, int] = {}
@@ -81,7 +81,6 @@ class Translator:
         start = len(found)
         with self.tentatively() as abstracted:
             result = truth(self.value(expr, context, branches))
-            # The body of a recursion has requirements of its own, and its paths start at the call.
             is_dead = any(
                 end.path is context.path and end.requirements is context.requirements for end in self._dead_ends
             )
@@ -255,7 +254,7 @@ class Translator:
                     result = self._unexpanded(target, args, result, context)
             else:
                 result = self._calls[key][0]
-            if not abstracted and not self._dead_ends:
+            if not abstracted:
                 self._calls[key] = result, (context.state, args)
                 return result
         self._by_name.add(call)
@@ -293,16 +292,15 @@ class Translator:
     def _hidden(self, target: ir.Definition, expr: ir.Call, context: Context, branches: bool) -> Value:
         """Translate a call without its definition. The expanded call has shown elsewhere that it has a value.
 
-        That shows nothing about an argument or a variable that the body does not use. If one of them has no value, the
-        call is expanded after all.
+        That shows nothing about an argument or a variable that the body does not use. If one of them cannot be read,
+        the call is expanded after all.
         """
         opened = replace(context, hidden=context.hidden - {target.body})
         with self.tentatively():
             expanded = self.value(expr, replace(opened, requirements=None))
         with self.tentatively(), suppress(UnsupportedError):
             args = [self.value(arg, context) for arg in expr.args if isinstance(arg, ir.Expr)]
-            if not self._dead_ends:
-                return self._unexpanded(target, args, expanded, context)
+            return self._unexpanded(target, args, expanded, context)
         return self.value(expr, opened, branches)
 
     def _unexpanded(self, target: ir.Definition, args: Sequence[Value], expanded: Value, context: Context) -> Value:
@@ -544,10 +542,11 @@ class Translator:
 
     def apply(self, function: Value, argument: Value, span: Span, context: Context) -> Value:
         if context.requirements is not None:
-            context.require(values.is_applicable(function, argument), span, "the argument may be outside the domain")
-        is_field = isinstance(argument, Term) and (argument.kind, argument.sort) == (terms.Kind.LITERAL, terms.STRING)
-        if is_field and isinstance(function, values.Record) and values.is_applicable(function, argument) is FALSE:
-            self._dead_ends.append(context)
+            is_applicable = values.is_applicable(function, argument)
+            context.require(is_applicable, span, "the argument may be outside the domain")
+            # The requirements of a recursion's body are not always passed on.
+            if is_applicable is FALSE and _is_field(function, argument) and not self._recursion.is_in_body:
+                self._dead_ends.append(context)
         return values.apply(function, argument)
 
     def _updated(self, old: Value, path: Sequence[ir.Expr], update: ir.Update, context: Context) -> Value:
@@ -565,6 +564,11 @@ def _is_hidden(definition: ir.Definition, args: Sequence[Argument], context: Con
         and all(isinstance(arg.node, ir.Expr) for arg in args)
         and not any(isinstance(one, Hook) for one in context.names.values())
     )
+
+
+def _is_field(function: Value, argument: Value) -> bool:
+    is_name = isinstance(argument, Term) and (argument.kind, argument.sort) == (terms.Kind.LITERAL, terms.STRING)
+    return is_name and isinstance(function, values.Record)
 
 
 def _hooked(hook: Hook, expr: ir.Expr, context: Context) -> Value:
