@@ -9,10 +9,12 @@ They include Java's compiler and garbage collector, and the C++ compiler. Deadlo
 TLC runs until its first progress report after a minute. That selects a model, and long_checks.json keeps the result,
 so TLC runs only for a new candidate. On another kind of processor, name a new file with `--survey`.
 
-Comitia then searches as many distinct states, first with an empty cache and then again, with a warm one. With temporal
-properties it also looks for cycles among those states, which TLC is spared. A third run goes on to `--states` states
-with two workers, and gives the bytes a state and the serial share. A run that fails counts with its time limit.
+Comitia then searches as many distinct states, first with a cache that has only the shared runtime, and then again,
+with a warm one. With temporal properties it also looks for cycles among those states, which TLC is spared. A third run
+goes on to `--states` states with two workers, and gives the bytes a state and the serial share. A run that fails counts
+with its time limit.
 
+The halves follow `corpus.half_of`. Most candidates are models on which TLC timed out in the survey of `speed`.
 Profile only the tuning half, and run the other only for a published table.
 """
 
@@ -21,6 +23,7 @@ from __future__ import annotations
 import argparse
 import csv
 import json
+import shutil
 import statistics
 import sys
 from collections.abc import Iterator, Sequence
@@ -75,10 +78,25 @@ def search(program: Path, model: Model, cache: str, states: int, workers: int, t
     return {"verdict": report["verdict"], "distinct": report["distinct"], "seconds": seconds, **report.get("usage", {})}
 
 
-def searches(program: Path, model: Model, tlc: Run, states: int) -> list[dict[str, Any]]:
-    """Run the searches with an empty cache, with a warm one, and for the memory. They share one cache."""
+def compile_runtime(program: Path, cache: Path) -> None:
+    """Check a trivial model. That compiles the runtime, if the installation lacks it, as an editable one does."""
+    with TemporaryDirectory(prefix="comitia-benchmark-") as folder:
+        model = Model("trivial", Path(folder, "M.tla"), Path(folder, "M.cfg"))
+        model.module.write_text("---- MODULE M ----\nVARIABLE x\nInit == x = 0\nNext == x' = x\n====\n", "utf-8")
+        model.config.write_text("INIT Init NEXT Next\n", "utf-8")
+        command = comitia_command(program, model, str(cache), "--engine", "compiled")
+        code, output, _ = timed(command, Path(folder), TIMEOUT_SECONDS, clock=cpu_seconds)
+    if code != 0:
+        sys.exit(f"error: {program} cannot check a trivial model:\n{output}")
+
+
+def searches(program: Path, runtime: Path, model: Model, tlc: Run, states: int) -> list[dict[str, Any]]:
+    """Run a first search, a warm one, and one for the memory. They share a copy of the cache `runtime`."""
     plans = [(tlc.distinct, 1, TIMEOUT_SECONDS)] * 2 + [(states, 2, MEMORY_TIMEOUT_SECONDS)] * bool(states)
+    if not runtime.exists():
+        compile_runtime(program, runtime)
     with TemporaryDirectory(prefix="comitia-benchmark-") as cache:
+        shutil.copytree(runtime, cache, dirs_exist_ok=True)
         return [search(program, model, cache, *plan) for plan in plans]
 
 
@@ -132,18 +150,25 @@ def _options() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def main() -> None:
-    options = _options()
-    survey, log = Survey(options.survey), log_of("long_checks", options, ("half", "only", "comitia"))
-    tables: dict[Path, list[Row]] = {program: [] for program in options.comitia}
+def measure(options: argparse.Namespace, scratch: Path) -> Iterator[Row]:
+    """Yield a row for each selected model and each program. The programs take turns, so that they meet equal load."""
+    survey, log = Survey(options.survey), log_of("long_checks", options, ("half", "only"))
     for model in [model_of(name, options.corpus) for name in candidates(options.half) if options.only in name]:
         tlc = survey.once(model.name, partial(run_tlc_for, model, TLC_SECONDS))
         print(f"{model.name}: TLC: {tlc.verdict}, {tlc.distinct:,} states, {tlc.seconds:.0f} s", file=sys.stderr)
-        for program, rows in tables.items() if tlc.verdict == Verdict.INCOMPLETE else ():
-            runs = log.once(f"{model.name} {program}", partial(searches, program, model, tlc, options.states))
-            rows.append(row_of(str(program), model.name, tlc, runs, options.states))
-            print(f"  {program}: {rows[-1].ratio:.1f} times as fast {rows[-1].failure}", file=sys.stderr)
-    lines = [line for rows in tables.values() if rows for line in (*rows, *summary(rows))]
+        for number, program in enumerate(options.comitia if tlc.verdict == Verdict.INCOMPLETE else ()):
+            run = partial(searches, program, scratch / str(number), model, tlc, options.states)
+            row = row_of(str(program), model.name, tlc, log.once(f"{model.name} {program}", run), options.states)
+            print(f"  {program}: {row.ratio:.1f} times as fast {row.failure}", file=sys.stderr)
+            yield row
+
+
+def main() -> None:
+    tables: dict[str, list[Row]] = {}
+    with TemporaryDirectory(prefix="comitia-benchmark-") as scratch:
+        for row in measure(_options(), Path(scratch)):
+            tables.setdefault(row.comitia, []).append(row)
+    lines = [line for rows in tables.values() for line in (*rows, *summary(rows))]
     cells = [[round(cell, 3 if cell < 1 else 1) if isinstance(cell, float) else cell for cell in row] for row in lines]
     csv.writer(sys.stdout, lineterminator="\n").writerows([Row._fields, *cells])
     sys.exit(any(line.failure for line in lines))
