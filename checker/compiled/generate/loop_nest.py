@@ -115,7 +115,7 @@ class LoopNest:
         self._keep_below(outermost)
         if self._read and not self._survivors:
             self._track_from(outermost)
-        is_costly = len(statements) > 1 or has_loop(emitter.program, node)
+        is_costly = len(statements) > 1 or has_loop(emitter.unit.program, node)
         has_held = self._has_held(unread, outermost) if is_costly else None
         if has_held is None:
             writer.replay(statements)
