@@ -170,23 +170,43 @@ def test_an_unused_argument_of_a_hidden_call_may_have_no_value(tmp_path, guard, 
     assert is_proved or "with Accepts hidden" in proof.report
 
 
-COSTS = r"""VARIABLES messages, slot, n, served
+REQUESTS = r"""VARIABLES messages, slot, n, served
 Message == [type : {"request"}, from : Node] \cup [type : {"grant"}, from : Node, epoch : Nat]
 Entry == [kind : {"no-op"}] \cup [kind : {"put"}, value : {6}]
 Init == messages = [type : {"request"}, from : Node] /\ slot = [kind |-> "put", value |-> 6] /\ n = 0 /\ served = {}
 RECURSIVE Cost(_, _, _)
 Cost(k, type, epoch) == IF k <= 0 THEN 0 ELSE (IF type = "grant" THEN epoch ELSE 1) + Cost(k - 1, type, epoch)
-Next == \E p \in Node \ served :
-  slot.kind = "put" /\ n' = n + slot.value /\ served' = served \cup {p} /\ UNCHANGED <<messages, slot>>
-Budget == \A m \in messages : m.type = "request" /\ Cost(n, m.type, m.epoch) > 40 => m.from \notin served
-Inv == messages \subseteq Message /\ slot \in Entry /\ n \in Nat /\ served \subseteq Node /\ Budget"""
+Apply(Op(_), x) == Op(x)
+Count == n
+Late(k, type, epoch) == %s
+IsLate(m) == m.type = "request" /\ Late(Count, m.type, m.epoch)
+Next == \E m \in messages : /\ slot.kind = "put" /\ n' = n + slot.value /\ UNCHANGED <<messages, slot>>
+                            /\ served' = IF %s THEN served \cup {m.from} ELSE served
+Claim == %s
+Inv == messages \subseteq Message /\ slot \in Entry /\ n \in Nat /\ served \subseteq Node /\ Claim
+%s
+LEMMA Next => Claim'"""
+LAZY = {
+    "implication": r'k > 40 /\ (type = "grant" => epoch > 0)',
+    "let": 'LET e == epoch IN k > (IF type = "grant" THEN e ELSE 40)',
+    "lambda": 'Apply(LAMBDA e : k > (IF type = "grant" THEN e ELSE 40), epoch)',
+    "recursion": "Cost(k, type, epoch) > 40",
+}
+"""Ways to say `k > 40` of a request without reading its epoch. Only some translations abstract the recursion."""
+PLACES = {
+    "guard": ("IsLate(m)", "served = {}"),
+    "antecedent": ("TRUE", r"\A m \in messages : IsLate(m) => m.from \notin served"),
+}
 
 
 @pytest.mark.slow
-def test_an_unused_argument_of_an_abstracted_call_may_have_no_value(tmp_path, monkeypatch):
-    """The call is exact before the step, and abstracted after it. Seven nodes violate Budget."""
-    monkeypatch.setattr(schedule, "ROUNDS", schedule.ROUNDS[:1])
-    assert ("Budget", "Next") in open_goals(prove(tmp_path, COSTS, lemmas=["Budget"]))
+@pytest.mark.parametrize("unit", ["", "HIDE DEF Late", "HIDE DEF Count"], ids=["open", "call", "argument"])
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.parametrize("lazy", [pytest.param(one, marks=[pytest.mark.full] * (one != "recursion")) for one in LAZY])
+def test_a_field_that_is_never_read_makes_no_case_vanish(tmp_path, monkeypatch, lazy, place, unit):
+    """Each claim is false after eight steps."""
+    monkeypatch.setattr(schedule, "ROUNDS", [])
+    assert prove(tmp_path, REQUESTS % (LAZY[lazy], *PLACES[place], unit)).verdict == "undecided"
 
 
 COPIES = r"""VARIABLES x, y
