@@ -67,10 +67,12 @@ class Spilling:
             if self._resumes and not self._resumes_on_disk:
                 hint = "resume it without --distributed until it has moved to disk"
                 raise InputError("--distributed cannot resume a search in memory", hint=hint)
+        self._hint: str | None = None
         self._is_folder_in_memory = is_in_memory(self._budget.folder)
         if self._is_folder_in_memory:  # its files would take the memory that the search has run out of
             reason = f"the folder for its files, {self._budget.folder}, is in memory too"
-            self._obstacle = reason if self._obstacle is None or run.records_graph else self._obstacle
+            if self._obstacle is None or run.records_graph:
+                self._obstacle, self._hint = reason, SPILL_HINT
             if self.starts_on_disk:
                 run.warnings.append(f"the search may exceed --memory, since {reason}; {SPILL_HINT}")
             elif run.options.queue_megabytes is not None:
@@ -109,9 +111,7 @@ class Spilling:
                 raise
             reason = self._obstacle or "its checkpoint must be loaded into memory"
             message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
-            raise process.OverBudget(
-                message, hint=SPILL_HINT if self._is_folder_in_memory else _demand(*error.extent)
-            ) from error
+            raise process.OverBudget(message, hint=self._hint or _demand(*error.extent)) from error
 
     def spare_bytes(self, child: process.SearchProcess) -> int:
         """Return the memory that neither this process nor its child has used."""

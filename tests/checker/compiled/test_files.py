@@ -69,6 +69,10 @@ int main() {
     std::signal(SIGXFSZ, SIG_IGN);
     const rlimit limit{24 << 20, 24 << 20};
     setrlimit(RLIMIT_FSIZE, &limit);
+    const rlimit open_files{16, 200};
+    setrlimit(RLIMIT_NOFILE, &open_files);
+    array_limit = 0;
+    for (LargeArray<u8>& one : std::vector<LargeArray<u8>>(100)) one.push_back(1);
     std::thread([] { for (;; usleep(2000)) evict_pages(3 << 20); }).detach();
     for (u64 words : {0, 1, 8, 9, 20}) pack(words);
     for (u64 short_from : {0, 1000, 700000, 2000000}) fill(1200000, short_from, Use::DENSE);

@@ -37,7 +37,7 @@ static std::pair<u64, u64> measure() {
 #ifdef __APPLE__
     rusage_info_v0 usage{};
     proc_pid_rusage(getpid(), RUSAGE_INFO_V0, reinterpret_cast<rusage_info_t*>(&usage));
-    return {usage.ri_resident_size, usage.ri_resident_size - std::min(usage.ri_resident_size, usage.ri_phys_footprint)};
+    return {usage.ri_phys_footprint, 0};  // this leaves out the pages of files, which macOS would not let us evict
 #else
     // On Linux, `getrusage` would include the memory of the parent process at the time of `exec`.
     static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
@@ -47,14 +47,14 @@ static std::pair<u64, u64> measure() {
         return {pages * u64(sysconf(_SC_PAGESIZE)), shared * u64(sysconf(_SC_PAGESIZE))};
     rusage usage;
     getrusage(RUSAGE_SELF, &usage);
-    return {u64(usage.ru_maxrss) << 10, mapped_file_bytes()};
+    return {u64(usage.ru_maxrss) << 10, 0};
 #endif
 }
 
 static Resident resident() {
     static const u64 code_bytes = measure().second;
     const auto [all, shared] = measure();
-    const u64 of_files = std::min({shared - std::min(shared, code_bytes), mapped_file_bytes(), all});
+    const u64 of_files = std::min({shared - std::min(shared, code_bytes), peak_disk_bytes(), all});
     return {all - of_files, of_files};
 }
 

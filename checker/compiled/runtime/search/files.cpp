@@ -2,8 +2,10 @@
 #include "files.hpp"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdlib>
 #include <string>
@@ -16,7 +18,17 @@ static std::string folder_of_files() {
     return chosen != nullptr && *chosen != 0 ? chosen : "/tmp";
 }
 
+// The search for fair cycles can have thousands of growing arrays, and the usual soft limit is 1024 open files.
+static bool raise_file_limit() {
+    constexpr rlim_t ENOUGH = 30'000;  // Linux allows hardly more mappings
+    rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return false;
+    limit.rlim_cur = std::max(limit.rlim_cur, std::min(limit.rlim_max, ENOUGH));
+    return setrlimit(RLIMIT_NOFILE, &limit) == 0;
+}
+
 int open_temporary() {
+    [[maybe_unused]] static const bool is_raised = raise_file_limit();
 #ifdef O_TMPFILE  // such a file never has a name, but not every file system has them
     if (int file = open(folder_of_files().c_str(), O_TMPFILE | O_RDWR, 0600); file >= 0) return file;
 #endif
