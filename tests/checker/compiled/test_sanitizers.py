@@ -12,11 +12,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.checker.compiled.driver import fairness
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.targets.catalog import CatalogModel, catalog
 
 from ...tools.campaigns.disk_search import in_files, on_disk
 from ..interpreted.models import write_model
+from .test_fairness import RING
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
@@ -92,6 +94,16 @@ def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
         check(file, "--resume graph")
     check(file, "--simulate --seed 1", 3)
     check(write_model(tmp_path, CONFIG + "SYMMETRY Symmetry INVARIANT Defined", MODULE), code=76)
+
+
+@pytest.mark.full
+def test_instances_at_once_and_lookups_on_disk(sanitizer: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fairness, "WORTH_SHARING", 0)
+    config = "CONSTANT N = 8 SPECIFICATION Spec "
+    check(write_model(tmp_path, config + "PROPERTIES Served Eager", RING), code=13)
+    check(file := write_model(tmp_path, config, RING), "--checkpoint saved --max-depth 9", 3)
+    with on_disk(100):
+        check(file, "--resume saved")
 
 
 MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < 20_000]
