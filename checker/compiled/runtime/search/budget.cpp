@@ -83,10 +83,10 @@ static u64 level_end_bytes() {
     _exit(1);
 }
 
-// Evict pages of files if they take more than two thirds of the `free` bytes. The rest is slack: pages that the system
+// Evict pages of files if they take more than half of the `free` bytes. The rest is slack: pages that the system
 // has cached come back quickly, and nothing announces them.
 static void limit_file_pages(u64 of_files, u64 free) {
-    const u64 room = std::max<u64>(free / 3 * 2, 4 << 20), step = room / 8;
+    const u64 room = std::max<u64>(free / 2, 4 << 20), step = room / 8;
     // Mappings are up to eight times as long as their files, so this bound allows one round.
     for (u64 evicted = 0; of_files > room && evicted < 8 * mapped_file_bytes(); evicted += step) {
         evict_pages(step);
