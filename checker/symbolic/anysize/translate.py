@@ -212,8 +212,8 @@ class Translator:
             if not isinstance(target.node, ir.OperatorRef):
                 return target.node, context
             target = self._meaning(passed := target.node.target, context)
-        is_plain = isinstance(target, ir.Definition) and is_inlinable(target)
-        if is_plain and not (hides and _is_hidden(target, args, context)):
+        is_hidden = hides and isinstance(target, ir.Definition) and _is_hidden(target, args, context)
+        if isinstance(target, ir.Definition) and is_inlinable(target) and not is_hidden:
             return target.body, context.binding(dict(zip(target.params, args, strict=True)))
         if passed is not None:
             params = [ir.Local("argument") for _ in args]
