@@ -758,11 +758,12 @@ LEMMA \A i, v \in Server, m \in Sent("AppendRequest"), t \in Term, k \in Index :
         /\ RequestsArePieces!(m) /\ OneEntrySuffices!(i, m.mterm)!(m.mprevLogIndex) /\ AckedIsKept!(v, t)!(k)
         /\ LeadersHaveOrMiss!(i, m.mterm)!(k) /\ HandleAppendRequest(i, m)
         => AckedIsKept!(v, t)!(k)'
+USE DEF Core!Receives  \* It shows that only a snapshot request is handled.
 LEMMA \A i, j, v \in Server, t, u \in Term, k, n \in Index :
         /\ SnapshotsArePieces /\ SnapshotsFit /\ OneEntrySuffices!(i, u)!(n) /\ AckedIsKept!(v, t)!(k)
         /\ LeadersHaveOrMiss!(i, u)!(k) /\ LeadersHaveCommits!(i, u) /\ HandleSnapshotRequest(i, j, u, n)
         => AckedIsKept!(v, t)!(k)'
-USE DEF Core!Contains, Core!Receives, Hears
+USE DEF Core!Contains, Hears
 LEMMA AckedIsKept /\ OnSave => SavedIsKept'
 LEMMA \A i, v \in Server, t \in Term, k \in Index :
         /\ AckedIsKept!(v, t)!(k) /\ SavedIsKept!(v, t)!(k) /\ SavedAcks!(v, t) /\ DiskIsBehind!(i)
