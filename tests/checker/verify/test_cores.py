@@ -94,4 +94,5 @@ def test_a_reported_bug_is_found(bug, monkeypatch):
             found = comitia.verify(REPORTED_KILLERS[bug])
         else:
             found = comitia.verify(bug.partition("-")[0], search="hunt", seed=1, max_states=40_000)
-    assert found.verdict in ("invariant", "action")
+    # A wrong step within a suffix is not compared with the specification, but may leave the system stuck.
+    assert found.verdict in ("invariant", "action", "deadlock")
