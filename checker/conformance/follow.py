@@ -63,7 +63,7 @@ class Follower:
         trace = validator.prepared(trace, is_beginning=self._binder is None)
         with prepared_interpreter():
             if self._binder is None:
-                self._binder = Binder(validator.subject_for(trace), trace, Messages(forgets=True))
+                self._binder = Binder(validator.subject_for(trace), trace, messages=Messages(forgets=True))
                 self._absent = list(validator.mapping.events)
             binder = self._binder
             binder.subject.order.select()

@@ -14,6 +14,7 @@ import pytest
 from click.testing import CliRunner, Result
 from comitia.checker.commands.cli import main
 from comitia.checker.conformance import follow as follow_module
+from comitia.checker.conformance.binding import messages
 from comitia.checker.conformance.validation import Validator
 from comitia.model.modules.loader import load_module
 from hypothesis import given, settings
@@ -96,6 +97,16 @@ def test_a_run_that_checks_nothing_is_refused(folder: Path) -> None:
 def test_too_many_states_are_inconclusive(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(follow_module, "MAX_FRONTIER", 2)
     assert follow(trace_of(event("Send"), OPEN).source.text + "\n").exit_code == 3
+
+
+def test_old_message_ids_are_forgotten(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A run may never end, so its ids must not fill a file."""
+    stored = []
+    monkeypatch.setattr(messages, "MAX_MESSAGES", 1)
+    monkeypatch.setattr(messages.TemporaryTable, "extend", lambda _, items: stored.extend(items))
+    events = [one for number in range(4) for one in (SEND, DELIVER | {"msg_id": str(number)})]
+    assert follow(trace_of(OPEN, *events).source.text + "\n").exit_code == 0
+    assert not stored
 
 
 def followed(*arguments: str) -> subprocess.Popen[str]:
