@@ -364,7 +364,7 @@ def test_reason_does_not_pass_to_another_mutant(tmp_path, body):
 
 def test_rules_that_are_left_out_are_reported(tmp_path):
     path = write(tmp_path, START + r"Next == x < 3 /\ Up  Far == x < 9 /\ Up")
-    root = write(tmp_path, "VARIABLE x\nINSTANCE M\nGo == Far", "INIT Init NEXT Go INVARIANT Safe", "Root")
+    root = write(tmp_path, "VARIABLE x\nINSTANCE M\nGo == x < 8 /\\ Far", "INIT Init NEXT Go INVARIANT Safe", "Root")
     result = comitia.mutate(root, path, only=["Far:drop", "Next:drop"], workers=1)
     assert [one.detail for one in result.mutants] == ["Safe", SKIPPED]
     assert "the actions of Root are not mutated" in result.warnings[0]

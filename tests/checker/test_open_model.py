@@ -61,7 +61,7 @@ def test_a_false_assumption_is_reported(command, tmp_path, monkeypatch):
 
 def test_every_command_that_evaluates_a_model_is_listed():
     through_check, others = {"tlc", "kills"}, {"parse", "list", "vscode", "translate", "export", "simulate", "coverage"}
-    others |= {"new", "verify"}  # The second opens a spec as `validate` does.
+    others |= {"new", "lsp", "verify"}  # The last opens a spec as `validate` does.
     commands = {name for name, place in SUBCOMMANDS.items() if "impl" not in place}
     assert commands - through_check - others == {line.split()[0] for line in EXIT_CODES}
 
