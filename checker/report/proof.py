@@ -29,6 +29,7 @@ STYLES: dict[Answer, Style] = {
 INITIAL_COLUMN = "Init"
 ARBITRARY = "a state that satisfies the invariant"
 MAX_ABSTRACTED = 10
+MAX_CROSS_CHECKS = 4
 UNREACHABLE_HINT = "hint: state 1 need not be reachable. If it is not, add a lemma that excludes it"
 
 
@@ -48,7 +49,7 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
         lines.append(Text(f"  history variables: {', '.join(proof.history)}"))
     if proof.assumptions:
         lines.append(Text(f"  assuming: {'; '.join(proof.assumptions)}"))
-    lines += [Text(f"  cross-check: {line}") for line in proof.cross_checks]
+    lines += [Text(f"  cross-check: {line}") for line in _shortened(proof.cross_checks, MAX_CROSS_CHECKS)]
     for line in (*lines, Text(""), *_table(proof, width), Text("")):
         for part in wrapped(line, width):
             printer.print(part)
@@ -76,14 +77,18 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
     printer.print(f"{quantity(len(proof.obligations), 'obligation')}, {queries}; {proof.seconds:.1f} s")
 
 
+def _shortened(phrases: Sequence[str], limit: int) -> list[str]:
+    rest = len(phrases) - limit
+    return [*phrases[:limit], f"and {rest} more, which --json lists"] if rest > 0 else list(phrases)
+
+
 def _scope(generality: Generality) -> Iterator[str]:
     """Yield the lines that say which constants a proof for any size covers, and what it derives and abstracts."""
     names: dict[str, list[str]] = {}
     for name, values in generality.generalised.items():
         names.setdefault(values, []).append(name)
     yield from (f"generalised: {', '.join(group)}: {values}" for values, group in names.items())
-    abstracted, rest = generality.abstracted[:MAX_ABSTRACTED], generality.abstracted[MAX_ABSTRACTED:]
-    abstracted += [f"and {len(rest)} more, which --json lists"] if rest else []
+    abstracted = _shortened(generality.abstracted, MAX_ABSTRACTED)
     lists = {"kept": generality.kept, "abstracted": abstracted, "derived": generality.derived}
     yield from (f"{label}: {'; '.join(phrases)}" for label, phrases in lists.items() if phrases)
     yield from (f"premise: {premise}" for premise in generality.premises)

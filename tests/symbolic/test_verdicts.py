@@ -119,6 +119,12 @@ def test_the_cross_check_names_its_instances(prove):
     assert proof.details["cross_checks"] == [f"{one}: 1 reachable state in the interpreter" for one in instances]
 
 
+def test_the_text_shortens_many_cross_checks(prove, monkeypatch):
+    monkeypatch.setattr("comitia.checker.report.proof.MAX_CROSS_CHECKS", 1)
+    report = prove("x = Boss", "x' = x", r"x \in Node", any_size=True).report
+    assert report.count("reachable state") == 1 and "cross-check: and 2 more, which --json lists" in report
+
+
 @pytest.mark.parametrize(
     ("spec", "text"),
     [
