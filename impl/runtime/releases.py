@@ -24,5 +24,5 @@ class Since:
     REPORTS = AGREED_TIME = 3
     # Release 0.4.0
     TIMERS = VERSIONS = NAMED_REQUESTS = ENDED_SESSIONS = ADMISSION = FOUNDING = 4
-    # The next release, which also votes on the build of a version. It has no new kind of stamp.
+    # Release 0.5.0, which also votes on the build of a version. It has no new kind of stamp.
     LABELLED_STATES = 5

@@ -69,7 +69,7 @@ __all__ = [
     "validate",
     "verify",
 ]
-__version__ = "0.4.0"  # not from the package's metadata, which may be outdated or missing
+__version__ = "0.5.0"  # not from the package's metadata, which may be outdated or missing
 _HOMES: dict[str, str] = dict.fromkeys(("Byzantine", "Context", "Spec", "System", "verify"), ".checker.verify.api")
 _HOMES |= dict.fromkeys(("RaftState", "RaftWatcher"), ".checker.conformance.watcher")
 _HOMES |= dict.fromkeys(("Hosts", "RunFailed"), ".checker.hosts.api")
