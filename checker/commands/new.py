@@ -80,8 +80,6 @@ def _adopt(ctx: click.Context, folder: Path, seconds: float, workers: int) -> No
     def show(draft: Draft) -> None:
         mark = click.style("DECIDE", fg="yellow") if draft.undecided else click.style("ok    ", fg="green")
         click.echo(f"{mark} {draft.name}: {draft.files}\n         {draft.undecided or draft.result}")
-        for warning in draft.warnings:
-            click.echo(f"         warning: {warning}")
 
     if not is_folder(folder):
         raise InputError(f"there is no folder {folder}")

@@ -22,7 +22,7 @@ from ..conformance import mapping
 from ..lint import lint
 from ..targets.catalog import MODELS, SUFFIX, Target
 from ..targets.loading import load_problem
-from .project import guessed_targets, is_config, library_of, listed_targets
+from .project import guessed_targets, is_config, library_of, listed_targets, suite_error
 
 LOCATED = re.compile(r"(?s)(?P<file>.+?):(?P<line>\d+):(?P<column>\d+): (?P<text>.*)")
 RANGED = re.compile(r"(?s)line (?P<line>\d+), col (?P<column>\d+) to line \d+, col \d+ of (?P<file>.+?): (?P<text>`.*)")
@@ -42,6 +42,14 @@ class Finding(NamedTuple):
 def diagnose(path: Path, library: Sequence[Path]) -> list[Finding]:
     """Return the findings about an open file. Even a failure of Comitia becomes one, so that none goes stale."""
     source = read_source(path)
+    found = _of_file(source, path, library)
+    if any(one.severity == "Error" for one in found) and (error := suite_error(path)):
+        text = f"the libraries and models of {MODELS} are not used, since it has an error:\n{error}"
+        found.append(Finding("Information", _word(source, 1, 1), text))
+    return found
+
+
+def _of_file(source: Source, path: Path, library: Sequence[Path]) -> list[Finding]:
     try:
         with gc_paused():
             if path.suffix == SUFFIX:

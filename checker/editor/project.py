@@ -26,12 +26,25 @@ def is_config(path: Path) -> bool:
     return is_named and (is_file(path.with_suffix(SUFFIX)) or bool(STATEMENT.search(read_source(path).text)))
 
 
-def _entries(path: Path) -> list[CatalogModel | CatalogProof]:
-    """List the models and proofs of the nearest `models.toml`. Its errors are for `comitia test` to report."""
+def _suite(path: Path) -> Suite | None:
+    """Read the nearest `models.toml`, if there is one. Raise SpecError if it is invalid."""
     folder = next((one for one in path.parents if os.path.isfile(one / MODELS)), None)
+    return folder and Suite(folder.name, folder.parent)
+
+
+def suite_error(path: Path) -> SpecError | None:
+    """Return the error for which the nearest `models.toml` is not used, if it has one."""
     try:
-        suite = folder and Suite(folder.name, folder.parent)
-    except SpecError:
+        _suite(path)
+    except SpecError as error:
+        return error
+    return None
+
+
+def _entries(path: Path) -> list[CatalogModel | CatalogProof]:
+    try:
+        suite = _suite(path)
+    except SpecError:  # the diagnostics report `suite_error`
         return []
     return [*suite.models, *suite.proofs] if suite else []
 

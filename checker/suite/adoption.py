@@ -47,8 +47,6 @@ class Draft:
     """A phrase that describes the result."""
     has_passed: bool = False
     measured: dict[str, Any] = field(default_factory=dict)
-    warnings: tuple[str, ...] = ()
-    """The warnings that an entry cannot expect."""
     offer: dict[str, Any] = field(default_factory=dict)
     """The fields that would accept the result."""
 
@@ -74,9 +72,8 @@ class Draft:
 
     def lines(self) -> Iterator[str]:
         yield ""
-        for comment in (self.pairing.reason, *(f"warning: {one}" for one in self.warnings)):
-            if comment:
-                yield f"# {_one_line(comment)}"
+        if self.pairing.reason:
+            yield f"# {_one_line(self.pairing.reason)}"
         yield "[[model]]"
         for prefix, fields in (("", self.fields), ("# ", self.offer)):
             yield from (prefix + line for key, value in fields.items() for line in field_lines(key, value))
@@ -207,7 +204,7 @@ def _check(draft: Draft, model: CatalogModel, request: Request) -> Draft:
     expected = [f"{kind} {', '.join(names)}" for kind, names in found.measured["warnings"].items()]
     result = f"{found.verdict}, {found.measured['distinct']:,} states"
     result += f"; recorded warnings: {'; '.join(expected)}" if expected else ""
-    return new(result, True, found.measured, tuple(map(_one_line, found.warnings)))
+    return new(_one_line(result), True, found.measured)
 
 
 _VIOLATIONS = {

@@ -30,6 +30,11 @@ SEPARATOR = re.compile(r"&&|;|\|\|")
 VARIABLE = re.compile(r"\$[({]?\w+[)}]?")
 WORD = re.compile(r"[\w./+$-]*[\w$]")
 RUNS_TLC = re.compile(r"\btlc\b|\btlc2\.TLC\b|tla2tools\.jar\s+-|\$[({]?TLC\b")
+STARTS_PROGRAM = re.compile(
+    r"""(?:[\s@(>-]|\$\s|\w+=\S*\s|run:|(?:do|then|exec|time|timeout\s+\S+|bash|sh|python3?)\s)*"""
+    r"""(?:(?:tlc2?|java|comitia-tlc)\s|["']?[$%]|[\w.~-]*/\S+\s|\S+\.(?:sh|py|bat|cmd)\s)"""
+)
+"""Matches a line that begins with a program. A comment in any language, or a sentence, begins with something else."""
 
 
 class Mention(NamedTuple):
@@ -38,7 +43,7 @@ class Mention(NamedTuple):
     modules: tuple[Path, ...]
     place: str
     is_command: bool
-    """True if the line checks its only module with the configuration. False if it may be prose."""
+    """True if the line checks the configuration, with its only module or an unknown one. False if it may be prose."""
     names_deadlock_flag: bool
 
 
@@ -61,10 +66,12 @@ def find_mentions(files: Iterable[Path], configs: Sequence[Path], modules: Seque
     for script in files:
         text = _read(script)
         names = _Names(by_name, None if CHANGES_FOLDER.search(text) else script.parent)
-        for number, line in _commands(text, has_shell_comments=script.suffix not in (".cfg", SUFFIX)):
+        is_script = script.suffix not in (".cfg", SUFFIX)
+        for number, line in _commands(text, has_shell_comments=is_script):
             flags, pairs = set(FLAG.findall(line)), names.pairs(_words(line), script, bool(RUNS_TLC.search(line)))
+            runs = is_script and len(pairs) == 1 and "config" in flags and bool(STARTS_PROGRAM.match(line))
             for config, named in pairs.items():
-                is_command = len(pairs) == len(named) == 1 and "config" in flags
+                is_command = runs and len(named) <= 1
                 found[config].append(Mention(named, f"{script}:{number}", is_command, "deadlock" in flags))
     return dict(found)
 
@@ -112,7 +119,7 @@ class _Names(NamedTuple):
         if not configs and runs_tlc and len(modules) == 1:
             configs = [modules[0].removesuffix(SUFFIX) + ".cfg"]
         known = {paths[0]: word for word in configs if len(paths := self._matches(word)) == 1}
-        return {path: named for path, word in known.items() if (named := self._modules(modules, path, word))}
+        return {path: self._modules(modules, path, word) for path, word in known.items()}
 
     def _modules(self, words: Sequence[str], config: Path, config_word: str) -> tuple[Path, ...]:
         found: list[Path] = []

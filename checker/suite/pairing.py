@@ -25,6 +25,7 @@ from ...model.build import build_problem
 from ...model.config import ModelConfig, read_config
 from ...model.diagnostics import SpecError
 from ...model.files import read_source
+from ...model.modules.library import STANDARD_FOLDER
 from ...model.semantics.resolved import ResolvedModule
 from ..targets.catalog import SUFFIX, TOOLBOX_SUFFIX, find_target
 from ..targets.loading import load_root_module
@@ -94,7 +95,7 @@ class Repository:
         if config.suffix in (SUFFIX, TOOLBOX_SUFFIX):
             return [self._pairing(config, config)]
         namesake, mentions = config.with_suffix(SUFFIX), self._mentions.get(config, [])
-        commands = {one.modules[0]: one.place for one in reversed(mentions) if one.is_command}
+        commands = {one.modules[0]: one.place for one in reversed(mentions) if one.is_command and one.modules}
         found = [self._pairing(one, config, f"{commands[one]} runs this pair") for one in sorted(commands)]
         try:
             parsed = read_config(read_source(config))
@@ -109,6 +110,9 @@ class Repository:
         loaded = self._load(module)
         mentions = (one for one in self._mentions.get(config, ()) if module in one.modules)
         place = next((one.place for one in mentions if one.names_deadlock_flag), "")
+        if unknown := [one.place for one in self._mentions.get(config, ()) if one.is_command and not one.modules]:
+            remark = f"{unknown[0]} runs the configuration too, perhaps with another module"
+            reason = f"{reason}; {remark}" if reason else remark
         return Pairing(module, config, loaded.library, reason, doubt or loaded.doubt, place)
 
     def _search(self, config: Path, parsed: ModelConfig, mentions: Sequence[Mention]) -> list[Pairing]:
@@ -195,19 +199,27 @@ class Repository:
     def _load_with_library(self, path: Path) -> _Loaded:
         """Load a module. Add the nearest folder that has a module that is missing, until none is."""
         library: tuple[Path, ...] = ()
-        doubt = ""
         while True:
             try:
-                return _Loaded(load_root_module(find_target(str(path), library=library)), library, doubt)
+                module = load_root_module(find_target(str(path), library=library))
+                return _Loaded(module, library, self._doubt_about_library(path, module))
             except SpecError as error:
                 missing = re.fullmatch(r"there is no module `(\w+)`", error.message)
             homes = [one for one in self._candidates(path) if missing and one.stem == missing[1]]
             if not homes or homes[0].parent in library:
-                return _Loaded(None, library, doubt)
+                return _Loaded(None, library, "")
             library += (homes[0].parent,)
-            nearest = [one for one in homes if distance(path, one) == distance(path, homes[0])]
-            if others := [one for one in nearest if _text(one) != _text(homes[0])]:
-                doubt = f"the library is a guess, since {homes[0]} differs from {_listed(others)}"
+
+    def _doubt_about_library(self, path: Path, module: ResolvedModule) -> str:
+        """Name a module from a library or from Comitia of which the repository has another version, if there is one."""
+        for source in module.sources:
+            if source.path is None or os.path.samefile(source.path.parent, path.parent):
+                continue
+            namesakes = (one for one in self._candidates(path) if one.name == source.path.name)
+            if others := [one for one in namesakes if _text(one) != _text(source.path)]:
+                used = f"the bundled {source.path.stem}" if source.path.parent == STANDARD_FOLDER else source.name
+                return f"the library is a guess, since {used} differs from {_listed(others)}"
+        return ""
 
     def _read_vocabulary(self, path: Path) -> frozenset[str]:
         """Return the words of a module and of those that it may use."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,9 @@ from ...model.source import Source
 from ...model.toml_file import Address, statements
 from ..targets.catalog import Entry
 from ..targets.suite_file import SuiteFile
+
+COMMENTED = re.compile(r"""(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^"'#])*(#.*)""")
+"""Matches a line that ends in a comment. A `#` in a string begins none."""
 
 
 def record(path: Path, entry: Entry, measured: dict[str, Any]) -> list[str]:
@@ -56,7 +60,7 @@ def _with_field(text: str, address: Address, key: str, new: list[str]) -> str:
     direct = [one for one in own if not one.is_nested]
     position = next((one.lines.start for one in direct if one.key == key), direct[-1].lines.stop)
     old = [index for one in own if one.key == key for index in one.lines]
-    comments = [lines[index][lines[index].index("#") :] for index in old if "#" in lines[index]]
+    comments = [match[1] for index in old if (match := COMMENTED.fullmatch(lines[index]))]
     after = [line for index, line in enumerate(lines) if index >= position and index not in old]
     return "\n".join([*lines[:position], *comments, *new, *after])
 

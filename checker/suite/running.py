@@ -26,7 +26,7 @@ from ..report.terminal import print_result
 from ..results.check_result import CheckResult, Verdict
 from ..results.outcome import Outcome
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace, Entry
-from ..targets.expected_warnings import UNCHECKED_ALGORITHM, count_topics, topic_of, topics_table
+from ..targets.expected_warnings import UNCHECKED_ALGORITHM, count_topics, expected_among, topics_table
 from ..targets.loading import locate_in_suite
 from .cases import ADOPT_HINT, Case
 
@@ -128,7 +128,9 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
     if changes and not options.records:
         outcome = replace(outcome, status="failure", text=f"{'; '.join(changes)} (--record accepts this)")
     elif found.warnings and options.is_strict:
-        outcome = replace(outcome, status="failure", text="\n".join(["--strict allows no warning", *found.warnings]))
+        remedy = " (--record accepts these)" if "warnings" in found.measured and case.suite is not None else ""
+        lines = [f"--strict allows no warning{remedy}", *found.warnings]
+        outcome = replace(outcome, status="failure", text="\n".join(lines))
     return outcome, found.measured
 
 
@@ -157,7 +159,8 @@ def _phrase(one: CatalogModel | CatalogSearch | CheckResult) -> str:
 
 
 def _difference(expected: CatalogModel | CatalogSearch, result: CheckResult, report: io.StringIO) -> str:
-    if (expected.verdict, expected.violated) == (result.verdict, result.violated):
+    # An entry that expects a false assumption or postcondition cannot name it.
+    if expected.verdict == result.verdict and expected.violated in (None, result.violated):
         return ""
     return f"{_phrase(result)}; expected: {_phrase(expected)}\n{report.getvalue()}"
 
@@ -197,13 +200,11 @@ def _compare_warnings(model: CatalogModel, result: CheckResult, verdict: str, *,
         line = f"{'twin_' if model.twin_of else ''}warnings.{UNCHECKED_ALGORITHM} = {modules}"
         failure = f"the PlusCal algorithm was not checked; if that is intended, set `{line}` in {MODELS}"
         return Finding(verdict, failure, result.unexpected_warnings)
-    if records:  # the warnings that have a topic are about to become the expected ones
-        warnings = [one for one in result.warnings if not topic_of(one)]
-    else:
-        gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
-        warnings = [*result.unexpected_warnings, *gone]
+    expected = expected_among(result.warnings, model.warnings)
+    new = [one for one in result.warnings if one not in expected]
+    gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
     measured = {name: getattr(result.stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}
-    return Finding(verdict, "", tuple(warnings), measured)
+    return Finding(verdict, "", () if records else (*new, *gone), measured)
 
 
 def _prove(entry: CatalogProof, workers: int) -> Finding:

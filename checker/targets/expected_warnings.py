@@ -1,7 +1,7 @@
 """Matches the warnings of a check with those that a model's entry in `models.toml` expects.
 
 An entry identifies warnings by their kind, the definition that they are about, and their number. It holds no positions,
-so it survives edits of the specification. A warning of no kind in `KINDS` cannot be expected.
+so it survives edits of the specification. A warning of no kind in `KINDS` is identified by its text.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
-UNCHECKED_ALGORITHM = "unchecked_algorithm"
+UNCHECKED_ALGORITHM, OTHER = "unchecked_algorithm", "other"
 KINDS = {
     "switched_off": r"the action (\S+) .*?is switched off: ",
     "never_enabled": r"the action (\S+) .*?was never enabled: ",
@@ -27,34 +27,41 @@ KINDS = {
 }
 """The pattern of each kind of warning. Its group is the name of the definition or module."""
 
+PLACE = re.compile(r"^.+?:\d+:\d+: |^line \d+, col .+?: |:\d+:\d+|[^\s(`]*/(?=\w+\.(?:tla|cfg|launch))")
+"""Matches the parts of a warning that change when a line is inserted, or when the command runs in another folder."""
+COUNTED = re.compile(r"(.+?)(?:\*(\d+))?", re.DOTALL)
+
 Topic = tuple[str, str]
-"""The kind of a warning, and the name of the definition that it is about."""
+"""The kind of a warning, and the name of the definition that it is about. For `OTHER`, the second is its text."""
 
 
 def topic_of(warning: str) -> Topic | None:
-    """Return the topic of a warning, or None if it is of no kind that an entry can expect."""
+    """Return the topic of a warning, or None if it is of no kind in `KINDS`."""
     return next(((kind, match[1]) for kind, pattern in KINDS.items() if (match := re.match(pattern, warning))), None)
+
+
+def _topic_or_text(warning: str) -> Topic:
+    return topic_of(warning) or (OTHER, " ".join(PLACE.sub("", warning).split()))
 
 
 def count_topics(warnings: Iterable[str]) -> Counter[Topic]:
     """Count the warnings on each topic."""
-    return Counter(filter(None, map(topic_of, warnings)))
+    return Counter(map(_topic_or_text, warnings))
 
 
 def read_topics(table: Mapping[str, Sequence[str]]) -> Counter[Topic]:
     """Read the field `warnings` of an entry, in which `Name*3` stands for three warnings about `Name`."""
     topics = Counter[Topic]()
     for kind, items in table.items():
-        for item in items:
-            name, _, count = item.partition("*")
-            topics[kind, name] += int(count or 1)
+        for match in filter(None, map(COUNTED.fullmatch, items)):
+            topics[kind, match[1]] += int(match[2] or 1)
     return topics
 
 
 def topics_table(topics: Counter[Topic]) -> dict[str, list[str]]:
     """Return the field `warnings` that expects these topics."""
     table: dict[str, list[str]] = {}
-    for kind in KINDS:
+    for kind in (*KINDS, OTHER):
         counts = {name: count for (of, name), count in topics.items() if of == kind}
         if names := sorted(f"{name}*{count}" if count > 1 else name for name, count in counts.items()):
             table[kind] = names
@@ -66,4 +73,4 @@ def expected_among(warnings: Sequence[str], expected: Counter[Topic]) -> tuple[s
     if not expected:
         return ()  # without compiling the patterns
     covered = {topic for topic, count in count_topics(warnings).items() if count <= expected[topic]}
-    return tuple(warning for warning in warnings if topic_of(warning) in covered)
+    return tuple(warning for warning in warnings if _topic_or_text(warning) in covered)

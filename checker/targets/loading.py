@@ -39,7 +39,7 @@ def load_problem(target: Target) -> Problem:
     problem.data_folder = target.data_folder
     problem.entry = None if target.model is None else target.model.name
     if "Termination" in module.definitions and problem.next is not None:
-        problem.warnings += _termination_warnings(problem, text)
+        problem.warnings += _termination_warnings(problem, text, target)
     model = target.model
     if model and model.root == specs_folder() and target.without_deadlock() == model.target().without_deadlock():
         problem.bundled = (model.name, model.generated)
@@ -73,13 +73,15 @@ def catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
     return Simulation(given["num"], given["depth"], given["seed"] if seed is None else seed)
 
 
-def _termination_warnings(problem: Problem, config: Source) -> list[str]:
+def _termination_warnings(problem: Problem, config: Source, target: Target) -> list[str]:
     """Warn if a PlusCal algorithm has the option `termination`, but the configuration does not check it."""
     from ...model.pluscal.options import asks_for_termination
 
-    is_checked = any(one.name == "Termination" for one in read_config(config).properties)
+    is_checked = "Termination" in (*target.settings.properties, *(one.name for one in read_config(config).properties))
     if is_checked or not asks_for_termination(problem.module.definitions["Termination"].span):
         return []
+    if target.generated_from is not None:
+        return [f"the PlusCal option `termination` is not checked: tick Termination in {target.generated_from}"]
     return [f"the PlusCal option `termination` is not checked: add `PROPERTY Termination` to {config.name}"]
 
 

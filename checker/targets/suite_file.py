@@ -14,7 +14,7 @@ from ...model.diagnostics import ConfigError, did_you_mean
 from ...model.source import Source, Span
 from ...model.toml_file import Address, parse_toml, statements
 from ..results.explanation import DROPPED
-from .expected_warnings import KINDS
+from .expected_warnings import KINDS, OTHER
 
 Table = dict[str, Any]
 
@@ -65,7 +65,7 @@ RUN = dict.fromkeys(("generated", "distinct", "depth"), COUNT) | {
     "simulate": {"num": POSITIVE, "depth": POSITIVE, "seed": COUNT},
     "quick": FLAG,
 }
-WARNINGS = dict.fromkeys(KINDS, Shape('a list such as ["Send", "Receive*2"]', _are_topics))
+WARNINGS = dict.fromkeys(KINDS, Shape('a list such as ["Send", "Receive*2"]', _are_topics)) | {OTHER: TEXTS}
 FIELDS: dict[str, Mapping[str, Any]] = {
     "model": {
         **CONFIGURED,

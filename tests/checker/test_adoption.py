@@ -88,6 +88,21 @@ PAIRINGS = {
     "another folder's module": ({"a/A.tla": CLOCK, "b/B.tla": "VARIABLE n"}, "b/x.cfg", "a/A.tla?"),
     "none fits": ({"A.tla": "VARIABLE n"}, "x.cfg", "A.tla?"),
     "two libraries": ({"m/M.tla": "EXTENDS A", "a/A.tla": CLOCK, "b/A.tla": STOPS}, "m/M.cfg", "m/M.tla?"),
+    "a distant library": ({"m/M.tla": "EXTENDS A", "m/old/A.tla": CLOCK, "b/A.tla": STOPS}, "m/M.cfg", "m/M.tla?"),
+    "equal libraries": ({"m/M.tla": "EXTENDS A", "m/old/A.tla": CLOCK, "b/A.tla": CLOCK}, "m/M.cfg", "m/M.tla"),
+    "a bundled name": ({"m/M.tla": "EXTENDS Naturals, Graphs\n" + CLOCK, "b/Graphs.tla": ""}, "m/M.cfg", "m/M.tla?"),
+    **{
+        f"{name}: {line}": (TWO | {name: line.replace("RUN", "-config x.cfg B.tla")}, "x.cfg", expected)
+        for name, line, expected in (
+            ("README.md", "$ java -jar tla2tools.jar RUN", "B.tla"),
+            ("ci.yml", "  - run: K=1 timeout 5m ./tlc RUN", "B.tla"),
+            ("README.md", "<!-- tlc RUN -->", "B.tla?"),
+            ("README.md", "Unlike B.tla, the new design is checked with `-config x.cfg`.", "B.tla?"),
+            ("CHANGELOG.md", "- v1: added `tlc RUN`", "B.tla?"),
+            ("run.bat", "REM tlc RUN", "B.tla?"),
+            ("C.tla", "(* Was:\ntlc RUN *)", "B.tla?"),
+        )
+    },
 }
 
 
@@ -158,6 +173,26 @@ def test_a_specification_has_no_effects(effect: str, monkeypatch: pytest.MonkeyP
     )
     assert "the specification would" in adopt()["A"]["undecided"]
     assert sorted(map(str, Path().iterdir())) == ["A.cfg", "A.tla", "models.toml"]
+
+
+def test_a_script_with_an_unknown_module_is_cited() -> None:
+    write(TWO | {"A.cfg": CONFIG, "run.sh": "for m in A B; do tlc -config A.cfg $m; done"})
+    adopt()
+    assert "# run.sh:1 runs the configuration too" in Path("models.toml").read_text()
+
+
+@pytest.mark.slow
+def test_any_result_can_be_recorded_for_a_strict_run() -> None:
+    write({"m/A.tla": CLOCK + "Never == FALSE", "m/S.tla": STOPS, "m/S.cfg": "INIT Init NEXT Next"})
+    write({"m/A-post.cfg": CONFIG + "POSTCONDITION Never", "m/A.cfg": CONFIG + "CONSTANT Extra = 1"})
+    assert adopt()["A"]["warnings"] == {"other": ["module A has no constant `Extra`"]}
+    accept_offers()
+    assert "(--record accepts these)" in run("test", "--strict", "--workers", "1").stdout
+    assert run("test", "--record", "--workers", "1").exit_code == 0
+    write({"m/A.cfg": "\n\n" + Path("m/A.cfg").read_text()})
+    assert run("test", str(Path.cwd()), "--strict", "--workers", "1").exit_code == 0
+    write({"m/A.cfg": CONFIG + "CONSTANT Extra = 1 More = 2"})
+    assert run("test", "--strict", "--workers", "1").exit_code == 1
 
 
 @pytest.mark.slow

@@ -54,7 +54,7 @@ def main() -> int:
             continue
         result = run_check(find_target(model.name), Request(options.engine))
         figures = figures_of(result)
-        measured: dict[str, object] = {"warnings": topics_table(count_topics(result.warnings))}
+        measured: dict[str, object] = {"warnings": topics_table(count_topics(filter(topic_of, result.warnings)))}
         if figures[:2] != (model.verdict, model.violated):
             status, outcome = 1, f"UNEXPECTED {result.error or ''}"
         elif figures[2:] == (model.generated, model.distinct, model.depth) and (model.source or "").startswith("TLC"):

@@ -244,6 +244,8 @@ def test_a_suite_names_the_module_and_the_library(editor, tmp_path):
     (project / "models.toml").write_text(f"[[model]]\n{entry}")
     assert checked(editor, project / "Branch.tla", BRANCH) == checked(editor, project / "a.cfg", text) == []
     assert [one[1] for one in checked(editor, project / "a.cfg", text + "INVARIANT No")] == ["No"]
+    (project / "models.toml").write_text(f"[[model]]\n{entry}typo = 1")
+    assert "models.toml are not used" in checked(editor, project / "Branch.tla", BRANCH)[-1][2]
 
 
 def test_each_entry_of_a_suite_counts_with_its_own_library(editor, tmp_path):
