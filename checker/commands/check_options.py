@@ -98,7 +98,7 @@ SCALING: tuple[Callable[..., Any], ...] = (
         "--spill",
         type=_FOLDER,
         metavar="DIR",
-        help="Folder for the states that do not fit in memory.  [default: $TMPDIR, or /var/tmp]",
+        help="Folder for the states that do not fit in memory.  [default: $TMPDIR unless it is a tmpfs, or /var/tmp]",
     ),
     click.option(
         "--distributed", is_flag=True, is_eager=True, help="Share the work among the processes that mpiexec starts."

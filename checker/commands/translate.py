@@ -33,7 +33,7 @@ STATES = {
 def translate(ctx: click.Context, files: tuple[Path, ...], only_pluscal: bool, **options: bool) -> None:
     """Write the translation of the PlusCal algorithm in each FILE into that file.
 
-    `comitia check` needs no translation, but TLC and the prover do.
+    `comitia check` needs no translation, but TLC and TLAPS do.
     """
     if options["only_checks"] and options["force"]:
         raise click.UsageError("--check writes nothing, so --force has no effect")
