@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections import Counter
 from collections.abc import Sequence
 from functools import cache
 from itertools import groupby
@@ -120,7 +121,7 @@ class Repository:
         names = {part for name in _used_names(parsed) for part in re.findall(r"\w+", name)} - TRANSLATED
         if (namesake := config.with_suffix(SUFFIX)) in self._modules and self._load(namesake).module is None:
             return [self._pairing(namesake, config)]
-        mentioned = {module for one in mentions for module in one.modules}
+        mentioned = Counter(module for one in mentions for module in one.modules)
         unloadable: list[Path] = []
         fits: list[_Fit] = []
         for _, tier in groupby(self._candidates(config), key=lambda path: distance(config, path)):
@@ -128,7 +129,8 @@ class Repository:
             unloadable += [path for path in plausible if self._load(path).module is None]
             if fits := [fit for path in plausible if (fit := self._fit(path, parsed))]:
                 break
-        fits += [fit for path in sorted(mentioned - {one.path for one in fits}) if (fit := self._fit(path, parsed))]
+        if not any(one.path in mentioned for one in fits):
+            fits += [fit for path in sorted(mentioned) if (fit := self._fit(path, parsed))]
         return [self._choose(config, fits, mentioned, unloadable)] if fits else self._nearest(config, names)
 
     def _may_fit(self, path: Path, config: ModelConfig, names: set[str], is_beside: bool) -> bool:
@@ -137,7 +139,7 @@ class Repository:
         is_related = bool(_used_names(config)) and (not constants or not constants.isdisjoint(words))
         return names <= words and (is_beside or is_related)
 
-    def _choose(self, config: Path, fits: list[_Fit], mentioned: set[Path], unloadable: list[Path]) -> Pairing:
+    def _choose(self, config: Path, fits: list[_Fit], mentioned: Counter[Path], unloadable: list[Path]) -> Pairing:
         # A module that adds variables to a model leaves them without a value.
         sizes = [(one.meaning, len(one.module.variables)) for one in fits]
         fits = [one for one in fits if not any(m == one.meaning and n < len(one.module.variables) for m, n in sizes)]
@@ -147,7 +149,8 @@ class Repository:
         def is_rival(fit: _Fit) -> bool:
             theirs = _likeness(config, fit.path)
             is_worse = likeness.beats(theirs) or (fit.ignored > best.ignored and theirs.shared <= likeness.shared)
-            return not is_worse or (fit.path in mentioned and best.path not in mentioned)
+            is_nearer = distance(config, fit.path) < distance(config, best.path)
+            return not is_worse or is_nearer or (fit.path in mentioned and best.path not in mentioned)
 
         broken = [path for path in unloadable if not likeness.beats(_likeness(config, path))]
         beside, namesake = [path for path in self._modules if path.parent == config.parent], config.with_suffix(SUFFIX)
@@ -243,9 +246,9 @@ def _used_names(config: ModelConfig) -> set[str]:
     return {one.name for one in config.names() if one is not config.alias} | {r.definition for r in config.replacements}
 
 
-def _rank(fit: _Fit, config: Path, mentioned: set[Path]) -> tuple[int, ...]:
+def _rank(fit: _Fit, config: Path, mentioned: Counter[Path]) -> tuple[int, ...]:
     likeness, size = _likeness(config, fit.path), len(fit.module.module_names)
-    return not likeness.is_contained, fit.ignored, -len(likeness.shared), fit.path not in mentioned, size
+    return not likeness.is_contained, fit.ignored, -len(likeness.shared), -mentioned[fit.path], size
 
 
 def _likeness(config: Path, module: Path) -> _Likeness:

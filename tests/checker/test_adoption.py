@@ -79,6 +79,16 @@ PAIRINGS = {
         "A.tla?",
     ),
     "prose about a namesake": (TWO | {"README.md": "A.cfg is like B.tla"}, "A.cfg", "A.tla"),
+    "prose about a distant module": (
+        {"a/A.tla": CLOCK, "B.tla": CLOCK, "a/README": "B-1.cfg, B.tla"},
+        "a/B-1.cfg",
+        "B.tla?",
+    ),
+    "prose about two copies": (
+        {"old-tla/tla/A.tla": CLOCK, "tla/A.tla": CLOCK, "README": "old-tla/A-1.cfg is for A.tla"},
+        "old-tla/A-1.cfg",
+        "old-tla/tla/A.tla",
+    ),
     "two fit": (TWO, "x.cfg", "A.tla?"),
     "a variable of a script": (TWO | {"run.sh": "tlc -config x.cfg ${B}"}, "x.cfg", "A.tla?"),
     "each has a word": ({"Raft.tla": CLOCK, "BuggyLog.tla": CLOCK}, "Raft-buggy.cfg", "Raft.tla?"),
