@@ -205,7 +205,7 @@ def test_instances_that_are_checked_at_once_give_the_result_of_one_worker(
     assert expected[0] is verdict
     for workers in (2, 7):
         assert outcome(CompiledEngine(workers)) == expected
-        assert asked.count("fair") < queries
+        assert asked.count("fair") < queries or "Unfair" in statements  # there, the first instance is violated
 
 
 # --- one system ------------------------------------------------------------------------------------------------------

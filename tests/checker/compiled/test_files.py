@@ -175,6 +175,28 @@ def test_a_liveness_check_goes_beyond_memory(tmp_path):
     assert found["usage"]["disk_bytes"] > 10 << 20 and found["resident_bytes"] <= 110 << 20
 
 
+FLAPPING = r"""---- MODULE Flapping ----
+EXTENDS Naturals
+VARIABLES count, isUp
+vars == <<count, isUp>>
+Init == count = [p \in 1..6 |-> 0] /\ isUp = TRUE
+Step(p) == isUp /\ count[p] < 9 /\ count' = [count EXCEPT ![p] = @ + 1] /\ UNCHANGED isUp
+Flap == isUp' = ~isUp /\ UNCHANGED count
+Spec == Init /\ [][Flap \/ \E p \in 1..6 : Step(p)]_vars /\ WF_vars(Flap) /\ \A p \in 1..6 : SF_vars(Step(p))
+Ends == count[1] = 1 ~> count[1] = 9
+====
+"""
+
+
+@on_linux
+@pytest.mark.full
+def test_a_million_components_under_strong_fairness_go_beyond_memory(tmp_path):
+    (module := tmp_path / "Flapping.tla").write_text(FLAPPING)
+    options = ["--property", "Ends", "--engine", "compiled", "--workers", "1", "--memory", "200M", "--json", "-"]
+    found = json.loads(subprocess.check_output([sys.executable, "-m", "comitia", "check", module, *options]))
+    assert (found["verdict"], found["distinct"]) == ("pass", 2_000_000)
+
+
 @on_linux
 @pytest.mark.full
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ static bool are_facts_known;
 
 // Number the strongly connected components, and mark the states whose component has more than one state. This is
 // Pearce's variant of Tarjan's algorithm, which keeps one number per state. That number is first the state's visit
-// order, counted up from 1, and later its component's number, counted down from the maximum.
+// order, counted up from 1, and later its component's number: the maximum, less the states of earlier components.
 static void find_components(EdgeFacts& facts) {
     struct Visit {
         u64 edge;
@@ -31,13 +31,15 @@ static void find_components(EdgeFacts& facts) {
     };
     // Give a component its number. That is above all visit orders, so edges into it no longer lower any state's number.
     auto close = [&](u32 root) {
+        const u64 open_before = open.size();
         for (u32 least = rank[root]; !open.empty() && rank[open.back()] >= least; open.pop_back()) {
             rank[open.back()] = component;
             facts.on_cycle.set(open.back());
             facts.on_cycle.set(root);
         }
         visited = rank[root] - 1;
-        rank[root] = component--;
+        rank[root] = component;
+        component -= u32(open_before - open.size()) + 1;
     };
     // Most edges lead to states with higher numbers. Start at the last state, so that most successors of a state are
     // already finished when it is visited.

@@ -15,7 +15,7 @@ struct BitArray {
 // bits that are set in `lasts` before the edge, within its group of 64.
 struct EdgeFacts {
     LargeArray<u32> sources;     // the source state of every 64th edge
-    LargeArray<u32> components;  // the strongly connected component of each state
+    LargeArray<u32> components;  // each state's component; `~components[state]` is below `state_count`
     BitArray lasts;              // marks the last edge of each state
     // Marks the edges within a strongly connected component; only these edges can be taken infinitely often.
     BitArray cyclic;

@@ -21,8 +21,8 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
 #include <memory>
-#include <unordered_map>
 #include <utility>
 
 #include "../search/budget.hpp"
@@ -243,9 +243,8 @@ public:
     template <class Starts>
     bool finds_from(const Starts& starts) {
         for (u64 start : starts) search_from(start);
-        while (!parts.empty()) {
-            part = std::move(parts.back());
-            parts.pop_back();
+        while (!waiting.empty()) {
+            take_waiting();
             visited = 0;
             for (u64 member : part.members) search_from(member);
         }
@@ -289,15 +288,23 @@ private:
     ByNode<Mark>& marks;
     const std::atomic<bool>& is_needless;
     LargeArray<Frame> frames;
-    LargeArray<u64> path;      // Tarjan's stack: finished nodes whose strongly connected component is incomplete
-    std::vector<Part> parts;   // the subgraphs that wait to be searched again
+    LargeArray<u64> path;  // Tarjan's stack: finished nodes whose strongly connected component is incomplete
+    // The subgraphs that wait to be searched again. There can be millions, so they share arrays that can move to files.
+    struct Waiting {
+        u32 number, size, avoided;  // `avoided` is an index into `avoided_lists`
+    };
+    LargeArray<Waiting> waiting;
+    LargeArray<u64> waiting_members;
     Part part{WHOLE, {}, {}};  // the subgraph being searched
     u32 visited = 0;
     // Counters for numbering the subgraphs to search again, and the components that contain a fair cycle.
     u32 last_part = FIRST_PART, last_fair = FAIR;
 
-    // For each fair component, the Streett pairs whose request edges a fair cycle in it must avoid.
-    std::unordered_map<u32, std::vector<u32>> avoided_in;
+    // The distinct values of `Part::avoided`, which are few, and their indices.
+    std::vector<std::vector<u32>> avoided_lists;
+    std::map<std::vector<u32>, u32> avoided_indices;
+    // For each fair component, in the order of their discovery, the list of what a fair cycle in it must avoid.
+    LargeArray<u32> avoided_in;
     // The fairness conditions and eventualities that no edge of the current component has met yet.
     std::vector<u32> missing, missing_eventualities;
     // For each Streett pair: whether the current component has a request edge, and whether it has a response edge.
@@ -504,21 +511,39 @@ private:
             part_of[path[i]] = last_fair;
             marks[path[i]] = Mark::FAIR;
         }
-        if (!part.avoided.empty()) avoided_in[last_fair] = part.avoided;
+        avoided_in.push_back(index_of(part.avoided));
         last_fair--;
     }
 
     // Queue a component to be searched again, without the requests of the pairs in `lacking`.
     void defer_component(u64 first, const std::vector<u32>& lacking) {
         if (last_part == last_fair) throw Fault{FaultKind::MEMORY, TOO_LARGE};
-        Part made{last_part++, {}, part.avoided};
-        made.members.append(path.begin() + first, path.end());
-        made.avoided.insert(made.avoided.end(), lacking.begin(), lacking.end());
-        for (u64 member : made.members) {
-            part_of[member] = made.number;
-            index[member] = 0;
+        std::vector<u32> avoided = part.avoided;
+        avoided.insert(avoided.end(), lacking.begin(), lacking.end());
+        waiting.push_back(Waiting{last_part, u32(path.size() - first), index_of(avoided)});
+        waiting_members.append(path.begin() + first, path.end());
+        for (u64 i = first; i < path.size(); i++) {
+            part_of[path[i]] = last_part;
+            index[path[i]] = 0;
         }
-        parts.push_back(std::move(made));
+        last_part++;
+    }
+
+    // Make the subgraph that was queued last the one being searched.
+    void take_waiting() {
+        const Waiting next = waiting.back();
+        waiting.pop_back();
+        part.number = next.number;
+        part.avoided = avoided_lists[next.avoided];
+        part.members.clear();
+        part.members.append(waiting_members.end() - next.size, waiting_members.end());
+        waiting_members.resize(waiting_members.size() - next.size);
+    }
+
+    u32 index_of(const std::vector<u32>& avoided) {
+        const auto [found, is_new] = avoided_indices.try_emplace(avoided, u32(avoided_lists.size()));
+        if (is_new) avoided_lists.push_back(avoided);
+        return found->second;
     }
 
     // --- building the counterexample ---------------------------------------------------------------------------------
@@ -568,9 +593,7 @@ private:
 
     // Collect the nodes of the fair component that contains `start`, and recompute the fairness conditions it meets.
     void return_to(u64 start) {
-        part = Part{part_of[start], {start}, {}};
-        auto avoided = avoided_in.find(part.number);
-        if (avoided != avoided_in.end()) part.avoided = avoided->second;
+        part = Part{part_of[start], {start}, avoided_lists[avoided_in[FAIR - part_of[start]]]};
         part_of[start] = CURRENT;
         for (u64 at = 0; at < part.members.size(); at++) {
             u64 node = part.members[at], state = state_of(node), target;
@@ -673,7 +696,8 @@ public:
 
 private:
     struct alignas(64) Nodes : LargeArray<u64> {};
-    // Strongly connected components are hashed into this many groups, which workers claim one at a time.
+    // Strongly connected components are divided into this many groups, which workers claim one at a time. Those of a
+    // group have neighbouring numbers, and so mostly neighbouring states, which matters once the graph is in files.
     static constexpr u32 GROUPS = 251;
     static constexpr u64 PIECE_STATES = 1 << 12;
 
@@ -697,10 +721,11 @@ private:
         Nodes* lists = &candidates[workers == 1 ? 0 : worker_index * GROUPS];
         FairSearch search(product);
         search.on_cycles();
+        const u32 group_states = u32(state_count / GROUPS + 1);
         u64 counts[GROUPS] = {}, count = 0;
         for (u64 state = piece * PIECE_STATES; state < std::min(state_count, (piece + 1) * PIECE_STATES); state++) {
             search.for_candidates(state, [&](u64 node) {
-                const u32 group = product.facts.components[state] % GROUPS;
+                const u32 group = ~product.facts.components[state] / group_states;
                 lists[group].push_back(node);
                 counts[group]++;
                 count++;
