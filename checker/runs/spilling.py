@@ -111,7 +111,9 @@ class Spilling:
                 raise
             reason = self._obstacle or "its checkpoint must be loaded into memory"
             message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
-            raise process.OverBudget(message, hint=self._hint or _demand(*error.extent)) from error
+            raise process.OverBudget(
+                message, hint=self._hint or _demand(self._budget.memory_bytes, *error.extent)
+            ) from error
 
     def spare_bytes(self, child: process.SearchProcess) -> int:
         """Return the memory that neither this process nor its child has used."""
@@ -213,14 +215,16 @@ class Spilling:
         return folder if search.not_saved[-1:] == [""] else None
 
 
-def _demand(needed: int, distinct: int, expanded: int) -> str:
+def _demand(limit: int, needed: int, distinct: int, expanded: int) -> str:
     """Estimate the memory for a search from the bytes that its process needed when it was stopped."""
     if not expanded:
         return "`--memory SIZE` sets the limit"
-    for_each = needed / min(distinct, expanded)
+    if expanded >= distinct:  # the bytes so far say nothing about the rest
+        return (
+            f"all {distinct:,} states are found, but their graph is not yet checked; try `--memory {2 * limit >> 20}M`"
+        )
+    for_each = needed / expanded
     megabytes = int(for_each * distinct + resident_bytes() + MARGIN_BYTES) >> 20
-    if expanded >= distinct:
-        return f"its {distinct:,} states need about `--memory {megabytes}M`"
     return (
         f"the {distinct:,} states found so far need about `--memory {megabytes}M`, and each further million "
         f"{int(for_each * 1e6) >> 20}M; a search without that feature can count all states on disk"

@@ -130,6 +130,15 @@ def test_temporal_properties(tmp_path: Path) -> None:
     assert resumed > 2
 
 
+@pytest.mark.slow
+def test_a_search_is_saved_before_its_temporal_check(tmp_path: Path) -> None:
+    posed = problem(tmp_path, WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTY High"), WALK)
+    folder = tmp_path / "checkpoint"
+    whole = check(posed, replace(PLAIN, checkpointing=Checkpointing(folder)))
+    resumed = check(posed, replace(PLAIN, checkpointing=Checkpointing(folder, resume=folder)))
+    assert whole.violated == "High" and essence(resumed) == essence(whole)
+
+
 NAMES = """---- MODULE Names ----
 EXTENDS Integers, Sequences
 VARIABLES name, known

@@ -578,5 +578,11 @@ Result search() {
         generated_before += generated_before_position(level_count);
         advance(~u64(0));
     }
+    // The temporal check may take longer than the search. It changes the graph, so an interrupt cannot save it then.
+    if (is_saved && is_recorded) {
+        merge_hits();
+        take_boundary();
+        save_now();
+    }
     return stopped("pass", generated_before, level_base);
 }
