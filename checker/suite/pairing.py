@@ -129,8 +129,9 @@ class Repository:
             unloadable += [path for path in plausible if self._load(path).module is None]
             if fits := [fit for path in plausible if (fit := self._fit(path, parsed))]:
                 break
-        if not any(one.path in mentioned for one in fits):
-            fits += [fit for path in sorted(mentioned) if (fit := self._fit(path, parsed))]
+        fits += [
+            fit for path in sorted(mentioned.keys() - {one.path for one in fits}) if (fit := self._fit(path, parsed))
+        ]
         return [self._choose(config, fits, mentioned, unloadable)] if fits else self._nearest(config, names)
 
     def _may_fit(self, path: Path, config: ModelConfig, names: set[str], is_beside: bool) -> bool:
@@ -248,7 +249,8 @@ def _used_names(config: ModelConfig) -> set[str]:
 
 def _rank(fit: _Fit, config: Path, mentioned: Counter[Path]) -> tuple[int, ...]:
     likeness, size = _likeness(config, fit.path), len(fit.module.module_names)
-    return not likeness.is_contained, fit.ignored, -len(likeness.shared), -mentioned[fit.path], size
+    far = distance(config, fit.path)
+    return not likeness.is_contained, fit.ignored, far, -len(likeness.shared), -mentioned[fit.path], size
 
 
 def _likeness(config: Path, module: Path) -> _Likeness:

@@ -87,7 +87,7 @@ PAIRINGS = {
     "prose about two copies": (
         {"old-tla/tla/A.tla": CLOCK, "tla/A.tla": CLOCK, "README": "old-tla/A-1.cfg is for A.tla"},
         "old-tla/A-1.cfg",
-        "old-tla/tla/A.tla",
+        "old-tla/tla/A.tla?",
     ),
     "two fit": (TWO, "x.cfg", "A.tla?"),
     "a variable of a script": (TWO | {"run.sh": "tlc -config x.cfg ${B}"}, "x.cfg", "A.tla?"),
