@@ -11,8 +11,8 @@ so TLC runs only for a new candidate. On another kind of processor, name a new f
 
 Comitia then searches as many distinct states, first with a cache that has only the shared runtime, and then again,
 with a warm one. With temporal properties it also looks for cycles among those states, which TLC is spared. A third run
-goes on to `--states` states with two workers, and gives the bytes a state and the serial share. A run that fails counts
-with its time limit.
+goes on to `--states` states with two workers, and gives the bytes a state and the serial share. It is left out if TLC's
+rate would need more than 200 minutes for them. A run that fails counts with its time limit.
 
 The halves follow `corpus.half_of`. Most candidates are models on which TLC timed out in the survey of `speed`.
 Profile only the tuning half, and run the other only for a published table.
@@ -40,9 +40,10 @@ from .corpus import HALVES, TUNING, Model, half_of, module_of
 
 TLC_SECONDS = 60
 TIMEOUT_SECONDS = 240
-MEMORY_TIMEOUT_SECONDS = 1200
-PROFILED_ON_LONG_CHECKS = ("tlaplus+tlaplus", "Vanlightly+kafka-tlaplus")
-"""Like `corpus.PROFILED`, these were profiled before the candidates were chosen."""
+MEMORY_TIMEOUT_SECONDS = 600
+MEMORY_TLC_MINUTES = 200
+PROFILED_ON_LONG_CHECKS = ("Vanlightly+kafka-tlaplus",)
+"""Like `corpus.PROFILED`, this was profiled before the candidates were chosen."""
 
 
 def candidates(half: str) -> list[str]:
@@ -92,7 +93,9 @@ def compile_runtime(program: Path, cache: Path) -> None:
 
 def searches(program: Path, runtime: Path, model: Model, tlc: Run, states: int) -> list[dict[str, Any]]:
     """Run a first search, a warm one, and one for the memory. They share a copy of the cache `runtime`."""
-    plans = [(tlc.distinct, 1, TIMEOUT_SECONDS)] * 2 + [(states, 2, MEMORY_TIMEOUT_SECONDS)] * bool(states)
+    plans = [(tlc.distinct, 1, TIMEOUT_SECONDS)] * 2
+    if 0 < states <= tlc.distinct * MEMORY_TLC_MINUTES:
+        plans.append((states, 2, MEMORY_TIMEOUT_SECONDS))
     if not runtime.exists():
         compile_runtime(program, runtime)
     with TemporaryDirectory(prefix="comitia-benchmark-") as cache:
