@@ -169,7 +169,8 @@ class PythonEmitter(Emitter):
                 domain = quantifier_domain(self, quantifier, context)
             else:
                 tests = None if in_order and quantifier is None else ()
-                domain = loop_domain(self, bound.set, context, tests, may_stop=quantifier is not None)
+                may_stop, is_inner = quantifier is not None, bound is not bounds[-1]
+                domain = loop_domain(self, bound.set, context, tests, may_stop=may_stop, is_inner=is_inner)
             if bound.is_tuple:
                 plan.append((bound, None, domain))
                 continue

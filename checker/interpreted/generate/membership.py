@@ -27,16 +27,23 @@ None means that the loop needs all elements, in TLC's order.
 
 
 def loop_domain(
-    emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests = None, *, may_stop: bool = False
+    emitter: Emitter,
+    node: ir.Expr,
+    context: Context,
+    tests: FieldTests = None,
+    *,
+    may_stop: bool = False,
+    is_inner: bool = False,
 ) -> Expr:
     """Return the code for an iterable of the elements of a set, in TLC's order.
 
     The code is a plain identifier (`Name`) only if the iterable can be traversed twice. If `tests` is given, the order
     does not matter, and elements that fail a test may be skipped. `may_stop` means that the loop can exit early.
     Python's hash order is then never used, because chance would decide whether the loop reaches an element that raises
-    an error.
+    an error. The set of an inner loop is evaluated here, since TLC meets its errors even if an outer set is empty.
     """
-    domain = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
+    tests = tests if emitter.program.runs_in_any_order else None
+    domain = _loop_domain(emitter, node, context, tests, may_stop, is_inner)
     if emitter.checked and not isinstance(domain, Name):
         # Evaluate it here only to locate an error. An inner loop needs a new iterator for each pass.
         with emitter.at(node, context):
@@ -44,7 +51,13 @@ def loop_domain(
     return domain
 
 
-def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool) -> Expr:
+def _loop_domain(
+    emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool, is_inner: bool
+) -> Expr:
+    def value(operand: ir.Expr) -> Py:
+        py = emitter.value(operand, context)
+        return emitter.keep(py) if is_inner else py
+
     constant = emitter.program.constant_value(node)
     if constant is not None:
         # If sorting the set fails now, leave that to run time: it is an error only if the loop is reached.
@@ -55,11 +68,11 @@ def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: Field
                 return emitter.program.name_of(elements)
         return call("iterate", emitter.embed(constant).code)
     if isinstance(node, ir.Builtin) and node.operator.name == ".." and node.operator.module == "Naturals":
-        low, high = (emitter.value(arg, context) for arg in node.args)
+        low, high = map(value, node.args)
         if low.kind == high.kind == "int" and not emitter.checked:
             return prim("range({}, {} + 1)", low.code, high.code)
         return call("integer_range", low.code, high.code)
-    values = emitter.value(node, context).code
+    values = value(node).code
     if tests is None:
         return call("iterate", values)
     return call("iterate", values, tuple_of(tests), not may_stop and _is_part_of_state(emitter, node, context))

@@ -35,6 +35,9 @@ TRUE_WITHOUT_ERROR = [
     r"\E a \in SUBSET (1..(n + 7)), b \in 1..3 : Cardinality(a) = n + 7 /\ b = 3",
 ]
 FAILING = [
+    # TLC evaluates all sets first, even if one is empty
+    r"\A a \in 1..(3 \div n), b \in 1..n : a >= b",
+    r"{a + b : a \in {3 \div n}, b \in 1..n} # {0}",
     r"\E a \in 1..3, b \in n..4 : T[a] = 2 /\ b = 4",
     r"\A a \in 1..3 : \A b \in 0..n : \A c \in 1..T[b + 1] : a > 3 => b > c",
     r"\A a \in 1..3 : \A b \in 0..n : \A c \in 1..T[n + 1] : a > 3 => b > c",

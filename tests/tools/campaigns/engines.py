@@ -142,7 +142,8 @@ def _write(spec: Spec, outcomes: dict[str, Outcome], name: str, folder: Path) ->
 
 def summary(records: list[Record]) -> str:
     """Tabulate the results."""
-    lines = [f"{len(records)} specs"]
+    compared = sum(TLC in record["seconds"] and TLC not in record["timeouts"] for record in records)
+    lines = [f"{len(records)} specs, {compared} of them compared with TLC"]
 
     def section(title: str, counts: Counter[str]) -> None:
         lines.append(f"{title}: {counts.total()}")
