@@ -54,7 +54,7 @@ def loop_domain(
 def _loop_domain(
     emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool, is_inner: bool
 ) -> Expr:
-    def value(operand: ir.Expr) -> Py:
+    def value(operand: ir.Argument) -> Py:
         py = emitter.value(operand, context)
         return emitter.keep(py) if is_inner else py
 
