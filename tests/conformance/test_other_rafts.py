@@ -204,6 +204,8 @@ def proof_without(rules: list[str], folder: Path) -> Path:
     text = (ROOT / "specs" / "raft" / "RaftGeneral.tla").read_text(encoding="utf-8")
     text, count = re.subn(rf"^((?:{'|'.join(rules)})\(.*\) ==).*\n(?:.+\n)*", r"\1 TRUE\n", text, flags=re.M)
     assert count == len(rules)
+    # `SaveMachine` reads the log up to the snapshot's index, so it has no value beyond the log's end.
+    text = re.sub(r"(?m)^(SnapshotOwnLog\(.*\) ==) TRUE", r"\1 index <= Len(log[server])", text)
     (folder / "RaftGeneral.tla").write_text(text, encoding="utf-8")
     return folder / "RaftGeneralProof.tla"
 
