@@ -205,7 +205,8 @@ def test_instances_that_are_checked_at_once_give_the_result_of_one_worker(
     assert expected[0] is verdict
     for workers in (2, 7):
         assert outcome(CompiledEngine(workers)) == expected
-        assert asked.count("fair") < queries or "Unfair" in statements  # there, the first instance is violated
+        # In `Unfair`, the first instance is violated, so there is no query to save.
+        assert asked.count("fair") == queries if "Unfair" in statements else asked.count("fair") < queries
 
 
 # --- one system ------------------------------------------------------------------------------------------------------
