@@ -1,8 +1,8 @@
 """Drafts a `models.toml` for the models below the working directory.
 
 Each model is checked once, in a process that lets no specification write a file or run a program. Only a pass of a pair
-that is not in doubt becomes an expected result. Every other entry gets the field `undecided`, which fails the suite
-until the user has read and deleted it.
+that is not in doubt, with no warning about the model as a whole, becomes an expected result. Every other entry gets the
+field `undecided`, which fails the suite until the user has read and deleted it.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from ..engine.forks import Stopped, run_each
 from ..interpreted.library.files import ForbiddenEffect, forbid_effects
 from ..results.check_result import Verdict
 from ..targets.catalog import MODELS, TOOLBOX_SUFFIX, CatalogModel
+from ..targets.expected_warnings import OTHER
 from ..targets.suite_file import NAMED_VERDICTS
 from .discovery import TOOLBOX_FOLDER, files_in, folders_below, model_files
 from .pairing import Pairing, Repository
@@ -45,7 +46,7 @@ class Draft:
     pairing: Pairing
     result: str = ""
     """A phrase that describes the result."""
-    has_passed: bool = False
+    is_accepted: bool = False
     measured: dict[str, Any] = field(default_factory=dict)
     offer: dict[str, Any] = field(default_factory=dict)
     """The fields that would accept the result."""
@@ -58,7 +59,7 @@ class Draft:
     @property
     def undecided(self) -> str:
         doubt = _one_line(self.pairing.doubt)
-        return f"{doubt}; result: {self.result}" if doubt else "" if self.has_passed else self.result
+        return f"{doubt}; result: {self.result}" if doubt else "" if self.is_accepted else self.result
 
     @property
     def fields(self) -> dict[str, Any]:
@@ -201,8 +202,11 @@ def _check(draft: Draft, model: CatalogModel, request: Request) -> Draft:
         return new(_one_line(_VIOLATIONS[verdict].format(violated)), offer=offer)
     if found.failure:
         return new(_one_line(found.failure))
-    expected = [f"{kind} {', '.join(names)}" for kind, names in found.measured["warnings"].items()]
+    warnings = found.measured["warnings"]
     result = f"{found.verdict}, {found.measured['distinct']:,} states"
+    if OTHER in warnings:  # such a warning may mean that the pass shows nothing
+        return new(_one_line(f"{result}, but with a warning: {'; '.join(warnings[OTHER])}"), False, found.measured)
+    expected = [f"{kind} {', '.join(names)}" for kind, names in warnings.items()]
     result += f"; recorded warnings: {'; '.join(expected)}" if expected else ""
     return new(_one_line(result), True, found.measured)
 

@@ -195,13 +195,21 @@ def test_a_script_with_an_unknown_module_is_cited() -> None:
 def test_any_result_can_be_recorded_for_a_strict_run() -> None:
     write({"m/A.tla": CLOCK + "Never == FALSE", "m/S.tla": STOPS, "m/S.cfg": "INIT Init NEXT Next"})
     write({"m/A-post.cfg": CONFIG + "POSTCONDITION Never", "m/A.cfg": CONFIG + "CONSTANT Extra = 1"})
-    assert adopt()["A"]["warnings"] == {"other": ["module A has no constant `Extra`"]}
+    entry = adopt()["A"]
+    assert entry["warnings"] == {"other": ["module A has no constant `Extra`"]}
+    assert entry["undecided"].endswith("but with a warning: module A has no constant `Extra`")
     accept_offers()
     assert "(--record accepts these)" in run("test", "--strict", "--workers", "1").stdout
     assert run("test", "--record", "--workers", "1").exit_code == 0
     write({"m/A.cfg": "\n\n" + Path("m/A.cfg").read_text()})
     assert run("test", str(Path.cwd()), "--strict", "--workers", "1").exit_code == 0
     write({"m/A.cfg": CONFIG + "CONSTANT Extra = 1 More = 2"})
+    assert run("test", "--strict", "--workers", "1").exit_code == 1
+
+
+def test_a_pass_that_checks_nothing_is_undecided() -> None:
+    write({"A.tla": CLOCK, "A.cfg": "INIT Init NEXT Next CHECK_DEADLOCK FALSE"})
+    assert "checks no invariant" in adopt()["A"]["undecided"]
     assert run("test", "--strict", "--workers", "1").exit_code == 1
 
 
