@@ -17,7 +17,7 @@ from .target_options import NamedModel, constant_option, invariant_option, targe
 @diagram_options
 @click.option("--port", type=click.IntRange(0, 65535), default=0, help="The port on 127.0.0.1.  [default: a free one]")
 def explore(model: NamedModel, processes: tuple[str, ...], messages: tuple[str, ...], port: int) -> None:
-    """Serve a page for TARGET, a .tla file or a name from `comitia list`, and print its address.
+    """Serve a page for TARGET, which is named as in `comitia check`, and print its address.
 
     On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
 

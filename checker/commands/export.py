@@ -389,7 +389,7 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
     help="The folder to write to. It is created if it does not exist.",
 )
 def export(model: NamedModel, output: Path) -> None:
-    """Write TARGET, a .tla file or a name from `comitia list`, as a configuration and an MC module for TLC.
+    """Write TARGET, which is named as in `comitia check`, as a configuration and an MC module for TLC.
 
     Constants that a configuration of TLC cannot hold (negative numbers, tuples, ranges, expressions) become
     definitions of the MC module. CHECK_DEADLOCK, ALIAS and POSTCONDITION need a TLC of 2021 or later.

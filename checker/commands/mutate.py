@@ -68,8 +68,8 @@ def mutate(
 ) -> None:
     """Check mutants of a module against models, cheapest first, and list those that violate no property.
 
-    A TARGET is a name of `comitia list`, a pattern such as 'raft/extended-*', a .tla file, or a .cfg file for the .tla
-    file before it.
+    A TARGET is named as in `comitia check`, or is a pattern such as 'raft/extended-*', or a .cfg file for the .tla file
+    before it.
 
     The exit code is 1 if a mutant survives without a reason in the file survivors.toml beside the module.
 

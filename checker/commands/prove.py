@@ -12,7 +12,7 @@ import click
 
 from ...model import exit_codes
 from ..engine.interface import Interruption
-from ..engine.interrupts import STOP_REQUESTS
+from ..engine.interrupts import STOP_REQUESTS, keeping_interrupts
 from ..engine.notices import warn
 from ..engine.workers import AUTO
 from ..report.progress import ProgressBar
@@ -56,8 +56,12 @@ def _proving(model: NamedModel, json_file: str | None) -> Iterator[None]:
     if json_file is not None:
         protect_named_files(model.text)
         require_output(json_file, filter(None, [model.config]))
-    with STOP_REQUESTS.stopping(Interruption()):
-        yield
+    try:
+        with STOP_REQUESTS.stopping(Interruption()), keeping_interrupts():
+            yield
+    except KeyboardInterrupt:
+        click.echo("interrupted: the proof has no result", err=True)
+        raise
 
 
 @click.group(short_help="Prove invariants, and statements about quorums.")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import atexit
 import html
+import os
 import re
 import shutil
 import tempfile
@@ -139,8 +140,8 @@ def write_model(path: Path, library: tuple[Path, ...], *, retranslates: bool, si
     spec, kind = model.text("specName"), model.text("modelBehaviorSpecType")
     if not re.fullmatch(r"\w+", spec) or kind not in BEHAVIOURS:
         raise ConfigError(f"{path} is not a Toolbox model", expected="the keys specName and modelBehaviorSpecType")
-    beside = path.absolute().parent
-    home = next((one for one in (beside.parent, beside) if is_file(one / f"{spec}.tla")), None)
+    above = Path(os.path.normpath(path.parent / os.pardir))  # relative if `path` is, since messages show it
+    home = next((one for one in (above, path.parent) if is_file(one / f"{spec}.tla")), None)
     if home is None:
         raise InputError(f"{path} is a model of {spec}.tla, which is neither in its folder nor in the folder above")
     _require_mode(model, simulates)

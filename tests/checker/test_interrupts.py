@@ -117,7 +117,8 @@ def test_an_interrupt_that_python_hides_stops_commands_and_functions(spec, monke
     monkeypatch.setattr(z3.Solver, "set", lambda *_, **__: place())
     with pytest.raises(KeyboardInterrupt):
         comitia.prove_inductive(spec, invariant="Inv")
-    assert CliRunner().invoke(main, ["prove", "inductive", spec, "--invariant", "Inv"]).exit_code == 130
+    result = CliRunner().invoke(main, ["prove", "inductive", spec, "--invariant", "Inv"])
+    assert (result.exit_code, result.stderr) == (130, "interrupted: the proof has no result\n")
 
 
 def test_other_errors_of_foreign_calls_are_no_interrupts():

@@ -1,5 +1,6 @@
 """Every command resolves a target in the same way: Toolbox models, Java classes, and the end of a module."""
 
+import os
 import zipfile
 from pathlib import Path
 
@@ -114,6 +115,14 @@ def test_an_annotated_java_class_is_refused(class_path, module, is_refused):
             jar.writestr(name, text)
             write(f"classes/{name}", text)
     assert ("Fast.class" in run("check Books.tla", CLASSPATH=class_path).output) == is_refused
+
+
+@pytest.mark.parametrize(("folder", "up"), [(".", ""), ("Books.toolbox", "../"), ("Books.toolbox/One", "../../")])
+def test_the_module_of_a_toolbox_model_has_a_relative_path(monkeypatch, folder, up):
+    write("Books.tla", FILES["Books.tla"].replace("% 4", "% 0"))
+    Path(folder).mkdir(exist_ok=True)
+    monkeypatch.chdir(folder)
+    assert run(f"check {os.path.relpath(f'{up}Books.toolbox/Books___One.launch')}").stderr.startswith(f"{up}Books.tla:")
 
 
 def test_parse_says_that_it_takes_no_toolbox_model():
