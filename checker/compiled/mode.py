@@ -102,7 +102,11 @@ RULES: tuple[Rule, ...] = (
     (Feature.WALKS, (*ORDERED, Cause.LEVEL), "a walk reaches a state at another time and level than the search"),
     (Feature.WALKS, (Cause.CONTINUE, Cause.COVERAGE, Cause.DEPTH_FIRST), "more than a first violation is asked for"),
     (Feature.DISK, (Cause.DEPTH_FIRST,), "a depth-first search cannot move to disk"),
-    (Feature.DISK, (Cause.GRAPH,), "a search that records its state graph keeps its fingerprints and values in memory"),
+    (
+        Feature.DISK,
+        (Cause.GRAPH,),
+        "the state graph of temporal properties, --why or --dump needs all fingerprints and values in memory",
+    ),
     (Feature.DISK, (*ORDERED, Cause.EXITED), "a model that depends on evaluation order keeps all states in memory"),
     (Feature.DISK, (Cause.EXACT,), "--fingerprint exact keeps all states in memory"),
     (Feature.DISK, (Cause.WIDE | Cause.VIEW,), "--fingerprint 128 keeps all values of the VIEW in memory"),
