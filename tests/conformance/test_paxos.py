@@ -43,7 +43,7 @@ def test_runs_agree_and_conform(validator: Validator) -> None:
     run(validator, range(RUNS))
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(9)
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:

@@ -51,7 +51,7 @@ def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
     marks = [pytest.mark.long] * (size > OPTIMISED_STATES)
     if model.default:
         return marks
-    return [*marks, pytest.mark.full if size > GATE_STATES else pytest.mark.sampled(8)]
+    return [*marks, pytest.mark.full if size > GATE_STATES else pytest.mark.sampled(16)]
 
 
 @pytest.mark.slow

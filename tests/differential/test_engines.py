@@ -104,6 +104,7 @@ def test_a_spec(module: Path) -> None:
     compare(str(module), workers=2)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
@@ -209,6 +210,7 @@ Next == (Below(x) /\ x' \in {{}, x}) \/ Below(x')
     compare(str(module), workers=2)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -26,7 +26,7 @@ def test_generated_specs(seeds: range, tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(15)
+@pytest.mark.sampled(30)
 @pytest.mark.parametrize("name", SMALL_BUGS)
 def test_seeded_bugs(name: str) -> None:
     tally: Counter[str] = Counter()

@@ -73,7 +73,7 @@ def checking(seed: int) -> Check:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(8)
 def test_a_rewritten_model_gives_the_same_result(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
     random = Random(seed)
     files = random_files(seed, tmp_path) if seed % 2 else catalog_files(random.choice(small_models()).name)

@@ -40,7 +40,7 @@ def facts(engine: Engine, posed: Problem, seed: int, behaviours: int = 700) -> t
     return (*found, str(result.error), result.warnings, result.seed)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "config",

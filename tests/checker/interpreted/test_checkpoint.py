@@ -28,6 +28,7 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
     return result, resumed
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [9, 50])
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(7)
 def test_early_checks_during_the_search(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Run, "first_early_check", 1)
     monkeypatch.setattr(Run, "early_growth", 1)

@@ -28,6 +28,7 @@ def accepts(branch: Branch, word: Word) -> bool:
     return find_lasso(product(branch, graph, valuation), graph, is_anywhere=branch.is_anywhere) is not None
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=33)
 @pytest.mark.parametrize("seed", range(200))
 def test_the_words_of_a_tableau_are_those_of_its_formula(seed: int) -> None:
@@ -38,6 +39,7 @@ def test_the_words_of_a_tableau_are_those_of_its_formula(seed: int) -> None:
         assert accepts(Branch(rest=formula, is_anywhere=False), word) == holds(formula, word)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=34)
 @pytest.mark.parametrize("seed", range(200))
 def test_the_words_of_the_branches_are_those_of_their_formula(seed: int) -> None:

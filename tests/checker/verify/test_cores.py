@@ -21,6 +21,7 @@ def test_each_protocol_has_one_default_model():
     assert sorted(model.protocol for model in MODELS.values() if model.default) == sorted(PROTOCOLS)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=pytest.mark.slow if name in CHEAP else pytest.mark.full) for name in MODELS]
 )

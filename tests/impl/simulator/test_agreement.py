@@ -24,6 +24,7 @@ SCENARIOS: dict[str, type[AgreementScenario]] = {
 }
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.slow(quick=3)
 @pytest.mark.parametrize("name", tendermint.SCENARIOS)
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)

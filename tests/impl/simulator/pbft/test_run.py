@@ -65,7 +65,7 @@ EXPECTED_REFUSALS = {
 }
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("attack", EXPECTED_REFUSALS, ids=lambda attack: attack.value)
 def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
