@@ -39,6 +39,8 @@ SEQUELS = {
     "docs/cores.md": ["docs/checking-a-driver.md"],
 }
 """The pages that go on in the folder of another."""
+LONG = re.compile(r"docs/(lessons/.*|proofs|traces|scenarios|hosts|protocols|services|classes|operations)\.md")
+"""The guides that take longest. The gate follows a sample of them, and all other guides."""
 BLOCK = re.compile(r"((?:^.+\n)*)\n```(\w*)\n((?s:.*?))^```$", re.MULTILINE)
 COMMAND = re.compile(r"^\$ (.*<<'(\w+)'\n(?s:.*?)^\2|(?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.MULTILINE)
 
@@ -126,7 +128,14 @@ def follow(page, scratch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", [page for page in GUIDES if not any(page in one for one in SEQUELS.values())])
+@pytest.mark.parametrize(
+    "page",
+    [
+        pytest.param(page, marks=[pytest.mark.sampled(3)] if LONG.fullmatch(page) else [])
+        for page in GUIDES
+        if not any(page in one for one in SEQUELS.values())
+    ],
+)
 def test_the_commands_print_what_the_guide_shows(page, tmp_path):
     text = "".join((ROOT / one).read_text(encoding="utf-8") for one in (page, *SEQUELS.get(page, ())))
     assert follow(text, tmp_path) > 0, "a guide shows commands with their output"

@@ -41,7 +41,7 @@ def test_a_seed_finds_a_bug_of_a_crash_tolerant_core_and_passes_without_it(name:
     assert_is_found(crash.BUGS[name])
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(8)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", byzantine.BUGS)
 def test_a_seed_finds_a_bug_of_a_byzantine_core_and_passes_without_it(name: str) -> None:

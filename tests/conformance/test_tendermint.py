@@ -27,7 +27,7 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(half: in
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("tendermint", guard)
 

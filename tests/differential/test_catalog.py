@@ -23,7 +23,7 @@ from comitia.model.diagnostics import InputError
 from ..conftest import JAVA_OPTIONS
 
 GATE_STATES = 8_000
-"""Only the complete run checks the models that generate more states than this, except for the defaults."""
+"""Only the complete run checks the models that generate more states than this, except for the smaller defaults."""
 OPTIMISED_STATES = 200_000
 """Models that generate more states than this are compiled with optimisation, and their tests are started first."""
 UNCONFIRMED_STATES = 200_000
@@ -46,12 +46,13 @@ def installed() -> None:
 
 
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
-    """Put the default models into the gate, and a sample of the small ones."""
+    """Put the default models that need no optimisation into the gate, and a sample of the small models."""
     size = model.generated or 0
-    marks = [pytest.mark.long] * (size > OPTIMISED_STATES)
+    if size > OPTIMISED_STATES:
+        return [pytest.mark.long, pytest.mark.full]
     if model.default:
-        return marks
-    return [*marks, pytest.mark.full if size > GATE_STATES else pytest.mark.sampled(16)]
+        return []
+    return [pytest.mark.full if size > GATE_STATES else pytest.mark.sampled(16)]
 
 
 @pytest.mark.slow

@@ -55,7 +55,7 @@ def test_random_expressions(seed: int, tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(SEEDS_FOR_ALL_OF_TLC))
-@pytest.mark.sampled(5)
+@pytest.mark.full
 def test_random_expressions_with_all_of_tlc(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH, all_of_tlc=True))), tmp_path)
 

@@ -25,7 +25,7 @@ def installed() -> None:
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
-@pytest.mark.sampled(9)
+@pytest.mark.sampled(18)
 def test_a_spec_matches_tlc(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
         pytest.skip("a module that others use")

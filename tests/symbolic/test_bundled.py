@@ -115,7 +115,7 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(15)
+@pytest.mark.sampled(30)
 @pytest.mark.parametrize(
     ("proof", "bug"),
     [case_of(proof, bug) for proof in first_proofs() if proof.name not in NEEDED_GUARDS for bug in bugs_against(proof)],
@@ -159,7 +159,7 @@ def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_p
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in OPEN_SPEC], ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
     constants = FINITE_SETS.get(proof.name, {})

@@ -353,6 +353,7 @@ def test_passes_are_disabled_unless_the_user_sets_flags(
     assert build.Compiler(compiler.command, "g++", True).quick_build_flags == ()
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_the_runtime_is_free_of_warnings(compiler: build.Compiler, tmp_path: Path) -> None:
     command = [

@@ -203,6 +203,7 @@ def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch:
         assert result.verdict is Verdict.ERROR and reason in str(result.error)
 
 
+@pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("workers", ["2"])

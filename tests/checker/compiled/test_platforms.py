@@ -51,14 +51,14 @@ class Translated(BaseException):
     """Carries the C++ out of a check."""
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "offset", "machine"),  # the field of the Mach-O or ELF header that names the processor
     [
         ("aarch64-macos", 4, "0c000001"),
         ("aarch64-linux-gnu", 18, "b700"),
-        pytest.param("x86_64-macos", 4, "07000001", marks=FULL),
+        ("x86_64-macos", 4, "07000001"),
     ],
 )
 def test_a_specification_links_for_another_platform(zig, tmp_path, monkeypatch, target, offset, machine):

@@ -96,6 +96,7 @@ def test_the_store_across_a_failover(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_class_as_a_service(tmp_path, protocol):

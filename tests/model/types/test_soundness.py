@@ -137,7 +137,7 @@ def test_next_values_read_through_other_names(action: str, tmp_path: Path) -> No
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", catalog(), ids=lambda model: model.name)
-@pytest.mark.sampled(60)
+@pytest.mark.sampled(120)
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)
     assert wrong == []

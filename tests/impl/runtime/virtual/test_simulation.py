@@ -45,6 +45,7 @@ def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
     assert [outcome["failure"] for outcome in outcomes] == [""] * len(CASES)
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
@@ -55,10 +56,11 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     assert (again["digest"], again["failure"]) == (first["digest"], "")
 
 
+@pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fix", "protocol"),
-    [("wiped-members", "multipaxos"), pytest.param("edited-node-lists", "raft", marks=pytest.mark.full)],
+    [("wiped-members", "multipaxos"), ("edited-node-lists", "raft")],
 )
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
     """The search ends at the first failure of the data. A run that a lost lease ends earlier does not count."""

@@ -30,6 +30,7 @@ for name in SCENARIOS:
 """
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
