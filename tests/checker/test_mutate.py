@@ -124,7 +124,7 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
     return found
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     "config",
     [

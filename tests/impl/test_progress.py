@@ -41,7 +41,6 @@ def test_commands_are_applied_while_every_client_keeps_sending(protocol: str) ->
         assert f"{name}200".encode() in cluster.applied[name]
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=5)
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("hits_leader", [False, True])

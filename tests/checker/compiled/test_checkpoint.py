@@ -62,7 +62,6 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
     raise AssertionError
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry\nVIEW View"])
 def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str) -> None:

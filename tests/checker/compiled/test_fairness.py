@@ -264,7 +264,6 @@ CASES = [
 ]
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=3)
 @pytest.mark.parametrize(("statements", "verdict"), CASES)
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])

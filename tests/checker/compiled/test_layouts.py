@@ -139,7 +139,6 @@ def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> No
     assert [one.violated for one in found.violations] == [one.violated for one in expected.violations]
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.slow(quick=1)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("predicate", WITHOUT_VALUE)

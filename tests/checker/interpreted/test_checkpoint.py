@@ -28,7 +28,6 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
     return result, resumed
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [9, 50])
 @pytest.mark.parametrize(
@@ -62,7 +61,7 @@ def test_registers_are_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     assert capsys.readouterr().err == expected
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "value",

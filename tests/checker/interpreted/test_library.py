@@ -83,7 +83,7 @@ def value_of(problem: Problem, expr: ir.Expr, *, checked: bool = True) -> str:
             return "error"
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("module", APPLICATIONS)
 @settings(max_examples=12, deadline=None)
