@@ -7,6 +7,7 @@ takes effect at one position of the log. An *edit* is any other change, and must
   methods, values  the commands and queries, and the encoding of their arguments and results
   code, build      one version of the class, and the digest of its source text
   text             the digest by which an edit is noticed
+  additions        tells an added command from a change of the earlier ones
   syntax           finds the statements that define and use a name
   imports          finds the modules that functions import
   registrations    lists the top-level statements that may change a variable

@@ -171,7 +171,7 @@ class MethodSearch(_Search):
     def _include(self, name: str, node: ast.AST, module: ModuleType) -> None:
         """Digest `node` under `name`, and also the `_unused` methods that it may call."""
         super()._add(name, node, module)
-        mentions = list(self._unused) if _looks_up_methods(node) else _mentions(node)
+        mentions = list(self._unused) if looks_up_methods(node) else _mentions(node)
         for mentioned in mentions:
             for definition, home in self._unused.pop(mentioned, ()):
                 self._include(mentioned.removeprefix(_OVERRIDDEN), definition, home)
@@ -264,7 +264,7 @@ def _with_helpers(kind: type, methods: Collection[str]) -> set[str]:
     return set(names)
 
 
-def _looks_up_methods(statement: ast.AST) -> bool:
+def looks_up_methods(statement: ast.AST) -> bool:
     """Return True for a statement with `getattr(self, …)`, which may reach any method."""
     calls = [node for node in ast.walk(statement) if isinstance(node, ast.Call) and isinstance(node.func, ast.Name)]
     return any(ast.unparse(call).startswith("getattr(self,") for call in calls)

@@ -32,6 +32,7 @@ from ..errors import MachineFailed, StorageFailed, StorageRefused, WrongCode
 from ..logs import Log
 from ..storage.interface import BODIES, VERSIONS, Notebook
 from ..storage.metadata import commands_of, listed, note_machine, read_json_note
+from .additions import changes_besides
 from .build import Build, changed_names
 from .code import Code
 from .records import DECLARE, Records, Status
@@ -160,8 +161,13 @@ class History:
             if not (self.records.status is Status.OPEN or self.note.has_released_log):
                 added.add(_UNKNOWN_EDITS)
         else:
-            changed = changed_names(known.text, self.texts[code.number])
+            has_new_commands = bool(added)
             added |= self.texts[code.number].keys() - known.text.keys()
+            if has_new_commands:
+                unlogged = () if self.service.faults.votes_on_states else code.queries
+                changed = changes_besides(added, known.text, code.kind, unlogged, code.signatures)
+            else:
+                changed = changed_names(known.text, self.texts[code.number])
         self.records.are_exact |= bool(changed)
         self.edits |= changed | added
 

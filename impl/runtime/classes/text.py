@@ -49,10 +49,10 @@ def text_of(kind: type, queries: Collection[str], roots: Collection[str]) -> Bui
 
     The methods `roots` always count. So do the functions and classes that a registry in use has collected.
     """
-    return _TextSearch(kind, queries, roots).run()
+    return TextSearch(kind, queries, roots).run()
 
 
-class _TextSearch(MethodSearch):
+class TextSearch(MethodSearch):
     """The search for the text of the class `kind`."""
 
     def __init__(self, kind: type, queries: Collection[str], roots: Collection[str]) -> None:
