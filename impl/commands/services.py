@@ -128,7 +128,7 @@ def node(
             return await _serve(replica, file, metrics, stop_with_input)
 
         if run(serve()):
-            # A new process also releases the port of the metrics.
+            # A new process also releases the port of the metrics, and resets the machine's modules.
             os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
 
 
@@ -144,7 +144,7 @@ def _prefer_throughput() -> None:
 
 async def _serve(replica: Replica, file: Path, metrics: str | None, stop_with_input: bool) -> bool:
     """Run the replica until it fails or this process is told to stop. Return True if it must start again."""
-    from ..runtime.metrics import serve_metrics
+    from ..runtime.errors import NeedsNewMachine
 
     loop = asyncio.get_running_loop()
     stopped = asyncio.Event()
@@ -157,6 +157,19 @@ async def _serve(replica: Replica, file: Path, metrics: str | None, stop_with_in
             stopped.set()
 
         loop.add_reader(sys.stdin.fileno(), input_ended)
+
+    try:
+        await _run_until(stopped, replica, file, metrics)
+    except NeedsNewMachine as error:
+        replica.log.warning("starting again", extra={"reason": str(error)})
+        # The replay has blocked the event loop, so a signal may still be waiting.
+        await asyncio.sleep(WATCH_SECONDS)
+    return not stopped.is_set()
+
+
+async def _run_until(stopped: asyncio.Event, replica: Replica, file: Path, metrics: str | None) -> None:
+    """Run the replica until `stopped` is set, or its cluster has a successor. Raises ServiceError if it fails."""
+    from ..runtime.metrics import serve_metrics
 
     async with replica:
         if metrics is not None:
@@ -171,7 +184,6 @@ async def _serve(replica: Replica, file: Path, metrics: str | None, stop_with_in
         if stopped.is_set():
             await replica.hand_over()
     await running
-    return not stopped.is_set()
 
 
 async def _await_successor(replica: Replica, file: Path) -> None:

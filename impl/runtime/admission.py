@@ -132,6 +132,7 @@ class Admission:
         if self.parting is None:
             return
         since_last_save = self.parting.open(stored)
+        self.checked.forgo_replay = self.parting.forgo_replay
         if self.edits is not None:
             self.edits.is_lenient |= self._metadata.native < Since.CHECKED_EDITS
             replays.check_edit(since_last_save)

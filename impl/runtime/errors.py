@@ -96,6 +96,10 @@ class SaveFailed(MachineFailed):
     """The state cannot be saved. The log still has every command."""
 
 
+class NeedsNewMachine(MachineFailed):
+    """The `load` of a state machine has failed to replace a replayed state. The next start omits that replay."""
+
+
 class WrongCode(MachineFailed):
     """The class is not the one that the log was written for. This replica has stopped, and its data is intact."""
 

@@ -8,10 +8,10 @@ import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from typing import Protocol, TypeAlias, cast, runtime_checkable
+from typing import NoReturn, Protocol, TypeAlias, cast, runtime_checkable
 
 from .embedding import in_thread
-from .errors import MachineFailed, SaveFailed, WrongCode
+from .errors import MachineFailed, NeedsNewMachine, SaveFailed, WrongCode
 from .limits import Limit
 from .snapshots.blank_machine import BlankMachine
 from .snapshots.files import LARGE_STATE_BYTES, StateFiles
@@ -109,6 +109,8 @@ class CheckedMachine:
         """True if the machine has applied the log up to the state of the next `load`."""
         self.blank_machine: BlankMachine | None = None
         """The machine before that replay. This keeps its old containers alive, so it is dropped afterwards."""
+        self.forgo_replay: Callable[[], None] = lambda: None
+        """Called if `load` cannot replace the state of that replay."""
         self.check_result: ResultCheck | None = None
         self.marker_reached: Callable[[bytes], None] = lambda marker: None
         self._machine = machine
@@ -175,8 +177,8 @@ class CheckedMachine:
             state = large
         self.saved_bytes = len(state)
         if self.is_rebuilt:
-            self.is_rebuilt = False
             self._load_after_replay(state, is_large=large is not None)
+            self.is_rebuilt = False
             self.blank_machine = None
         else:
             self._replace_state(state, is_large=large is not None)
@@ -187,7 +189,7 @@ class CheckedMachine:
         self._load(state)
 
     def _load_after_replay(self, state: bytes, *, is_large: bool) -> None:
-        """Load `state`, also if `load` only adds to the machine. Raises MachineFailed if the replayed data stays."""
+        """Load `state`, also if `load` only adds to the machine. Raises NeedsNewMachine if replayed data stays."""
         replayed = self._try_save()
         # Loading may be inexact, so a machine that has the state already keeps it.
         if replayed == state:
@@ -200,9 +202,14 @@ class CheckedMachine:
         load_again = partial(self.blank_machine.repeat_load, partial(self._load, state))
         load_again()
         if self._has_appended(state, max(len(state), len(replayed)), load_again):
-            raise MachineFailed(
-                "the state machine's `load` adds to its state, but must replace it; correct it and start again"
-            )
+            self._require_new_machine("has added to it")
+
+    def _require_new_machine(self, mistake: str) -> NoReturn:
+        self.forgo_replay()
+        raise NeedsNewMachine(
+            f"the state machine's `load` must replace the state, but {mistake}. The member's next start calls it on a"
+            " new machine"
+        )
 
     def _has_appended(self, state: bytes, expected_bytes: int, load_again: Callable[[], None]) -> bool:
         """Return True if `load` has evidently appended `state` to the one that the log had built."""
@@ -229,6 +236,8 @@ class CheckedMachine:
         except WrongCode:
             raise
         except Exception as error:
+            if self.is_rebuilt:
+                self._require_new_machine(f"raised {error!r}")
             raise MachineFailed(f"the state machine's `load` raised {error!r}; correct it and start again") from error
 
 

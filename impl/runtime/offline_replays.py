@@ -104,7 +104,13 @@ class OfflineReplays:
             self._remember_blank_machine()
             return Start(stored, is_clean_stop=False)
 
-        if earlier_log is EarlierLog.APPLY_UNLESS_EDITED:
+        if parting.needs_new_machine:
+            self._guarded.log.warning(
+                "the state machine's `load` does not replace the state, so the member has only what `save` returned",
+                extra={"advice": "correct it, since a member that lags behind needs that too"},
+            )
+            rebuilds = False
+        elif earlier_log is EarlierLog.APPLY_UNLESS_EDITED:
             rebuilds = not parting.spans_edit
         else:
             rebuilds = earlier_log is EarlierLog.APPLY

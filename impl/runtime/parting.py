@@ -3,7 +3,8 @@
 A clean stop keeps the log, and writes a checkpoint to the note `parting`. Until a regular checkpoint replaces both, a
 start applies the log up to that stop, which rebuilds whatever is not saved, and then goes on from the checkpoint. So
 other code cannot change the saved state. An edited machine of bytes skips that replay, because its `load`
-would meet a state that no version of the code has ever had.
+would meet a state that no version of the code has ever had. So does one whose `load` has failed after a replay: release
+0.5.0 started without one, so a `load` that only works on a new machine could serve.
 
 Up to release 0.4.0, a stop saved nothing, so a machine of bytes with an incomplete `save` could serve. In clusters that
 began then, other members should not get that checkpoint without need. With unchanged source text, such a machine starts
@@ -91,6 +92,8 @@ class _Note(msgspec.Struct):
     program: list[str] = []
     forecast: _Forecast | None = None
     is_disputed: bool = False
+    failed_loader: list[str] | None = None
+    """Digests of the modules of a machine of bytes whose `load` has failed after a replay. This outlasts the log."""
 
 
 class Parting:
@@ -107,6 +110,7 @@ class Parting:
         self._log = log
         self._program = [] if history else [text, *program_of(type(machine), machine, METHODS_WITHOUT_EFFECT)]
         self._program_with_save = [] if history else program_of(type(machine), machine, _NOT_SAVING)
+        self._program_with_load = [] if history else program_of(type(machine), machine, omitted=())
         self._class = type(machine).__name__
         self._may_use_log = history is None and is_ordered
         self._note = _Note()
@@ -131,6 +135,11 @@ class Parting:
         """True if another source text of a machine of bytes has built the saved state, or a part of it."""
         saved = self.saved
         return saved is not None and (saved.spans_edit or self._note.program != self._program)
+
+    @property
+    def needs_new_machine(self) -> bool:
+        """True if this program's `load` has failed after a replay."""
+        return self._note.failed_loader == self._program_with_load
 
     @property
     def is_disputed(self) -> bool:
@@ -160,7 +169,7 @@ class Parting:
         saved = self.saved
         if saved is None:
             return False
-        return saved.replay is None or saved.replay.program != self._program
+        return saved.replay is None or saved.replay.program != self._program or self.needs_new_machine
 
     def resume(self, stored: Recovered, rebuild: Callable[[Recovered, int], bool] | None) -> Recovered:
         """Return the saved state with the log after it, for a start that `needs_saved_state`. Raises ServiceError.
@@ -177,6 +186,11 @@ class Parting:
             if has_unapplied and self._note.program != self._program:
                 self._log.warning("edited code applies commands that another member may have answered already")
         return self._after_saved(stored)
+
+    def forgo_replay(self) -> None:
+        """Have this program start from the saved state alone, until it is edited. Raises StorageFailed."""
+        self._note.failed_loader = self._program_with_load
+        self._notebook.write_note(PARTING, msgspec.msgpack.encode(self._note))
 
     def check_replay(self, member: Member, machine: CheckedMachine, replace_log: Callable[[], None]) -> None:
         """Have a member that starts from its log arrive at the saved state, also with another library or setting."""
@@ -280,7 +294,7 @@ class Parting:
             new_owner = self._class if is_new_owner else ""
             spans_edit = saved is not None and self.spans_edit
             saved = Saved(extent, position, checkpoint, replay, new_owner, spans_edit)
-        note = _Note(saved, extent, position, self._program, forecast, is_disputed)
+        note = _Note(saved, extent, position, self._program, forecast, is_disputed, self._note.failed_loader)
         self._notebook.write_note(PARTING, msgspec.msgpack.encode(note))
         return True
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import shutil
 import time
@@ -12,7 +13,7 @@ from dataclasses import dataclass, field
 import pytest
 from comitia.impl.runtime import command, connect_async, open_client, query, recover, replace_member, survey, version
 from comitia.impl.runtime.classes.build import program_of
-from comitia.impl.runtime.errors import Diverged, MachineFailed, OutcomeUnknown, WrongCode
+from comitia.impl.runtime.errors import Diverged, NeedsNewMachine, OutcomeUnknown, WrongCode
 from comitia.impl.runtime.releases import Since
 
 from .deployment import PATIENCE_SECONDS, deployed
@@ -560,17 +561,23 @@ class ArrayPurse(Purse):
         self.paid.extend(state)
 
 
-def test_a_load_that_appends_to_an_object_of_a_library_is_refused_until_it_is_corrected(tmp_path, monkeypatch):
+@pytest.mark.parametrize("is_of_0_4_0", [False, True])
+@pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos", "tendermint", "hotstuff"])
+def test_a_load_that_appends_to_an_object_of_a_library_gets_a_new_machine(tmp_path, monkeypatch, protocol, is_of_0_4_0):
     async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=ArrayPurse) as cluster:
+        async with deployed(tmp_path, protocol, size=1, machine=ArrayPurse) as cluster:
             await pay(cluster, 100)
+            if is_of_0_4_0:
+                cluster.replicas["n1"]._metadata.note_older_member(Since.VERSIONS)
             await cluster.stop()
             monkeypatch.setenv("PURSE_FEE", "7")
-            with pytest.raises(MachineFailed, match="must replace"):
+            with pytest.raises(NeedsNewMachine, match="must replace"):
                 await cluster.start()
-            monkeypatch.setattr(ArrayPurse, "load", Purse.load)
-            await cluster.start()
-            assert await pay(cluster, 100) == [100, 93]
+                await asyncio.wait_for(cluster.replicas["n1"].run(), PATIENCE_SECONDS)
+            for paid in ([100, 93], [100, 93, 93]):
+                await cluster.stop()
+                await cluster.start()
+                assert await pay(cluster, 100) == paid
 
     run(main)
 
