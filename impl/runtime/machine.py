@@ -195,13 +195,15 @@ class CheckedMachine:
         if replayed == state:
             return
         self._replace_state(state, is_large=is_large)
-        if replayed is None or self._try_save() == state:
+        loaded = self._try_save()
+        if replayed is None or loaded == state:
             return
 
         assert self.blank_machine is not None
         load_again = partial(self.blank_machine.repeat_load, partial(self._load, state))
         load_again()
-        if self._has_appended(state, max(len(state), len(replayed)), load_again):
+        expected_bytes = max(len(state), len(replayed))
+        if self._has_appended(state, expected_bytes, load_again) or self._has_added_up(loaded, load_again):
             self._require_new_machine("has added to it")
 
     def _require_new_machine(self, mistake: str) -> NoReturn:
@@ -223,6 +225,24 @@ class CheckedMachine:
             previous_bytes = len(loaded)
             load_again()
         return True
+
+    def _has_added_up(self, previous: bytes | None, load_again: Callable[[], None]) -> bool:
+        """Return True if each `load` changes the state, as by adding to a sum. The first has given `previous`."""
+        if self._blank is None:
+            return False
+        for _ in range(_MAX_GROWING_LOADS):
+            loaded = self._try_save()
+            # Bytes that also change without a `load`, as with a timestamp, show nothing.
+            if loaded == previous or loaded != self._try_save():
+                return False
+            previous = loaded
+            load_again()
+
+        # A correct `load` may change them too, as in the header of a database. But it can empty the machine.
+        self._load(self._blank)
+        emptied = self._try_save()
+        load_again()
+        return emptied is not None and len(emptied) > len(self._blank)
 
     def _try_save(self) -> bytes | None:
         try:

@@ -110,7 +110,7 @@ class Parting:
         self._log = log
         self._program = [] if history else [text, *program_of(type(machine), machine, METHODS_WITHOUT_EFFECT)]
         self._program_with_save = [] if history else program_of(type(machine), machine, _NOT_SAVING)
-        self._program_with_load = [] if history else program_of(type(machine), machine, omitted=())
+        self._program_with_load = [] if history else program_of(type(machine), machine, ())
         self._class = type(machine).__name__
         self._may_use_log = history is None and is_ordered
         self._note = _Note()

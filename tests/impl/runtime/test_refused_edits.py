@@ -553,6 +553,52 @@ def test_a_load_that_adds_up_doubles_nothing_and_unsaved_data_stays(tmp_path, ma
     run(main)
 
 
+class HiddenSumPurse(Purse):
+    """Adds to a sum that no reset of its attributes reaches."""
+
+    def __init__(self):
+        self.sums = UserDict(cash=0)
+
+    def apply(self, command):
+        self.sums["cash"] += int(command) - fee()
+        return b""
+
+    def read(self, query):
+        return bytes([self.sums["cash"]])
+
+    def save(self):
+        return b"%d" % self.sums["cash"]
+
+    def load(self, state):
+        self.sums["cash"] += int(state)
+
+
+class StampedPurse(HiddenSumPurse):
+    """Replaces its state correctly, and counts its loads in a header, as a database does."""
+
+    def save(self):
+        return bytes([self.sums.get("loads", 0)]) + super().save()
+
+    def load(self, state):
+        self.sums.update(cash=int(state[1:]), loads=self.sums.get("loads", 0) + 1)
+
+
+@pytest.mark.parametrize("machine", [HiddenSumPurse, StampedPurse])
+def test_only_a_load_that_adds_to_a_hidden_sum_needs_a_second_start(tmp_path, monkeypatch, machine):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
+            await pay(cluster, 100)
+            await cluster.stop()
+            monkeypatch.setenv("PURSE_FEE", "7")
+            if machine is HiddenSumPurse:
+                with pytest.raises(NeedsNewMachine):
+                    await cluster.start()
+            await cluster.start()
+            assert await pay(cluster) == [100]
+
+    run(main)
+
+
 class ArrayPurse(Purse):
     def __init__(self):
         self.paid = array("B")
