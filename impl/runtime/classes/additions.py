@@ -13,8 +13,8 @@ from collections.abc import Collection, Iterator
 from types import ModuleType
 
 from .build import Build, changed_names, looks_up_methods
-from .syntax import names_used_by
-from .text import TextSearch
+from .syntax import names_bound_in, names_used_by
+from .text import IMPORT_PREFIX, TextSearch
 
 
 def changes_besides(
@@ -24,7 +24,7 @@ def changes_besides(
     search = _SearchWithout(added, kind, queries, roots)
     text = search.run()
     used_before = {used for name in before for used in search.free_names[name]}
-    new_names = text.keys() - before.keys()
+    new_names = {name.removeprefix(IMPORT_PREFIX) for name in text.keys() - before.keys()}
     return changed_names(before, text) | (new_names & used_before) | search.reached_members
 
 
@@ -33,8 +33,7 @@ class _SearchWithout(TextSearch):
 
     def __init__(self, absent: Collection[str], kind: type, queries: Collection[str], roots: Collection[str]) -> None:
         super().__init__(kind, queries, roots)
-        self._absent = absent
-        self._absent_helpers = {name for name in absent if hasattr(kind, name)}.difference(roots)
+        self._absent = set(absent)
         self.reached_members: set[str] = set()
         """The absent members that the remaining code may use, as with `getattr(self, kind, default)`."""
         self.free_names: dict[str, set[str]] = defaultdict(set)
@@ -48,12 +47,12 @@ class _SearchWithout(TextSearch):
     def _include(self, name: str, node: ast.AST, module: ModuleType) -> None:
         super()._include(name, node, module)
         used_names = {used for home, used in names_used_by(node, module) if self._is_own(home)}
-        self.free_names[name] |= used_names - _names_bound_in(node)
+        self.free_names[name] |= used_names - names_bound_in(node)
         if isinstance(node, ast.ClassDef):  # Its `self` is another object.
             return
-        self.reached_members |= self._absent_helpers.intersection(_attributes_of_self_in(node))
+        self.reached_members |= self._absent.intersection(_attributes_of_self_in(node))
         if looks_up_methods(node):
-            self.reached_members |= self._absent_helpers
+            self.reached_members |= self._absent
 
 
 def _attributes_of_self_in(definition: ast.AST) -> Iterator[str]:
@@ -66,12 +65,3 @@ def _member_name(part: ast.stmt) -> str:
     if isinstance(part, ast.AnnAssign):
         return ast.unparse(part.target)
     return part.name if isinstance(part, ast.FunctionDef) else ""
-
-
-def _names_bound_in(definition: ast.AST) -> set[str]:
-    names: set[str] = set()
-    for node in ast.walk(definition):
-        match node:
-            case ast.arg(arg=name) | ast.Name(id=name, ctx=ast.Store()) | ast.ExceptHandler(name=str(name)):
-                names.add(name)
-    return names

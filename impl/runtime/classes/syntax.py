@@ -109,6 +109,11 @@ def _index_statements(body: tuple[ast.stmt, ...]) -> dict[str, list[ast.stmt]]:
     return by_name
 
 
+def imports_of(module: ModuleType) -> list[ast.Import | ast.ImportFrom]:
+    """Return the imports outside functions and classes."""
+    return [node for node in _outside_blocks(body_of(module)) if isinstance(node, ast.Import | ast.ImportFrom)]
+
+
 def imports_in_with_blocks(module: ModuleType) -> Iterator[ast.ImportFrom]:
     """Yield the imports that `statements_of` lacks, such as one under `with suppress(ImportError)`."""
     for statement in body_of(module):
@@ -177,6 +182,16 @@ def names_used_by(statement: ast.AST, module: ModuleType) -> Iterator[tuple[obje
             yield module, node.id
         elif isinstance(node, ast.Attribute):
             yield resolve_dotted_name(node.value, module), node.attr
+
+
+def names_bound_in(statement: ast.AST) -> set[str]:
+    """Return the parameters and assigned variables of all scopes in a statement."""
+    names: set[str] = set()
+    for node in ast.walk(statement):
+        match node:
+            case ast.arg(arg=name) | ast.Name(id=name, ctx=ast.Store()) | ast.ExceptHandler(name=str(name)):
+                names.add(name)
+    return names
 
 
 def names_looked_up_by(statement: ast.AST, module: ModuleType) -> Iterator[tuple[ModuleType, str | None]]:

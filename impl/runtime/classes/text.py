@@ -4,6 +4,7 @@ Members compare it with their folders and with each other, to notice an edit. It
 follows names to their definitions, by the other ways in which source code decides what a name means:
 
 - `imports` inside functions, and the alternatives of a conditional import;
+- whether a name is imported at all, since a call that has failed without the import must fail again;
 - names and subclasses that are looked up at run time;
 - `registrations`, which change a variable without defining it;
 - the order of a name's definitions, and which module has which.
@@ -33,13 +34,17 @@ from .syntax import (
     describe_tree,
     imported_module_name,
     imports_in_with_blocks,
+    imports_of,
     is_main_test,
+    names_bound_in,
     names_looked_up_by,
     statements_of,
     variables_of,
     without_annotations,
 )
 
+IMPORT_PREFIX = "import "
+"""Begins the entry that says that a name in use is imported from a library."""
 _NO_ENTRY = ""
 """The name under which a registration is followed. Its digest goes to each variable that it changes instead."""
 
@@ -60,6 +65,7 @@ class TextSearch(MethodSearch):
         self._find_unloaded = cache(find_module)
         self._digest_of = cache(lambda statement: digest_of(describe_tree(without_annotations(statement))))
         self._statements_run_by = cache(self._list_statements)
+        self._library_names_in = cache(self._list_library_names)
         self._included: set[Located] = set()
         self._looks_up_subclasses = False
         # For each name, the digests of its statements in each module, in their order.
@@ -123,6 +129,9 @@ class TextSearch(MethodSearch):
     def _include(self, name: str, node: ast.AST, module: ModuleType) -> None:
         super()._include(name, node, module)
         self._looks_up_subclasses |= any(getattr(part, "attr", "") == "__subclasses__" for part in ast.walk(node))
+        free_names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)} - names_bound_in(node)
+        for imported in free_names & self._library_names_in(module):
+            self._digests[IMPORT_PREFIX + imported].add("")
         for source, imported in imported_names(node, module):
             self._pending.append((self._find_unloaded(source), imported))
         for home, looked_up in names_looked_up_by(node, module):
@@ -130,6 +139,17 @@ class TextSearch(MethodSearch):
                 self._pending.append((home, looked_up))
             elif self._is_own(home):
                 self._pending += ((home, defined) for defined in _names_besides_services(home))
+
+    def _list_library_names(self, module: ModuleType) -> set[str]:
+        """Return the names that `module` imports from libraries."""
+        names: set[str] = set()
+        for statement in filter(_may_run, imports_of(module)):
+            for alias in statement.names:
+                is_from = isinstance(statement, ast.ImportFrom)
+                source = imported_module_name(statement, module) if is_from else alias.name
+                if not self._is_own(self._find_unloaded(source)):
+                    names.add(alias.asname or alias.name.partition(".")[0])
+        return names
 
     def _add(self, name: str, node: ast.AST, module: ModuleType) -> None:
         if isinstance(module, UnloadedModule):

@@ -21,6 +21,7 @@ from math import floor
 from comitia.impl.runtime import command, query
 log = logging.getLogger("app")
 FEES = {{}}
+NUMBERS = iter(range(9))
 def fee(): return FEES.get("card", 0)
 {top}
 @dataclass
@@ -42,11 +43,13 @@ HARMLESS = {
     "the name of a list's method": ("from .refunds import note", "@command\n    def append(self) -> None: note()"),
     "the name of a function": ("", "@command\n    def fee(self) -> None: pass"),
     "the name of a parameter": ("LIMIT = 1\ndef amount(): return LIMIT", REFUND + "amount()"),
+    "an import with the name of a parameter": ("import math as amount", REFUND + "amount.floor(1)"),
     "an attribute": ("LIMIT = 1", f"limit: int = LIMIT\n    {REFUND}self.limit += 1"),
 }
 HARMFUL = {
     "round": "def round(value): return value - 7",
     "floor": "def floor(value): return value - 7",
+    "import round": "from numpy import round",
     "FEES": "FEES['card'] = 7",
     "fee": "def fee(): return 7",
 }
@@ -103,3 +106,18 @@ def test_an_added_command_hides_no_other_edit(tmp_path, name):
 def test_an_added_command_hides_no_method_that_an_earlier_one_looks_for(tmp_path, fee):
     with pytest.raises(WrongCode, match=r"the code has changed .*charge"):
         run(lambda: pay_crash_and_edit(tmp_path, "", f"def charge(self): return 7\n    {REFUND}pass", fee))
+
+
+def test_a_command_that_an_earlier_one_looks_for_is_an_edit(tmp_path):
+    with pytest.raises(WrongCode, match=r"the code has changed .*refund"):
+        run(lambda: pay_crash_and_edit(tmp_path, "", REFUND + "return 7", "getattr(self, 'refund', fee)()"))
+
+
+def test_the_check_of_an_added_command_leaves_the_module_as_it_was(tmp_path):
+    run(lambda: pay_crash_and_edit(tmp_path, "", REFUND + "pass", "next(NUMBERS)"))
+
+
+@pytest.mark.parametrize("members", ["", REFUND + "pass"])
+def test_a_forgotten_import_is_an_edit(tmp_path, members):
+    with pytest.raises(WrongCode, match=r"the code has changed .*import math"):
+        run(lambda: pay_crash_and_edit(tmp_path, "import math", members, "(amount > 100 and math.isqrt(amount))"))
