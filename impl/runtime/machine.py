@@ -199,12 +199,13 @@ class CheckedMachine:
         if replayed is None or loaded == state:
             return
 
-        assert self.blank_machine is not None
-        load_again = partial(self.blank_machine.repeat_load, partial(self._load, state))
-        load_again()
-        expected_bytes = max(len(state), len(replayed))
-        if self._has_appended(state, expected_bytes, load_again) or self._has_added_up(loaded, load_again):
+        self._load_again(state)
+        if self._has_appended(state, max(len(state), len(replayed))) or self._has_added_up(state, loaded or state):
             self._require_new_machine("has added to it")
+
+    def _load_again(self, state: bytes) -> None:
+        assert self.blank_machine is not None
+        self.blank_machine.repeat_load(partial(self._load, state))
 
     def _require_new_machine(self, mistake: str) -> NoReturn:
         self.forgo_replay()
@@ -213,7 +214,7 @@ class CheckedMachine:
             " new machine"
         )
 
-    def _has_appended(self, state: bytes, expected_bytes: int, load_again: Callable[[], None]) -> bool:
+    def _has_appended(self, state: bytes, expected_bytes: int) -> bool:
         """Return True if `load` has evidently appended `state` to the one that the log had built."""
         previous_bytes = len(state)
         for _ in range(_MAX_GROWING_LOADS):
@@ -223,26 +224,34 @@ class CheckedMachine:
             if len(loaded) > _MAX_GROWTH_BY_LOAD * expected_bytes:
                 return True
             previous_bytes = len(loaded)
-            load_again()
+            self._load_again(state)
         return True
 
-    def _has_added_up(self, previous: bytes | None, load_again: Callable[[], None]) -> bool:
-        """Return True if each `load` changes the state, as by adding to a sum. The first has given `previous`."""
-        if self._blank is None:
-            return False
+    def _has_added_up(self, state: bytes, first: bytes) -> bool:
+        """Return True if `load` evidently adds to a sum. Loading `state` for the first time has given `first`."""
+        latest = first
         for _ in range(_MAX_GROWING_LOADS):
             loaded = self._try_save()
             # Bytes that also change without a `load`, as with a timestamp, show nothing.
-            if loaded == previous or loaded != self._try_save():
+            if loaded is None or loaded == latest or loaded != self._try_save():
                 return False
-            previous = loaded
-            load_again()
+            latest = loaded
+            # This doubles a sum, so that it soon needs more digits.
+            self._load_again(latest)
 
-        # A correct `load` may change them too, as in the header of a database. But it can empty the machine.
+        # A correct `load` may change the bytes too, as in the header of a database.
+        has_added = len(latest) > len(first) and self._outlasts_blank_state()
+        self._load_again(state)
+        return has_added
+
+    def _outlasts_blank_state(self) -> bool:
+        """Return True if data stays when the blank state is loaded, and loading it again changes nothing."""
+        if self._blank is None:
+            return False
         self._load(self._blank)
         emptied = self._try_save()
-        load_again()
-        return emptied is not None and len(emptied) > len(self._blank)
+        self._load(self._blank)
+        return emptied is not None and len(emptied) > len(self._blank) and emptied == self._try_save()
 
     def _try_save(self) -> bytes | None:
         try:

@@ -1,9 +1,8 @@
 """Applies a stored log before the real member exists, to check edited code and to choose the state to start from.
 
 Each replay has a temporary member, which has no network and writes no file. All replays share the real state machine:
-each calls `rewind` first, and so must the caller before it builds the real member. That does not reset the machine's
-modules, so a replay that only checks runs in a forked process. `guarded_machine` explains `history`, `edits` and
-`parting`.
+each calls `rewind` first, and so must the caller before it builds the real member. `guarded_machine` explains
+`history`, `edits` and `parting`.
 """
 
 from __future__ import annotations

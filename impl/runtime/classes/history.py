@@ -30,14 +30,12 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import MachineFailed, StorageFailed, StorageRefused, WrongCode
 from ..logs import Log
-from ..snapshots.forks import compute_in_child
 from ..storage.interface import BODIES, VERSIONS, Notebook
 from ..storage.metadata import commands_of, listed, note_machine, read_json_note
 from .additions import changes_besides
 from .build import Build, changed_names
 from .code import Code
 from .records import DECLARE, Records, Status
-from .results_note import Record
 from .saved_states import class_in, version_in
 from .service import Service
 
@@ -48,15 +46,6 @@ _UNKNOWN_EDITS = "anything, since the earlier release has kept no source text"
 
 class _BeyondRecords(WrongCode):
     """Ends a rehearsal at the first call that no record covers."""
-
-
-class _Rehearsal(msgspec.Struct):
-    """The outcome of a rehearsal: the reason for a `refusal`, if any, and the `records` with their `status`."""
-
-    refusal: str
-    has_unapplied_calls: bool
-    records: list[Record]
-    status: Status
 
 
 class _Version(msgspec.Struct):
@@ -274,26 +263,7 @@ class History:
             service.switches = 0
 
     def rehearse(self, replay: Callable[[], object]) -> None:
-        """Check edited code by a `replay` of the stored log, which changes no note. Raises MachineFailed.
-
-        It runs in a forked process. The real replay follows, and must find the class's modules as they were.
-        """
-
-        def run() -> _Rehearsal:
-            refusal = ""
-            try:
-                self._check_replay(replay)
-            except WrongCode as error:
-                refusal = str(error)
-            return _Rehearsal(refusal, self._has_unapplied_calls, self.records.own, self.records.status)
-
-        outcome = compute_in_child(run, _Rehearsal)
-        if outcome.refusal:
-            raise WrongCode(outcome.refusal)
-        self._has_unapplied_calls = outcome.has_unapplied_calls
-        self.records.adopt(outcome.records, outcome.status)
-
-    def _check_replay(self, replay: Callable[[], object]) -> None:
+        """Check edited code by a `replay` of the stored log, which changes no note. Raises WrongCode."""
         service = self.service
         records = self.records
 

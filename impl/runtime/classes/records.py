@@ -321,11 +321,6 @@ class Records:
             return True
         return self.own[-1].hashing is not Hashing.VALUES
 
-    def adopt(self, own: list[Record], status: Status) -> None:
-        """Take over what these records have become in a forked process, without storing that."""
-        self.own = own
-        self.status = status
-
     def forget(self) -> None:
         """Hold the service to no record, without storing that."""
         self.own = []

@@ -583,7 +583,16 @@ class StampedPurse(HiddenSumPurse):
         self.sums.update(cash=int(state[1:]), loads=self.sums.get("loads", 0) + 1)
 
 
-@pytest.mark.parametrize("machine", [HiddenSumPurse, StampedPurse])
+class PagedPurse(StampedPurse):
+    """Also keeps the space that it has once used."""
+
+    def save(self):
+        if self.sums["cash"]:
+            self.sums["space"] = 100
+        return super().save().ljust(self.sums.get("space", 0))
+
+
+@pytest.mark.parametrize("machine", [HiddenSumPurse, StampedPurse, PagedPurse])
 def test_only_a_load_that_adds_to_a_hidden_sum_needs_a_second_start(tmp_path, monkeypatch, machine):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
