@@ -235,9 +235,10 @@ class History:
 
     def needs_rehearsal(self, *, is_foreseen: bool) -> bool:
         """Return True if edited code must be checked, given whether it has met the forecast of a clean stop."""
-        if self.edits and not is_foreseen:
-            return True
-        return self.records.status is Status.OPEN and self._may_change_calls
+        if self.records.status is Status.OPEN:
+            # A rehearsal may change the class's modules, and the last calls have no record that would show the result.
+            return self._may_change_calls
+        return bool(self.edits) and not is_foreseen
 
     @property
     def _may_change_calls(self) -> bool:

@@ -101,7 +101,7 @@ def imported_names(statement: ast.AST, module: ModuleType) -> Iterator[tuple[str
     scope = statement
     if isinstance(module, UnloadedModule):
         scope = module.imports
-    targets = _import_targets(scope, module)
+    targets = import_targets(scope, module)
     if not targets:
         return
 
@@ -117,7 +117,7 @@ def imported_names(statement: ast.AST, module: ModuleType) -> Iterator[tuple[str
                 yield source, name
 
 
-def _import_targets(scope: ast.AST, module: ModuleType) -> dict[str, set[str]]:
+def import_targets(scope: ast.AST, module: ModuleType) -> dict[str, set[str]]:
     """Return the absolute, dotted names that the imports in `scope` bind to each local name."""
     targets: dict[str, set[str]] = defaultdict(set)
     for node in ast.walk(scope):

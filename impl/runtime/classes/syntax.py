@@ -110,8 +110,9 @@ def _index_statements(body: tuple[ast.stmt, ...]) -> dict[str, list[ast.stmt]]:
 
 
 def imports_of(module: ModuleType) -> list[ast.Import | ast.ImportFrom]:
-    """Return the imports outside functions and classes."""
-    return [node for node in _outside_blocks(body_of(module)) if isinstance(node, ast.Import | ast.ImportFrom)]
+    """Return the imports outside functions and classes, in their order."""
+    imports = [node for node in _outside_blocks(body_of(module)) if isinstance(node, ast.Import | ast.ImportFrom)]
+    return sorted(imports, key=lambda node: node.lineno)
 
 
 def imports_in_with_blocks(module: ModuleType) -> Iterator[ast.ImportFrom]:

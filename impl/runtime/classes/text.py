@@ -4,7 +4,7 @@ Members compare it with their folders and with each other, to notice an edit. It
 follows names to their definitions, by the other ways in which source code decides what a name means:
 
 - `imports` inside functions, and the alternatives of a conditional import;
-- whether a name is imported at all, since a call that has failed without the import must fail again;
+- which library a name is imported from, if any;
 - names and subclasses that are looked up at run time;
 - `registrations`, which change a variable without defining it;
 - the order of a name's definitions, and which module has which.
@@ -26,7 +26,7 @@ from typing import Any
 
 from .build import CLASS_ENTRY, Build, MethodSearch
 from .effects import Effects, effects_of
-from .imports import UnloadedModule, find_module, imported_names, is_installed_elsewhere
+from .imports import UnloadedModule, find_module, import_targets, imported_names, is_installed_elsewhere
 from .methods import digest_of, is_service
 from .registrations import Located, possible_registrations, statements_in_order
 from .syntax import (
@@ -38,13 +38,14 @@ from .syntax import (
     is_main_test,
     names_bound_in,
     names_looked_up_by,
+    names_used_by,
     statements_of,
     variables_of,
     without_annotations,
 )
 
 IMPORT_PREFIX = "import "
-"""Begins the entry that says that a name in use is imported from a library."""
+"""Begins the entry of a name that is imported from a library."""
 _NO_ENTRY = ""
 """The name under which a registration is followed. Its digest goes to each variable that it changes instead."""
 
@@ -65,7 +66,7 @@ class TextSearch(MethodSearch):
         self._find_unloaded = cache(find_module)
         self._digest_of = cache(lambda statement: digest_of(describe_tree(without_annotations(statement))))
         self._statements_run_by = cache(self._list_statements)
-        self._library_names_in = cache(self._list_library_names)
+        self._library_imports_in = cache(self._list_library_imports)
         self._included: set[Located] = set()
         self._looks_up_subclasses = False
         # For each name, the digests of its statements in each module, in their order.
@@ -117,6 +118,7 @@ class TextSearch(MethodSearch):
                 continue
             for condition in conditions_of(statement):
                 self._include(name, condition, module)
+            self._digest_library_import(name if alias.name == "*" else alias.name, source)
             # A library's definition has no digest, so only this shows `floor as rounded` in place of `ceil as rounded`.
             if alias.asname and not self._is_own(source):
                 self._digests[name].add(digest_of(alias.name))
@@ -129,9 +131,13 @@ class TextSearch(MethodSearch):
     def _include(self, name: str, node: ast.AST, module: ModuleType) -> None:
         super()._include(name, node, module)
         self._looks_up_subclasses |= any(getattr(part, "attr", "") == "__subclasses__" for part in ast.walk(node))
-        free_names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)} - names_bound_in(node)
-        for imported in free_names & self._library_names_in(module):
-            self._digests[IMPORT_PREFIX + imported].add("")
+        local_names = names_bound_in(node)
+        for home, used in names_used_by(node, module):
+            if home is not module or used not in local_names:
+                self._digest_library_import(used, home)
+        # Any name may come from a `from … import *`.
+        if star_imports := self._library_imports_in(module).get("*"):
+            self._digests[name].add(digest_of(star_imports))
         for source, imported in imported_names(node, module):
             self._pending.append((self._find_unloaded(source), imported))
         for home, looked_up in names_looked_up_by(node, module):
@@ -140,16 +146,22 @@ class TextSearch(MethodSearch):
             elif self._is_own(home):
                 self._pending += ((home, defined) for defined in _names_besides_services(home))
 
-    def _list_library_names(self, module: ModuleType) -> set[str]:
-        """Return the names that `module` imports from libraries."""
-        names: set[str] = set()
+    def _digest_library_import(self, name: str, module: Any) -> None:
+        if self._is_own(module) and (targets := self._library_imports_in(module).get(name)):
+            self._digests[IMPORT_PREFIX + name].add(digest_of(targets))
+
+    def _list_library_imports(self, module: ModuleType) -> dict[str, list[str]]:
+        """Return the dotted names that imports from libraries bind to each name of `module`, in their order."""
+        targets: dict[str, list[str]] = defaultdict(list)
         for statement in filter(_may_run, imports_of(module)):
-            for alias in statement.names:
-                is_from = isinstance(statement, ast.ImportFrom)
-                source = imported_module_name(statement, module) if is_from else alias.name
-                if not self._is_own(self._find_unloaded(source)):
-                    names.add(alias.asname or alias.name.partition(".")[0])
-        return names
+            for name, bound in import_targets(statement, module).items():
+                for target in sorted(bound):
+                    is_from = isinstance(statement, ast.ImportFrom)
+                    source = imported_module_name(statement, module) if is_from else target
+                    is_repeated = targets[name][-1:] == [target]
+                    if not (is_repeated or self._is_own(self._find_unloaded(source))):
+                        targets[name].append(target)
+        return targets
 
     def _add(self, name: str, node: ast.AST, module: ModuleType) -> None:
         if isinstance(module, UnloadedModule):

@@ -44,12 +44,16 @@ HARMLESS = {
     "the name of a function": ("", "@command\n    def fee(self) -> None: pass"),
     "the name of a parameter": ("LIMIT = 1\ndef amount(): return LIMIT", REFUND + "amount()"),
     "an import with the name of a parameter": ("import math as amount", REFUND + "amount.floor(1)"),
+    "a submodule of a library": ("import logging.config", REFUND + "pass"),
     "an attribute": ("LIMIT = 1", f"limit: int = LIMIT\n    {REFUND}self.limit += 1"),
 }
 HARMFUL = {
     "round": "def round(value): return value - 7",
     "floor": "def floor(value): return value - 7",
     "import round": "from numpy import round",
+    "import floor": "from numpy import floor",
+    "import logging": "from json import decoder as logging",
+    "pay": "from bisect import *",
     "FEES": "FEES['card'] = 7",
     "fee": "def fee(): return 7",
 }

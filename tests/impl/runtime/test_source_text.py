@@ -56,6 +56,7 @@ OTHER_FILES = {
     "namespace/rules.py": "FEE = EDITED\n",
     "fees.py": "def wire(): return EDITED\n",
     "settings.py": "FEE = EDITED\nNAME = 'UNUSED'\n",
+    "compatible.py": "from UNUSED import escape\n",
     "zero.py": "FEE = 0\n",
     "seven.py": "FEE = 7\n",
     "../library.py": "FEE = EDITED\n",
@@ -175,6 +176,20 @@ def test_the_library_function_behind_an_alias_counts(tmp_path):
     case = "from math import UNUSED as rounded", "rounded(1)"
     first = text_before_and_after_a_command(tmp_path / "first", case, "0", "ceil")
     assert text_before_and_after_a_command(tmp_path / "edited", case, "0", "floor") != first
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        ("from UNUSED import escape", "escape"),
+        ("import UNUSED as markup", "markup.escape"),
+        ("from .compatible import escape", "escape"),
+        ("from . import compatible", "compatible.escape"),
+    ],
+)
+def test_the_library_behind_a_name_counts(tmp_path, case):
+    first = text_before_and_after_a_command(tmp_path / "first", case, "0", "html")
+    assert text_before_and_after_a_command(tmp_path / "edited", case, "0", "glob") != first
 
 
 def test_a_library_is_recognised_in_any_folder(tmp_path):
