@@ -7,7 +7,6 @@ import signal
 import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from contextlib import contextmanager
-from functools import partial
 from typing import NoReturn, Protocol, TypeAlias, cast, runtime_checkable
 
 from .embedding import in_thread
@@ -15,11 +14,7 @@ from .errors import MachineFailed, NeedsNewMachine, SaveFailed, WrongCode
 from .limits import Limit
 from .snapshots.blank_machine import BlankMachine
 from .snapshots.files import LARGE_STATE_BYTES, StateFiles
-
-_MAX_GROWTH_BY_LOAD = 1.5
-"""Appending about doubles a state. Equal states may differ a little in length, as with compression or a timestamp."""
-_MAX_GROWING_LOADS = 10
-"""Appending only a small part shows in that every further `load` makes the state longer."""
+from .snapshots.load_probe import LoadProbe
 
 ResultCheck: TypeAlias = Callable[[int | str, int], None]
 """Gets the place of a command in the log and the checksum of its result, before a client does. Raises WrongCode."""
@@ -199,13 +194,10 @@ class CheckedMachine:
         if replayed is None or loaded == state:
             return
 
-        self._load_again(state)
-        if self._has_appended(state, max(len(state), len(replayed))) or self._has_added_up(state, loaded or state):
-            self._require_new_machine("has added to it")
-
-    def _load_again(self, state: bytes) -> None:
         assert self.blank_machine is not None
-        self.blank_machine.repeat_load(partial(self._load, state))
+        probe = LoadProbe(self._try_save, self._load, self.blank_machine, self._blank)
+        if probe.keeps_adding(state, len(replayed), loaded or state):
+            self._require_new_machine("has added to it")
 
     def _require_new_machine(self, mistake: str) -> NoReturn:
         self.forgo_replay()
@@ -213,45 +205,6 @@ class CheckedMachine:
             f"the state machine's `load` must replace the state, but {mistake}. The member's next start calls it on a"
             " new machine"
         )
-
-    def _has_appended(self, state: bytes, expected_bytes: int) -> bool:
-        """Return True if `load` has evidently appended `state` to the one that the log had built."""
-        previous_bytes = len(state)
-        for _ in range(_MAX_GROWING_LOADS):
-            loaded = self._try_save()
-            if loaded is None or len(loaded) <= previous_bytes:
-                return False
-            if len(loaded) > _MAX_GROWTH_BY_LOAD * expected_bytes:
-                return True
-            previous_bytes = len(loaded)
-            self._load_again(state)
-        return True
-
-    def _has_added_up(self, state: bytes, first: bytes) -> bool:
-        """Return True if `load` evidently adds to a sum. Loading `state` for the first time has given `first`."""
-        latest = first
-        for _ in range(_MAX_GROWING_LOADS):
-            loaded = self._try_save()
-            # Bytes that also change without a `load`, as with a timestamp, show nothing.
-            if loaded is None or loaded == latest or loaded != self._try_save():
-                return False
-            latest = loaded
-            # This doubles a sum, so that it soon needs more digits.
-            self._load_again(latest)
-
-        # A correct `load` may change the bytes too, as in the header of a database.
-        has_added = len(latest) > len(first) and self._outlasts_blank_state()
-        self._load_again(state)
-        return has_added
-
-    def _outlasts_blank_state(self) -> bool:
-        """Return True if data stays when the blank state is loaded, and loading it again changes nothing."""
-        if self._blank is None:
-            return False
-        self._load(self._blank)
-        emptied = self._try_save()
-        self._load(self._blank)
-        return emptied is not None and len(emptied) > len(self._blank) and emptied == self._try_save()
 
     def _try_save(self) -> bytes | None:
         try:

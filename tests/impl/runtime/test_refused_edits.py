@@ -573,6 +573,14 @@ class HiddenSumPurse(Purse):
         self.sums["cash"] += int(state)
 
 
+class PackedSumPurse(HiddenSumPurse):
+    def save(self):
+        return self.sums["cash"].to_bytes(2)
+
+    def load(self, state):
+        self.sums["cash"] += int.from_bytes(state)
+
+
 class StampedPurse(HiddenSumPurse):
     """Replaces its state correctly, and counts its loads in a header, as a database does."""
 
@@ -592,14 +600,14 @@ class PagedPurse(StampedPurse):
         return super().save().ljust(self.sums.get("space", 0))
 
 
-@pytest.mark.parametrize("machine", [HiddenSumPurse, StampedPurse, PagedPurse])
+@pytest.mark.parametrize("machine", [HiddenSumPurse, PackedSumPurse, StampedPurse, PagedPurse])
 def test_only_a_load_that_adds_to_a_hidden_sum_needs_a_second_start(tmp_path, monkeypatch, machine):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
             await pay(cluster, 100)
             await cluster.stop()
             monkeypatch.setenv("PURSE_FEE", "7")
-            if machine is HiddenSumPurse:
+            if machine in (HiddenSumPurse, PackedSumPurse):
                 with pytest.raises(NeedsNewMachine):
                     await cluster.start()
             await cluster.start()
