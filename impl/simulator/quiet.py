@@ -137,7 +137,7 @@ class QuietPhase:
 
         self._network.heal(links)
         for server in self._servers.values():
-            server.clock_stopped_until_ms = 0
+            server.clock_stopped_until_ms = self._clock.now_ms
         timeouts = 2 if bounds.has_leader else 3 * len(self._servers)
         limit_ms = timeouts * bounds.timeout_ms
         self._clock.run_until(self._clock.now_ms + limit_ms, lambda: self._is_settled() or self._leaders() != leaders)

@@ -92,6 +92,12 @@ def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
 
 
 @pytest.mark.slow
+def test_a_lease_lasts_while_all_clocks_stand_still() -> None:
+    _, actions = assert_all_pass(run_seeds("raft", [1004]))
+    assert "ReadByLease" in actions
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 @pytest.mark.full(except_for=["CommitMonotone", "IgnoreStaleRejection", "RefuseStaleLeader", "TermBeforeLength"])
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:

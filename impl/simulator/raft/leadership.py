@@ -42,8 +42,11 @@ class Leadership:
             return Finding("lease", f"{source} supports {dest} during a lease that it gave")
         return None
 
-    def stepped(self, core: RaftCore, events: Sequence[Event], now_ms: int) -> Iterator[Finding]:
-        """Check the steps of one batch. Changes of the membership have exceptions, so those runs are not checked."""
+    def stepped(self, core: RaftCore, events: Sequence[Event], now_ms: int, resumed_ms: int) -> Iterator[Finding]:
+        """Check the steps of one batch. Changes of the membership have exceptions, so those runs are not checked.
+
+        All clocks stand still until `resumed_ms`; see `quiet`.
+        """
         if core.config.membership_changes:
             return
         name = core.node_id
@@ -61,11 +64,12 @@ class Leadership:
                     yield Finding("transfer", f"{name} is asked to take over, but starts no election")
                 case "ReadByLease", _ if name in self._handed_over:
                     yield Finding("lease", f"{name} reads by its lease after it has handed over")
-                case "ReadByLease", _ if not core.membership.is_quorum(self._loyal_to(name, now_ms)):
+                case "ReadByLease", _ if not core.membership.is_quorum(self._loyal_to(name, now_ms, resumed_ms)):
                     yield Finding("lease", f"{name} reads by its lease, although a quorum may elect another")
 
-    def _loyal_to(self, leader: str, now_ms: int) -> list[str]:
+    def _loyal_to(self, leader: str, now_ms: int, resumed_ms: int) -> list[str]:
         """Return the leader, and the followers whose election timeout cannot have expired since they answered it."""
         shortest_timeout_ms = self._scenario.election_timeout_ticks[0] * self._scenario.tick_ms
         answers = self._answered_ms[leader].items()
-        return [leader, *(name for name, time_ms in answers if now_ms <= time_ms + shortest_timeout_ms)]
+        loyal = [name for name, time_ms in answers if now_ms <= max(time_ms, resumed_ms) + shortest_timeout_ms]
+        return [leader, *loyal]

@@ -233,7 +233,7 @@ class ServiceSimulation(ServicePhases[ServiceNode]):
 
     def handled(self, node: ServiceNode, core: RaftCore, events: Sequence[Event]) -> None:
         """Check a server's leases, membership and leadership after a batch. Fail its writes if it no longer leads."""
-        for finding in self._leadership.stepped(core, events, self.clock.now_ms):
+        for finding in self._leadership.stepped(core, events, self.clock.now_ms, node.clock_stopped_until_ms):
             self.report_finding(finding)
         self._load.stepped(node.node_id)
         self.report_finding(self._oracles.check_membership(node.node_id, core))
