@@ -380,25 +380,21 @@ class Client:
 
     async def _await_catch_up(self, name: str, deadline: float) -> None:
         """Wait until the learner `name` has all committed entries. Raises OutcomeUnknown at `deadline`."""
+        lag = f"{name} gets the log, and does not vote before it has caught up: add it again"
+        # A refusal does not end the wait, because it may be that of a previous program under this name.
+        refusals: dict[str, str] = {}
         while time.monotonic() < deadline:
             try:
                 status = await self._leader_status(deadline)
             except NotLeader as error:
-                raise await self._explain_lag(name) from error
+                raise OutcomeUnknown(refusals.get(name, lag)) from error
             if status["matched"].get(name, 0) >= status["committed"]:
                 return
+            with suppress(ServiceError):  # The next round finds another leader, or reports the lag.
+                seconds = min(STATUS_SECONDS, deadline - time.monotonic())
+                refusals = (await self.status(status["leader"], seconds)).get("refuses", {})
             await asyncio.sleep(PAUSE_SECONDS)
-        # An earlier look could find the refusal of a previous program under this name.
-        raise await self._explain_lag(name)
-
-    async def _explain_lag(self, name: str) -> OutcomeUnknown:
-        """Return the error for a learner that has not caught up, with the leader's reason if it refuses it."""
-        lag = f"{name} gets the log, and does not vote before it has caught up: add it again"
-        try:
-            status = await self.status(await self.find_leader(STATUS_SECONDS), STATUS_SECONDS)
-        except ServiceError:  # The lag is the more useful report.
-            return OutcomeUnknown(lag)
-        return OutcomeUnknown(status.get("refuses", {}).get(name, lag))
+        raise OutcomeUnknown(refusals.get(name, lag))
 
     async def _deliver(self, kind: Kind, body: bytes, deadline: float, *, changes: bool = True) -> bytes:
         """Return the leader's answer to a request. The usual case is handled here, and all others by a `Delivery`."""

@@ -15,6 +15,7 @@ from comitia.impl.runtime import (
     ServiceError,
     StorageFailed,
 )
+from comitia.impl.runtime.processes import free_addresses
 from comitia.impl.runtime.storage.disk import DiskStorage
 from comitia.impl.runtime.storage.memory import MemoryStorage
 
@@ -154,6 +155,26 @@ def test_without_a_majority_the_outcome_is_told():
                 await cluster.replicas[leader].submit(b"1", timeout=0.1)
             with pytest.raises(NotLeader):
                 await cluster.replicas[leader].read(b"", timeout=0.1)
+
+    run(main)
+
+
+def test_a_failing_addition_asks_nothing_beyond_its_deadline(monkeypatch):
+    deadlines = []
+    begin_call = Client._deadline
+
+    def record_deadline(client, timeout):
+        deadlines.append(begin_call(client, timeout))
+        return deadlines[-1]
+
+    async def main():
+        async with service() as cluster:
+            await cluster.replicas["n1"].submit(b"1")
+            monkeypatch.setattr(Client, "_deadline", record_deadline)
+            monkeypatch.setattr("comitia.impl.runtime.client.STATUS_SECONDS", 3600)
+            with pytest.raises(OutcomeUnknown, match="caught up"):
+                await cluster.replicas["n1"].add_member("n4", free_addresses(1)[0], timeout=2)
+            assert max(deadlines) - deadlines[0] < 3600
 
     run(main)
 
