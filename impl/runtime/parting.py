@@ -309,8 +309,8 @@ def _contradicts(member: Member, recorded: Checksums) -> bool:
     return any(recorded.get(key, checksum) != checksum for key, checksum in _latest_results(member).items())
 
 
-def check_inherited(member: Member, history: History) -> None:
-    """Raise ChangedPast if the unapplied calls contradict another member's record. Raises MachineFailed.
+def check_inherited(member: Member, history: History, log: Log) -> None:
+    """Raise ChangedPast if the unapplied calls contradict another member's record.
 
     The member must not vote before this: others would go on with the edit, and it could then follow with neither code.
     """
@@ -320,12 +320,17 @@ def check_inherited(member: Member, history: History) -> None:
             _apply_held_calls(member, history)
         except ChangedPast as error:
             return str(error)
-        except MachineFailed:  # The call may never be decided. If it is, the member reports this itself.
-            return ""
         return ""
 
-    is_due = history.records.has_inherited_ahead and not member.faults.votes_on_states
-    if is_due and (refusal := compute_in_child(find_refusal, str)):
+    if not history.records.has_inherited_ahead or member.faults.votes_on_states:
+        return
+    try:
+        refusal = compute_in_child(find_refusal, str)
+    except MachineFailed as error:
+        # A call may fail only in the child, or never be decided. The member still meets the record when it gets there.
+        log.warning("cannot try the unapplied calls in advance", extra={"reason": str(error)})
+        return
+    if refusal:
         raise ChangedPast(refusal)
 
 

@@ -567,7 +567,7 @@ class Replica(Receiver):
 
     def _begin_serving(self) -> None:
         if self._admission.history is not None:
-            check_inherited(self._member, self._admission.history)
+            check_inherited(self._member, self._admission.history, self.log)
         if self._admission.edits is not None:
             self._admission.edits.accept()
         self._metadata.accept_location()

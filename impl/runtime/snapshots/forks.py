@@ -7,6 +7,8 @@ import gc
 import os
 import signal
 import socket
+import threading
+import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import NoReturn, TypeVar
@@ -20,6 +22,9 @@ Result = TypeVar("Result")
 
 MAX_CHILD_SECONDS = 600
 """A lock that another thread has held at the fork is never released, so a child may hang."""
+MAX_IDLE_SECONDS = 5
+"""A child that blocks its member may be idle only for so long. It has none of the threads that it may wait for."""
+_IDLE_CPU_SECONDS = 0.001
 _READ_BYTES = 2**20
 _SAVED = b"\xc1comitia:saved\xc1"
 _FAILED = b"\xc1comitia:failed\xc1"
@@ -60,6 +65,7 @@ def compute_in_child(compute: Callable[[], Result], kind: type[Result]) -> Resul
     def encode() -> list[bytes]:
         gc.enable()
         signal.alarm(MAX_CHILD_SECONDS)
+        threading.Thread(target=_fail_when_idle, args=[theirs], daemon=True).start()
         return [msgspec.msgpack.encode(compute())]
 
     try:
@@ -76,6 +82,19 @@ def compute_in_child(compute: Callable[[], Result], kind: type[Result]) -> Resul
         raise MachineFailed(f"cannot fork to check the state: {reason_of(error)}") from error
     _reap(child)
     return msgspec.msgpack.decode(_unframe(received), type=kind)
+
+
+def _fail_when_idle(output: socket.socket) -> NoReturn:
+    """End this child once it uses no processor time."""
+    while True:
+        before = time.process_time()
+        time.sleep(MAX_IDLE_SECONDS)
+        if time.process_time() - before < _IDLE_CPU_SECONDS:
+            break
+    try:
+        output.sendall(_FAILED + b"a command is blocked in a forked process, perhaps because it waits for a thread")
+    finally:
+        os._exit(0)
 
 
 def _run_child(save: Callable[[], Iterable[bytes]], output: socket.socket, subject: str) -> NoReturn:

@@ -9,6 +9,7 @@ import os
 import sqlite3
 import time
 from collections import OrderedDict, deque
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from functools import cache, partial, singledispatch
@@ -365,6 +366,44 @@ def test_unapplied_calls_need_not_reproduce_what_the_digest_leaves_out(tmp_path)
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Timed) as cluster:
             await hold_payment(cluster)
+            await cluster.start()
+            assert await pay(cluster, 2) == [1, 100, 2]
+
+    run(main)
+
+
+POOL = ThreadPoolExecutor(1)
+
+
+class Pooled(Till):
+    @command
+    def pay(self, amount: int) -> None:
+        super().pay(POOL.submit(abs, amount).result())
+
+
+class ChargingPooled(Pooled):
+    @command
+    def pay(self, amount: int) -> None:
+        super().pay(93 if amount == 100 else amount)
+
+
+ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
+
+
+@pytest.mark.slow
+def test_an_unapplied_call_that_waits_for_a_thread_does_not_hold_up_a_stop(tmp_path, monkeypatch, caplog):
+    monkeypatch.setattr("comitia.impl.runtime.snapshots.forks.MAX_IDLE_SECONDS", 0.5)
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=2, machine=Pooled) as cluster:
+            leader, (follower,) = await hold_payment(cluster)
+            assert any("waits for a thread" in getattr(record, "reason", "") for record in caplog.records)
+
+            await cluster.start(follower, machine=ChargingPooled)
+            assert cluster.replicas[follower].status()["waits_for"] == [leader]
+            await cluster.start(leader, machine=ChargingPooled)
+            await cluster.stops(follower, WrongCode, "on another member")
+            await cluster.stop()
             await cluster.start()
             assert await pay(cluster, 2) == [1, 100, 2]
 
