@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import copy
+import inspect
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from types import ModuleType
@@ -34,6 +35,8 @@ class _SearchWithout(TextSearch):
     def __init__(self, absent: Collection[str], kind: type, queries: Collection[str], roots: Collection[str]) -> None:
         super().__init__(kind, queries, roots)
         self._absent = set(absent)
+        attributes = {name for base in kind.__mro__ for name in inspect.get_annotations(base)}
+        self._absent_attributes = self._absent & attributes
         self.reached_members: set[str] = set()
         """The absent members that the remaining code may use, as with `getattr(self, kind, default)`."""
         self.free_names: dict[str, set[str]] = defaultdict(set)
@@ -53,6 +56,15 @@ class _SearchWithout(TextSearch):
         self.reached_members |= self._absent.intersection(_attributes_of_self_in(node))
         if looks_up_methods(node):
             self.reached_members |= self._absent
+        if _uses_whole_instance(node):
+            self.reached_members |= self._absent_attributes
+
+
+def _uses_whole_instance(definition: ast.AST) -> bool:
+    """Return True if a method may read attributes without naming them, as with `asdict(self)`."""
+    mentions = sum(getattr(node, "id", "") == "self" for node in ast.walk(definition))
+    named_uses = sum(name != "__dict__" for name in _attributes_of_self_in(definition))
+    return mentions > named_uses
 
 
 def _attributes_of_self_in(definition: ast.AST) -> Iterator[str]:

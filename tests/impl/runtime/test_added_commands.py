@@ -112,6 +112,12 @@ def test_an_added_command_hides_no_method_that_an_earlier_one_looks_for(tmp_path
         run(lambda: pay_crash_and_edit(tmp_path, "", f"def charge(self): return 7\n    {REFUND}pass", fee))
 
 
+@pytest.mark.parametrize("fee", ["hasattr(self, 'limit')", "(len(vars(self)) - 1)", "(len(self.__dict__) - 1)"])
+def test_an_added_command_hides_no_attribute_that_an_earlier_one_may_read(tmp_path, fee):
+    with pytest.raises(WrongCode, match=r"the code has changed .*limit"):
+        run(lambda: pay_crash_and_edit(tmp_path, "", f"limit: int = 1\n    {REFUND}pass", fee))
+
+
 def test_a_command_that_an_earlier_one_looks_for_is_an_edit(tmp_path):
     with pytest.raises(WrongCode, match=r"the code has changed .*refund"):
         run(lambda: pay_crash_and_edit(tmp_path, "", REFUND + "return 7", "getattr(self, 'refund', fee)()"))
