@@ -13,20 +13,23 @@ from its log, and loads the saved state only if its replay gives another.
 The member may also hold calls that it has not applied, and that another member has acknowledged. A class applies them
 in a forked process, and notes the outcome, its *forecast*, which the next start must reproduce. A majority holds each
 acknowledged call, so every quorum has a member with that call in its saved state or its forecast. A machine of bytes
-may use files or threads, so it has no forecast; see `edits`.
+may use files or threads, so it has no forecast; see `edits`. Nor has a class whose call stalls in that process, or
+fails there by accident.
 
 EditSpec in specs/service/Versions.tla is the specification.
 """
 
 from __future__ import annotations
 
+import dis
+import sys
 from collections.abc import Callable
 from typing import cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .checkpoints import Extent
-from .classes.build import program_of
+from .classes.build import is_own, program_of
 from .classes.history import History
 from .classes.records import ChangedPast
 from .classes.service import Hashing
@@ -281,7 +284,7 @@ class Parting:
         forecast = None
         if history is not None and not is_disputed and (self.is_foreseen or not history.is_untried):
             try:
-                forecast = compute_in_child(lambda: _foresee(member, history), _Forecast)
+                forecast = compute_in_child(lambda: _foresee(member, history), _Forecast, may_idle=False)
             except MachineFailed as error:
                 self._log.warning("cannot record the effect of the unapplied calls", extra={"reason": str(error)})
 
@@ -325,7 +328,7 @@ def check_inherited(member: Member, history: History, log: Log) -> None:
     if not history.records.has_inherited_ahead or member.faults.votes_on_states:
         return
     try:
-        refusal = compute_in_child(find_refusal, str)
+        refusal = compute_in_child(find_refusal, str, may_idle=False)
     except MachineFailed as error:
         # A call may fail only in the child, or never be decided. The member still meets the record when it gets there.
         log.warning("cannot try the unapplied calls in advance", extra={"reason": str(error)})
@@ -335,11 +338,39 @@ def check_inherited(member: Member, history: History, log: Log) -> None:
 
 
 def _apply_held_calls(member: Member, history: History) -> None:
+    """Apply the unapplied calls in a forked process. Raises MachineFailed if the fork may have changed an outcome."""
+    errors: list[Exception] = []
+    history.service.raised = errors.append
     history.detach()
     member.states.before_pause = lambda _size: None
     member.results.fresh = {}
     member.close("it has stopped")
-    member.salvage()
+    try:
+        member.salvage()
+    finally:
+        # This also replaces ChangedPast, which such an outcome causes.
+        for error in errors:
+            if not _is_rejection(error, type(history.service.instance)):
+                raise MachineFailed(
+                    f"a command raised {type(error).__name__} in a forked process, perhaps for lack of a thread or file"
+                )
+
+
+def _is_rejection(error: Exception, kind: type) -> bool:
+    """Return True for a missing key, and for an error that the program of `kind` has raised on purpose."""
+    if isinstance(error.__context__, Exception) and not _is_rejection(error.__context__, kind):
+        return False
+    if isinstance(error, KeyError):
+        return True
+
+    origin = error.__traceback__
+    if origin is None:
+        return False
+    while origin.tb_next is not None:
+        origin = origin.tb_next
+    module = sys.modules.get(origin.tb_frame.f_globals.get("__name__", ""))
+    instruction = dis.opname[origin.tb_frame.f_code.co_code[origin.tb_lasti]]
+    return instruction == "RAISE_VARARGS" and is_own(module, kind)
 
 
 def _foresee(member: Member, history: History) -> _Forecast:

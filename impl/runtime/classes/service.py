@@ -108,8 +108,8 @@ class Service:
 
     The instance has the class of the version in effect. `moved` is called after each change of `progress`,
     `commanded` with the agreed time after each command, and `working` now and then while a large state is saved, loaded
-    or converted. `switch_failed` is called with the position of a switch that has failed, and `exhausted` when a
-    command runs out of memory.
+    or converted. `switch_failed` is called with the position of a switch that has failed, `raised` with each
+    exception of a method, and `exhausted` when a command runs out of memory.
     """
 
     def __init__(self, instance: object) -> None:
@@ -127,6 +127,7 @@ class Service:
         self.commanded: Callable[[float], None] = lambda _time: None
         self.working: Callable[[], None] = lambda: None
         self.switch_failed: Callable[[int], None] = lambda _position: None
+        self.raised: Callable[[Exception], None] = lambda _error: None
         self.exhausted: Callable[[], None] = lambda: None
         self.admitted_version = 0
         """The versions up to this one fit the folder. They may have gained commands since their switch."""
@@ -314,6 +315,9 @@ class Service:
 
         try:
             result = getattr(self.instance, name)(**arguments, **dict.fromkeys(method.contexts, context))
+        except Exception as error:
+            self.raised(error)
+            raise
         finally:
             code.drop_unsaved(self.instance)
             if code.tables and not uses_legacy_rules:

@@ -23,8 +23,8 @@ Result = TypeVar("Result")
 MAX_CHILD_SECONDS = 600
 """A lock that another thread has held at the fork is never released, so a child may hang."""
 MAX_IDLE_SECONDS = 5
-"""A child that blocks its member may be idle only for so long. It has none of the threads that it may wait for."""
-_IDLE_CPU_SECONDS = 0.001
+_IDLE_CPU_SHARE = 0.05
+"""A child that uses less of a processor counts as idle. Polling uses a little."""
 _READ_BYTES = 2**20
 _SAVED = b"\xc1comitia:saved\xc1"
 _FAILED = b"\xc1comitia:failed\xc1"
@@ -59,13 +59,17 @@ def save_in_child(save: Callable[[], Iterable[bytes]]) -> asyncio.Task[bytes]:
     return task
 
 
-def compute_in_child(compute: Callable[[], Result], kind: type[Result]) -> Result:
-    """Fork, and wait for the result of `compute`, which has the type `kind`. Raises MachineFailed."""
+def compute_in_child(compute: Callable[[], Result], kind: type[Result], *, may_idle: bool = True) -> Result:
+    """Fork, and wait for the result of `compute`, which has the type `kind`. Raises MachineFailed.
+
+    The child has none of the threads that it might wait for. Unless it `may_idle`, it fails after MAX_IDLE_SECONDS.
+    """
 
     def encode() -> list[bytes]:
         gc.enable()
         signal.alarm(MAX_CHILD_SECONDS)
-        threading.Thread(target=_fail_when_idle, args=[theirs], daemon=True).start()
+        if not may_idle:
+            threading.Thread(target=_fail_when_idle, args=[theirs], daemon=True).start()
         return [msgspec.msgpack.encode(compute())]
 
     try:
@@ -85,11 +89,11 @@ def compute_in_child(compute: Callable[[], Result], kind: type[Result]) -> Resul
 
 
 def _fail_when_idle(output: socket.socket) -> NoReturn:
-    """End this child once it uses no processor time."""
+    """End this child once it uses hardly any processor time."""
     while True:
         before = time.process_time()
         time.sleep(MAX_IDLE_SECONDS)
-        if time.process_time() - before < _IDLE_CPU_SECONDS:
+        if time.process_time() - before < _IDLE_CPU_SHARE * MAX_IDLE_SECONDS:
             break
     try:
         output.sendall(_FAILED + b"a command is blocked in a forked process, perhaps because it waits for a thread")

@@ -375,10 +375,28 @@ def test_unapplied_calls_need_not_reproduce_what_the_digest_leaves_out(tmp_path)
 POOL = ThreadPoolExecutor(1)
 
 
+def convert(amount):
+    """Return `amount`, by a means that a forked process lacks."""
+    future = POOL.submit(abs, amount)
+    match os.environ["TILL_MEANS"]:
+        case "polling":
+            while not future.done():
+                time.sleep(0.02)
+        case "timeout":
+            is_forked = os.environ["TILL_PROCESS"] != str(os.getpid())
+            return future.result(0 if is_forked else PATIENCE_SECONDS)
+        case "file":
+            try:
+                return amount * int(os.pread(int(os.environ["TILL_RATE"]), 1, 0))
+            except ValueError as error:
+                raise LookupError("there is no rate") from error
+    return future.result()
+
+
 class Pooled(Till):
     @command
     def pay(self, amount: int) -> None:
-        super().pay(POOL.submit(abs, amount).result())
+        super().pay(convert(amount))
 
 
 class ChargingPooled(Pooled):
@@ -391,13 +409,16 @@ ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
 @pytest.mark.slow
-def test_an_unapplied_call_that_waits_for_a_thread_does_not_hold_up_a_stop(tmp_path, monkeypatch, caplog):
+@pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file"])
+def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
+    monkeypatch.setenv("TILL_MEANS", means)
+    monkeypatch.setenv("TILL_PROCESS", str(os.getpid()))
     monkeypatch.setattr("comitia.impl.runtime.snapshots.forks.MAX_IDLE_SECONDS", 0.5)
 
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Pooled) as cluster:
             leader, (follower,) = await hold_payment(cluster)
-            assert any("waits for a thread" in getattr(record, "reason", "") for record in caplog.records)
+            assert any("in a forked process" in getattr(record, "reason", "") for record in caplog.records)
 
             await cluster.start(follower, machine=ChargingPooled)
             assert cluster.replicas[follower].status()["waits_for"] == [leader]
@@ -406,6 +427,36 @@ def test_an_unapplied_call_that_waits_for_a_thread_does_not_hold_up_a_stop(tmp_p
             await cluster.stop()
             await cluster.start()
             assert await pay(cluster, 2) == [1, 100, 2]
+
+    (tmp_path / "rate").write_text("1")
+    with (tmp_path / "rate").open() as rate:
+        monkeypatch.setenv("TILL_RATE", str(rate.fileno()))
+        run(main)
+
+
+class Rejecting(Till):
+    @command
+    def pay(self, amount: int) -> None:
+        super().pay(amount)
+        try:
+            {1: "coin"}[amount]
+        except KeyError:
+            raise ValueError("only coins are taken") from None
+
+
+Rejecting.__name__ = Till.__name__
+
+
+@pytest.mark.slow
+def test_an_unapplied_call_that_is_rejected_on_purpose_has_a_forecast(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", size=2, machine=Rejecting) as cluster:
+            with pytest.raises(CommandFailed, match="only coins"):
+                await hold_payment(cluster)
+            (follower,) = [name for name, replica in cluster.replicas.items() if 100 not in replica.machine.paid]
+            await cluster.stop(follower)
+            with pytest.raises(WrongCode, match="had not yet applied"):
+                await cluster.start(follower, machine=Corrected)
 
     run(main)
 
