@@ -13,23 +13,20 @@ from its log, and loads the saved state only if its replay gives another.
 The member may also hold calls that it has not applied, and that another member has acknowledged. A class applies them
 in a forked process, and notes the outcome, its *forecast*, which the next start must reproduce. A majority holds each
 acknowledged call, so every quorum has a member with that call in its saved state or its forecast. A machine of bytes
-may use files or threads, so it has no forecast; see `edits`. Nor has a class whose call stalls in that process, or
-fails there by accident.
+may use files or threads, so it has no forecast; see `edits`. Nor has a class whose call turns out to need them.
 
 EditSpec in specs/service/Versions.tla is the specification.
 """
 
 from __future__ import annotations
 
-import dis
-import sys
 from collections.abc import Callable
 from typing import cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .checkpoints import Extent
-from .classes.build import is_own, program_of
+from .classes.build import program_of
 from .classes.history import History
 from .classes.records import ChangedPast
 from .classes.service import Hashing
@@ -39,7 +36,7 @@ from .logs import Log
 from .machine import CheckedMachine
 from .members.member import Member
 from .members.results import Checksums
-from .snapshots.forks import compute_in_child
+from .snapshots.forks import compute_in_child, may_be_due_to_fork
 from .snapshots.objects import Digest
 from .storage.interface import PARTING, Notebook, Recovered
 
@@ -350,27 +347,10 @@ def _apply_held_calls(member: Member, history: History) -> None:
     finally:
         # This also replaces ChangedPast, which such an outcome causes.
         for error in errors:
-            if not _is_rejection(error, type(history.service.instance)):
+            if may_be_due_to_fork(error):
                 raise MachineFailed(
                     f"a command raised {type(error).__name__} in a forked process, perhaps for lack of a thread or file"
                 )
-
-
-def _is_rejection(error: Exception, kind: type) -> bool:
-    """Return True for a missing key, and for an error that the program of `kind` has raised on purpose."""
-    if isinstance(error.__context__, Exception) and not _is_rejection(error.__context__, kind):
-        return False
-    if isinstance(error, KeyError):
-        return True
-
-    origin = error.__traceback__
-    if origin is None:
-        return False
-    while origin.tb_next is not None:
-        origin = origin.tb_next
-    module = sys.modules.get(origin.tb_frame.f_globals.get("__name__", ""))
-    instruction = dis.opname[origin.tb_frame.f_code.co_code[origin.tb_lasti]]
-    return instruction == "RAISE_VARARGS" and is_own(module, kind)
 
 
 def _foresee(member: Member, history: History) -> _Forecast:

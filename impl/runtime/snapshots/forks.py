@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import os
+import queue
 import signal
 import socket
 import threading
@@ -88,6 +89,17 @@ def compute_in_child(compute: Callable[[], Result], kind: type[Result], *, may_i
     return msgspec.msgpack.decode(_unframe(received), type=kind)
 
 
+def may_be_due_to_fork(error: BaseException) -> bool:
+    """Return True if a child may have raised `error` for lack of its parent's threads or open files."""
+    # A program's own `PermissionError("no access")` has no error number.
+    is_from_system = isinstance(error, OSError) and error.errno is not None
+    # PEP 249 gives all database drivers this name, but no common class.
+    is_from_database = type(error).__name__ == "OperationalError"
+    if is_from_system or is_from_database or isinstance(error, TimeoutError | queue.Empty):
+        return True
+    return error.__context__ is not None and may_be_due_to_fork(error.__context__)
+
+
 def _fail_when_idle(output: socket.socket) -> NoReturn:
     """End this child once it uses hardly any processor time."""
     while True:
@@ -126,7 +138,8 @@ def _reset_signal_handlers() -> None:
 
 def _release_files_except(needed: int) -> None:
     """Let the folder's lock and the connections end with the member. A command may still print, so close nothing."""
-    null = os.open(os.devnull, os.O_RDWR)
+    # A read must fail, because an empty file would give a wrong result unnoticed.
+    null = os.open(os.devnull, os.O_WRONLY)
     inherited = {int(name) for name in os.listdir("/dev/fd")}
     for descriptor in inherited - {needed}:
         os.dup2(null, descriptor)

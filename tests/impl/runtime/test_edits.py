@@ -375,6 +375,13 @@ def test_unapplied_calls_need_not_reproduce_what_the_digest_leaves_out(tmp_path)
 POOL = ThreadPoolExecutor(1)
 
 
+@cache
+def database_at(path):
+    database = sqlite3.connect(path, isolation_level=None)
+    database.execute("create table audit (amount)")
+    return database
+
+
 def convert(amount):
     """Return `amount`, by a means that a forked process lacks."""
     future = POOL.submit(abs, amount)
@@ -388,8 +395,10 @@ def convert(amount):
         case "file":
             try:
                 return amount * int(os.pread(int(os.environ["TILL_RATE"]), 1, 0))
-            except ValueError as error:
+            except OSError as error:
                 raise LookupError("there is no rate") from error
+        case "database":
+            database_at(os.environ["TILL_DATABASE"]).execute("insert into audit values (1)")
     return future.result()
 
 
@@ -409,9 +418,10 @@ ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file"])
+@pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file", "database"])
 def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
     monkeypatch.setenv("TILL_MEANS", means)
+    monkeypatch.setenv("TILL_DATABASE", str(tmp_path / "database"))
     monkeypatch.setenv("TILL_PROCESS", str(os.getpid()))
     monkeypatch.setattr("comitia.impl.runtime.snapshots.forks.MAX_IDLE_SECONDS", 0.5)
 
@@ -439,16 +449,16 @@ class Rejecting(Till):
     def pay(self, amount: int) -> None:
         super().pay(amount)
         try:
-            {1: "coin"}[amount]
-        except KeyError:
-            raise ValueError("only coins are taken") from None
+            [1, 2].index(amount)
+        except ValueError:
+            raise PermissionError("only coins are taken") from None
 
 
 Rejecting.__name__ = Till.__name__
 
 
 @pytest.mark.slow
-def test_an_unapplied_call_that_is_rejected_on_purpose_has_a_forecast(tmp_path):
+def test_an_unapplied_call_that_is_rejected_has_a_forecast(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Rejecting) as cluster:
             with pytest.raises(CommandFailed, match="only coins"):
