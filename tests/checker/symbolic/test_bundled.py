@@ -133,8 +133,8 @@ def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, m
     monkeypatch.setattr(induction, "prove_inductive", lambda *args, **options: prove(*args, **options | stopping))
     with suppress(Refuted):
         result = comitia.prove_inductive(proof.name, constants=constants)
-        # The model of a proof for any size may be too small to show a counterexample.
-        assert proof.any_size and result.verdict == "undecided", result.report
+        # The model of a proof for any size may be too small to show a counterexample, or its walks may find one first.
+        assert proof.any_size and result.verdict in ("undecided", "refuted"), result.report
 
 
 @pytest.mark.usefixtures("without_cross_check")
