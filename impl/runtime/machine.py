@@ -6,7 +6,7 @@ import asyncio
 import signal
 import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import NoReturn, Protocol, TypeAlias, cast, runtime_checkable
 
 from .embedding import in_thread
@@ -195,7 +195,7 @@ class CheckedMachine:
             return
 
         assert self.blank_machine is not None
-        probe = LoadProbe(self._try_save, self._load, self.blank_machine, self._blank)
+        probe = LoadProbe(self._try_save, self._load, self._try_load_blank, self.blank_machine, self._blank)
         if probe.keeps_adding(state, len(replayed), loaded or state):
             self._require_new_machine("has added to it")
 
@@ -211,6 +211,12 @@ class CheckedMachine:
             return _bytes_from("save", self._machine.save)
         except SaveFailed:  # The next checkpoint reports it.
             return None
+
+    def _try_load_blank(self) -> None:
+        if self._blank is not None:
+            # The service need not have met this state. The real state is loaded next, and a failure there is reported.
+            with suppress(Exception):
+                self._machine.load(self._blank)
 
     def _load(self, state: bytes) -> None:
         try:

@@ -5,6 +5,9 @@ machine from objects that it shares with its program. So the contents of each co
 
 Only an attribute whose value changes when the same state is loaded twice is reset. The others may have data that `save`
 omits, or an index by which a correct `load` clears a database.
+
+A correct `load` may change an attribute each time too, such as a temporary path, and may need its last value. Loading
+the blank state tells the two apart, because that has nothing to add.
 """
 
 from __future__ import annotations
@@ -24,6 +27,9 @@ class _Attribute(NamedTuple):
     name: str
     value: object
     copies: list[tuple[Any, Any]]
+
+    def present_value(self) -> object:
+        return _attributes_of(self.owner).get(self.name)
 
     def restore(self) -> None:
         object.__setattr__(self.owner, self.name, self.value)
@@ -47,22 +53,46 @@ class BlankMachine:
             for name, value in _attributes_of(owner).items():
                 copies = [(part, part.copy()) for part in self._parts_of(value) if type(part) in CONTAINERS]
                 self._attributes.append(_Attribute(owner, name, value, copies))
+        self._blank_checksums = self._checksums()
 
-    def repeat_load(self, load: Callable[[], None]) -> None:
-        """Call `load` again. If that changes attributes, reset those and call it once more."""
-        checksums = list(map(self._checksum_of, self._attributes))
+    def repeat_load(self, load: Callable[[], None], load_blank: Callable[[], None]) -> None:
+        """Call `load` again. If that adds to attributes, reset those that it changes and call it once more."""
+        first = self._checksums()
         load()
-        pairs = zip(self._attributes, checksums, strict=True)
-        changed = [attribute for attribute, checksum in pairs if self._checksum_of(attribute) != checksum]
-        for attribute in changed:
-            attribute.restore()
-        if changed:
+        second = self._checksums()
+        if second == first:
+            return
+
+        load_blank()
+        emptied = self._checksums()
+        load()
+        third = self._checksums()
+
+        changed: list[_Attribute] = []
+        is_adding = False
+        for index, attribute in enumerate(self._attributes):
+            if first[index] == second[index] == third[index]:
+                continue
+            changed.append(attribute)
+            is_cleared = emptied[index] == self._blank_checksums[index]
+            # A container may have one part that is renewed, and another that grows.
+            is_renewed = type(attribute.present_value()) in ATOMS and emptied[index] != second[index]
+            if not (is_cleared or is_renewed):
+                is_adding = True
+
+        if is_adding:
+            load_blank()  # This lets the machine clear a database while it still has its index.
+            for attribute in changed:
+                attribute.restore()
             load()
+
+    def _checksums(self) -> list[int]:
+        return [self._checksum_of(attribute) for attribute in self._attributes]
 
     def _checksum_of(self, attribute: _Attribute) -> int:
         """Return a checksum of an attribute's present value, in which order and identity do not count."""
         checksum = 0
-        for part in self._parts_of(_attributes_of(attribute.owner).get(attribute.name)):
+        for part in self._parts_of(attribute.present_value()):
             kind = type(part)
             if kind in CONTAINERS:
                 checksum += len(part)
