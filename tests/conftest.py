@@ -11,6 +11,7 @@ import hypothesis
 import pytest
 from comitia.checker.compiled.toolchain import translation
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE, Compiler, CompilerMissing, find_compiler
+from comitia.checker.control.interrupts import STOP_REQUESTS
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Engine
@@ -191,6 +192,12 @@ def engine(request: pytest.FixtureRequest) -> Engine:
         return InterpretedEngine()
     request.getfixturevalue("compiler")
     return CompiledEngine(1)
+
+
+@pytest.fixture(autouse=True)
+def no_stop_request() -> None:
+    """Forget an earlier test's request to stop. Outside the tests, each command has a process of its own."""
+    STOP_REQUESTS.exit_code = None
 
 
 @pytest.fixture(autouse=True)
