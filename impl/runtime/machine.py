@@ -191,12 +191,11 @@ class CheckedMachine:
             return
         self._replace_state(state, is_large=is_large)
         loaded = self._try_save()
-        if replayed is None or loaded == state:
-            return
 
+        # Even if `save` now returns the right bytes, `load` may have added to an attribute that it derives from them.
         assert self.blank_machine is not None
         probe = LoadProbe(self._try_save, self._load, self._try_load_blank, self.blank_machine, self._blank)
-        if probe.keeps_adding(state, len(replayed), loaded or state):
+        if probe.keeps_adding(state, len(replayed or state), loaded or state):
             self._require_new_machine("has added to it")
 
     def _require_new_machine(self, mistake: str) -> NoReturn:

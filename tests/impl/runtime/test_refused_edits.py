@@ -475,7 +475,7 @@ def test_a_load_meets_only_a_state_that_the_machine_has_built_itself(tmp_path, m
             monkeypatch.setenv("PURSE_FEE", "7")
             await cluster.start()
             assert await pay(cluster) == [100]
-            assert met == [[93]]
+            assert met == [[93], [100]]
 
     run(main)
 
@@ -637,6 +637,37 @@ def test_a_load_that_adds_up_doubles_nothing_and_unsaved_data_stays(tmp_path, ma
             await cluster.stop()
             await cluster.start()
             assert await pay(cluster, 1) == [101, 100, 1]
+
+    run(main)
+
+
+class DerivingPurse(Purse):
+    """Saves exactly what it has loaded, and adds up a total that it does not save."""
+
+    def __init__(self):
+        self.paid = []
+        self.total = 0
+
+    def apply(self, command):
+        self.total += int(command) - fee()
+        return super().apply(command)
+
+    def read(self, query):
+        return bytes([self.total])
+
+    def load(self, state):
+        self.paid = list(state)
+        self.total += sum(state)
+
+
+def test_a_load_doubles_no_attribute_that_it_derives(tmp_path, monkeypatch):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=DerivingPurse) as cluster:
+            await pay(cluster, 100)
+            await cluster.stop()
+            monkeypatch.setenv("PURSE_FEE", "7")
+            await cluster.start()
+            assert await pay(cluster) == [100]
 
     run(main)
 
