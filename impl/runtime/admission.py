@@ -104,7 +104,7 @@ class Admission:
         replays = OfflineReplays(guarded, self._metadata.origin.founders)
         self._check_unsaved_commands(replays, stored)
         start = replays.choose_start(stored, self._plan_earlier_log())
-        replays.check_forecast(start.data)
+        replays.check_forecast(start.data, can_wait=True)
         is_owner = is_known_owner or start.is_clean_stop
         if not is_owner:
             probate(notebook, type(guarded.machine), self.checked, stop)

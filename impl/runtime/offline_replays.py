@@ -127,10 +127,10 @@ class OfflineReplays:
     def _is_own_class(self, kind: type) -> bool:
         return is_own(sys.modules.get(kind.__module__), type(self._guarded.machine))
 
-    def check_forecast(self, data: Recovered) -> None:
+    def check_forecast(self, data: Recovered, *, can_wait: bool) -> None:
         """Raise ChangedPast unless the calls that a clean stop left unapplied get the effect that it predicted."""
         if self._guarded.parting is not None:
-            self._guarded.parting.check_forecast(lambda: self._replay(data))
+            self._guarded.parting.check_forecast(lambda: self._replay(data), can_wait=can_wait)
 
     def rehearse_edited_class(self, data: Recovered) -> None:
         """Check an edited class against its records. Call `check_forecast` first, which may make this unnecessary."""

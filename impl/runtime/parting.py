@@ -20,7 +20,9 @@ EditSpec in specs/service/Versions.tla is the specification.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
+from functools import partial
 from typing import cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
@@ -41,6 +43,7 @@ from .snapshots.objects import Digest
 from .storage.interface import PARTING, Notebook, Recovered
 
 _NOT_SAVING = "read", "load", "state_digest"
+_CANNOT_TRY = "cannot try the unapplied calls in advance"
 _UNAPPLIED = (
     "calls that the member had not yet applied at its last stop, and that another member may have acknowledged. Start"
     " all members with the previous code and libraries, and stop the clients before the members. If a quorum already"
@@ -235,13 +238,26 @@ class Parting:
         except ValueError as error:
             raise StorageDamaged(self._notebook.path_of_note(PARTING), 0, str(error)) from error
 
-    def check_forecast(self, replay: Callable[[], Member]) -> None:
-        """Raise ChangedPast unless a `replay` of the unapplied calls meets their forecast. Raises MachineFailed."""
+    def check_forecast(self, replay: Callable[[], Member], *, can_wait: bool) -> None:
+        """Raise ChangedPast unless a `replay` of the unapplied calls meets their forecast.
+
+        If the replay fails in its forked process, go on as if there were no forecast. For edited code, raise
+        MachineFailed unless it `can_wait` for the other members' records.
+        """
         forecast = self._note.forecast
         history = self._history
         if history is None or forecast is None or not self._is_current:
             return
-        if forecast.results and not compute_in_child(lambda: _meets(forecast, history, replay), bool):
+        meets = partial(_meets, forecast, history, replay)
+        try:
+            is_met = not forecast.results or compute_in_child(meets, bool, may_idle=False)
+        except MachineFailed as error:
+            # At the stop, a filled cache may have spared a call the thread or file that it needs now.
+            if history.edits and not can_wait:
+                raise
+            self._log.warning(_CANNOT_TRY, extra={"reason": str(error)})
+            return
+        if not is_met:
             raise ChangedPast(f"this code gives another effect than before to {_UNAPPLIED}")
         self.is_foreseen = True
 
@@ -328,7 +344,7 @@ def check_inherited(member: Member, history: History, log: Log) -> None:
         refusal = compute_in_child(find_refusal, str, may_idle=False)
     except MachineFailed as error:
         # A call may fail only in the child, or never be decided. The member still meets the record when it gets there.
-        log.warning("cannot try the unapplied calls in advance", extra={"reason": str(error)})
+        log.warning(_CANNOT_TRY, extra={"reason": str(error)})
         return
     if refusal:
         raise ChangedPast(refusal)
@@ -336,14 +352,21 @@ def check_inherited(member: Member, history: History, log: Log) -> None:
 
 def _apply_held_calls(member: Member, history: History) -> None:
     """Apply the unapplied calls in a forked process. Raises MachineFailed if the fork may have changed an outcome."""
-    errors: list[Exception] = []
-    history.service.raised = errors.append
     history.detach()
     member.states.before_pause = lambda _size: None
     member.results.fresh = {}
     member.close("it has stopped")
-    try:
+    with _rejecting_fork_errors(history):
         member.salvage()
+
+
+@contextmanager
+def _rejecting_fork_errors(history: History) -> Generator[None]:
+    """Raise MachineFailed if a command in the block may have failed only because its process is forked."""
+    errors: list[Exception] = []
+    history.service.raised = errors.append
+    try:
+        yield
     finally:
         # This also replaces ChangedPast, which such an outcome causes.
         for error in errors:
@@ -371,7 +394,8 @@ def _meets(forecast: _Forecast, history: History, replay: Callable[[], Member]) 
     # Only the other members know whether a call of a new command has failed already, and this one will wait for them.
     service.unknown_calls = forecast.unknown_calls
     try:
-        results = replay().results.fresh
+        with _rejecting_fork_errors(history):
+            results = replay().results.fresh
     except ChangedPast:
         return False
     has_state = forecast.state is None or service.has_state(forecast.state, Hashing.VALUES, needs_order=False)

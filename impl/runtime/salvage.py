@@ -93,7 +93,7 @@ class Salvage:
         earlier_log = EarlierLog.APPLY_UNLESS_EDITED if calls else EarlierLog.SKIP
         start = replays.choose_start(stored, earlier_log)
         if replay is Replay.CHECKED:
-            replays.check_forecast(start.data)
+            replays.check_forecast(start.data, can_wait=False)
         return start.data
 
     def _apply_log(self, member: Member, replay: Replay) -> tuple[int, int]:

@@ -6,6 +6,7 @@ import asyncio
 import itertools
 import json
 import os
+import shutil
 import sqlite3
 import time
 from collections import OrderedDict, deque
@@ -386,6 +387,8 @@ def convert(amount):
     """Return `amount`, by a means that a forked process lacks."""
     future = POOL.submit(abs, amount)
     match os.environ["TILL_MEANS"]:
+        case "cache":
+            return amount
         case "polling":
             while not future.done():
                 time.sleep(0.02)
@@ -442,6 +445,42 @@ def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path,
     with (tmp_path / "rate").open() as rate:
         monkeypatch.setenv("TILL_RATE", str(rate.fileno()))
         run(main)
+
+
+class ChargingAfterConversion(Pooled):
+    @command
+    def pay(self, amount: int) -> None:
+        Till.pay(self, 93 if convert(amount) == 100 else amount)
+
+
+ChargingAfterConversion.__name__ = Till.__name__
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("means", ["waiting", "timeout"])
+@pytest.mark.parametrize("then", ["start", "edit", "recover"])
+def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):
+    monkeypatch.setenv("TILL_MEANS", "cache")
+    monkeypatch.setenv("TILL_PROCESS", str(os.getpid()))
+    monkeypatch.setattr("comitia.impl.runtime.snapshots.forks.MAX_IDLE_SECONDS", 0.5)
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=2, machine=Pooled) as cluster:
+            leader, (follower,) = await hold_payment(cluster)
+            monkeypatch.setenv("TILL_MEANS", means)
+            if then == "edit":
+                await cluster.start(machine=ChargingAfterConversion)
+                await cluster.stops(follower, WrongCode, "on another member")
+                await cluster.stop()
+            elif then == "recover":
+                shutil.rmtree(tmp_path / leader)
+                with pytest.raises(ServiceError, match="in a forked process"):
+                    await survey(cluster.file, ChargingAfterConversion)
+                await recover(await survey(cluster.file, Pooled))
+            await cluster.start()
+            assert await pay(cluster, 2) == [1, 100, 2]
+
+    run(main)
 
 
 class Rejecting(Till):

@@ -49,7 +49,7 @@ def _trust_the_replay() -> None:
 
 def _trust_clean_stops() -> None:
     """Let edited code take part at once, beside any other code, as release 0.5.0 does after a clean stop."""
-    Parting.check_forecast = lambda *_: None
+    Parting.check_forecast = lambda *_, can_wait: None
     advance = Rollout.advance_edit
     Rollout.advance_edit = lambda self, _voters: advance(self, ())
     Rollout._has_other_text = lambda _self, _offer: False
