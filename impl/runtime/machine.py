@@ -6,7 +6,7 @@ import asyncio
 import signal
 import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from typing import NoReturn, Protocol, TypeAlias, cast, runtime_checkable
 
 from .embedding import in_thread
@@ -194,7 +194,7 @@ class CheckedMachine:
 
         # Even if `save` now returns the right bytes, `load` may have added to an attribute that it derives from them.
         assert self.blank_machine is not None
-        probe = LoadProbe(self._try_save, self._load, self._try_load_blank, self.blank_machine, self._blank)
+        probe = LoadProbe(self._try_save, self._load, self.blank_machine, self._blank)
         if probe.keeps_adding(state, len(replayed or state), loaded or state):
             self._require_new_machine("has added to it")
 
@@ -210,12 +210,6 @@ class CheckedMachine:
             return _bytes_from("save", self._machine.save)
         except SaveFailed:  # The next checkpoint reports it.
             return None
-
-    def _try_load_blank(self) -> None:
-        if self._blank is not None:
-            # The service need not have met this state. The real state is loaded next, and a failure there is reported.
-            with suppress(Exception):
-                self._machine.load(self._blank)
 
     def _load(self, state: bytes) -> None:
         try:

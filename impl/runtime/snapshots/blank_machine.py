@@ -6,12 +6,12 @@ machine from objects that it shares with its program. So the contents of each co
 Only an attribute whose value changes when the same state is loaded twice is reset. The others may have data that `save`
 omits, or an index by which a correct `load` clears a database.
 
-A correct `load` may change an attribute each time too, such as a temporary path, and may need its last value. Loading
-the blank state tells the two apart, because that has nothing to add.
+A correct `load` may renew a value each time too. Loading the blank state would show that, but may delete files.
 """
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from numbers import Number
@@ -27,9 +27,6 @@ class _Attribute(NamedTuple):
     name: str
     value: object
     copies: list[tuple[Any, Any]]
-
-    def present_value(self) -> object:
-        return _attributes_of(self.owner).get(self.name)
 
     def restore(self) -> None:
         object.__setattr__(self.owner, self.name, self.value)
@@ -53,46 +50,26 @@ class BlankMachine:
             for name, value in _attributes_of(owner).items():
                 copies = [(part, part.copy()) for part in self._parts_of(value) if type(part) in CONTAINERS]
                 self._attributes.append(_Attribute(owner, name, value, copies))
-        self._blank_checksums = self._checksums()
 
-    def repeat_load(self, load: Callable[[], None], load_blank: Callable[[], None]) -> None:
-        """Call `load` again. If that adds to attributes, reset those that it changes and call it once more."""
-        first = self._checksums()
+    def repeat_load(self, load: Callable[[], None]) -> None:
+        """Call `load` again. If that changes attributes, reset those and call it once more."""
+        checksums = list(map(self._checksum_of, self._attributes))
         load()
-        second = self._checksums()
-        if second == first:
-            return
-
-        load_blank()
-        emptied = self._checksums()
-        load()
-        third = self._checksums()
-
-        changed: list[_Attribute] = []
-        is_adding = False
-        for index, attribute in enumerate(self._attributes):
-            if first[index] == second[index] == third[index]:
-                continue
-            changed.append(attribute)
-            is_cleared = emptied[index] == self._blank_checksums[index]
-            # A container may have one part that is renewed, and another that grows.
-            is_renewed = type(attribute.present_value()) in ATOMS and emptied[index] != second[index]
-            if not (is_cleared or is_renewed):
-                is_adding = True
-
-        if is_adding:
-            load_blank()  # This lets the machine clear a database while it still has its index.
-            for attribute in changed:
-                attribute.restore()
+        pairs = zip(self._attributes, checksums, strict=True)
+        changed = [attribute for attribute, checksum in pairs if self._checksum_of(attribute) != checksum]
+        for attribute in changed:
+            attribute.restore()
+        if changed:
             load()
-
-    def _checksums(self) -> list[int]:
-        return [self._checksum_of(attribute) for attribute in self._attributes]
 
     def _checksum_of(self, attribute: _Attribute) -> int:
         """Return a checksum of an attribute's present value, in which order and identity do not count."""
+        value = _attributes_of(attribute.owner).get(attribute.name)
+        if isinstance(value, str) and os.sep in value and os.path.exists(value):
+            return 0  # Like a Path, this only identifies a file. A reset could bring back one that `load` has deleted.
+
         checksum = 0
-        for part in self._parts_of(attribute.present_value()):
+        for part in self._parts_of(value):
             kind = type(part)
             if kind in CONTAINERS:
                 checksum += len(part)

@@ -24,13 +24,11 @@ class LoadProbe:
         self,
         try_save: Callable[[], bytes | None],
         load: Callable[[bytes], None],
-        try_load_blank: Callable[[], None],
         blank_machine: BlankMachine,
         blank: bytes | None,
     ) -> None:
         self._try_save = try_save
         self._load = load
-        self._try_load_blank = try_load_blank
         self._blank_machine = blank_machine
         self._blank = blank
 
@@ -43,7 +41,7 @@ class LoadProbe:
         return self._has_appended(state, max(len(state), replayed_bytes)) or self._has_added_up(state, first)
 
     def _load_again(self, state: bytes) -> None:
-        self._blank_machine.repeat_load(partial(self._load, state), self._try_load_blank)
+        self._blank_machine.repeat_load(partial(self._load, state))
 
     def _has_appended(self, state: bytes, expected_bytes: int) -> bool:
         """Return True if `load` has evidently appended `state` to the one that the log had built."""

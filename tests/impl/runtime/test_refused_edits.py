@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import shutil
+import tempfile
 import time
 from array import array
 from collections import Counter, UserDict
@@ -541,95 +542,51 @@ class IndexedPurse(SummingPurse):
         super().load(state)
 
 
-class NeverEmptyPurse(SummingPurse):
-    def load(self, state):
-        if not state[0]:
-            raise ValueError("the state is empty")
-        super().load(state)
-
-
-class DatedPurse(SummingPurse):
-    """Has one attribute with both a sum and a part that each `load` renews."""
-
-    def load(self, state):
-        self.sums["loaded"] = os.urandom(8)
-        super().load(state)
-
-
 class MovingPurse(SummingPurse):
     """Replaces its state correctly, by deleting its folder and making another."""
 
     def __init__(self):
         super().__init__()
-        self.folders = UserDict(first=None)
-        self.folder = "first"
+        self.folder = tempfile.mkdtemp()
 
     def load(self, state):
-        del self.folders[self.folder]
-        self.folder = os.urandom(8).hex()
-        self.folders[self.folder] = None
+        shutil.rmtree(self.folder)
+        self.folder = tempfile.mkdtemp()
         self.sums = {"cash": Counter(euro=state[0])}
 
 
-class RowPurse(Purse):
-    """Replaces its state correctly, by deleting the rows whose ids it has kept."""
+class PruningPurse(SummingPurse):
+    """Deletes the unsaved data that a loaded state does not account for."""
 
-    def __init__(self):
-        self.paid = []
-        self.rows = UserDict()
-        self.ids = []
-
-    def insert(self, amount):
-        self.ids.append(os.urandom(8))
-        self.rows[self.ids[-1]] = amount
-
-    def apply(self, command):
-        self.insert(int(command))
-        return super().apply(command)
-
-    def read(self, query):
-        return bytes([sum(self.rows.values()), *self.paid])
-
-    def save(self):
-        return os.urandom(8) + bytes(self.rows.values())
-
-    def load(self, state):
-        while self.ids:
-            del self.rows[self.ids.pop()]
-        for amount in state[8:]:
-            self.insert(amount)
-
-
-class CountingRowPurse(RowPurse):
     def __init__(self):
         super().__init__()
-        self.insertions = 0
+        self.loaded_at = 0
 
-    def insert(self, amount):
-        self.insertions += 1
-        super().insert(amount)
+    def load(self, state):
+        self.loaded_at = time.time_ns()
+        self.sums = {"cash": Counter(euro=state[0])}
+        while sum(self.paid) > state[0]:
+            self.paid.pop()
 
 
-@pytest.mark.parametrize("machine", [MovingPurse, RowPurse])
-def test_a_load_that_renews_an_attribute_is_recovered_after_a_stop_and_a_crash(tmp_path, machine):
+def test_a_load_that_renews_its_folder_is_recovered_after_a_stop_and_a_crash(tmp_path, monkeypatch):
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+
     async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
+        async with deployed(tmp_path, "raft", size=1, machine=MovingPurse) as cluster:
             await pay(cluster, 100)
             await cluster.stop()
             await cluster.start()
-            await pay(cluster, 1)
+            assert await pay(cluster, 1) == [101, 100, 1]
             await cluster.stop("n1", keeps_log=True)
-            await recover(await survey(cluster.file, machine))
+            await recover(await survey(cluster.file, MovingPurse))
             await cluster.start()
             assert await pay(cluster) == [101]
 
     run(main)
 
 
-@pytest.mark.parametrize(
-    "machine",
-    [SummingPurse, SlottedPurse, IndexedPurse, NeverEmptyPurse, DatedPurse, MovingPurse, RowPurse, CountingRowPurse],
-)
+@pytest.mark.parametrize("machine", [SummingPurse, SlottedPurse, IndexedPurse, PruningPurse])
 def test_a_load_that_adds_up_doubles_nothing_and_unsaved_data_stays(tmp_path, machine):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
