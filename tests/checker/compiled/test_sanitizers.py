@@ -11,9 +11,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker import hunts
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver import fairness
 from comitia.checker.compiled.toolchain import build, cache_keys, compilers
+from comitia.checker.control.interface import Limits
 from comitia.checker.targets.catalog import CatalogModel, catalog
 
 from ...campaigns.disk_search import in_files, on_disk
@@ -106,12 +108,15 @@ def test_instances_at_once_and_lookups_on_disk(sanitizer: str, tmp_path: Path, m
         check(file, "--resume saved")
 
 
-MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < 20_000]
+MAX_STATES = 20_000
+MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < MAX_STATES]
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
-def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel) -> None:
+def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
+    # A small model may have hunts of millions of steps, which take over ten minutes with a sanitizer.
+    monkeypatch.setattr(hunts, "Limits", lambda steps: Limits(min(steps, MAX_STATES)))
     check(model.name, code=0 if model.verdict == "pass" else 13)
 
 
