@@ -7,13 +7,11 @@ explains `history`, `edits` and `parting`.
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import suppress
 from enum import Enum, auto
 from functools import wraps
 from typing import Any, TypeAlias
 
 from .clock import NOT_UPGRADED
-from .errors import SaveFailed
 from .guarded_machine import GuardedMachine
 from .machine import CheckedMachine
 from .members.member import Member
@@ -52,9 +50,6 @@ class Salvage:
         if machine_of(guarded.notebook) not in [kind.__name__ for kind in guarded.kinds]:
             require_machine(guarded.notebook, guarded.machine_class, "name its class with --machine MODULE:CLASS")
         guarded.open_notes(is_new=stored == Recovered())
-        if guarded.history is None:
-            with suppress(SaveFailed):  # Only the recovered state must be saved, and a failure there is reported.
-                guarded.checked.remember_blank_state()
 
         data = self._prepare(stored, replay)
         guarded.rewind()
