@@ -293,7 +293,7 @@ class Behaviours:
         self.program.registers.set_late.clear()
         queued = distinct - state - 1
         distinct, queued = self.counts.get(state, (distinct, queued))
-        self.program.progress.found_then = (distinct, queued, self._levels[state])
+        self.program.progress.revisit_state(distinct, queued, self._levels[state])
 
     def _explain_failure(
         self, failure: Exception, checked: Program, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool

@@ -215,14 +215,16 @@ class RandomBehaviours(Struct, frozen=False):
     def _run_deferred(self, deferred: Deferred) -> None:
         """Evaluate the chosen step's TLCDefer. TLCGet then describes the same state as where the TLCDefer stood."""
         progress = self.program.progress
-        effect, self.is_checking, progress.in_step = deferred
+        effect, self.is_checking, in_step = deferred
+        progress.resume_evaluation(in_step=in_step)
         try:
             effect()
         except FAILURES as failure:
             span = self.program.locate(failure.__traceback__)
             raise EvaluationError("the argument of TLCDefer has no value", span) from failure
         finally:
-            self.is_checking = progress.in_step = False
+            self.is_checking = False
+            progress.leave_step()
 
     def _check_successors(self, state: State, successors: Callable[..., None], order: list[int]) -> Candidates:
         """Check the successors of a state, and return those that satisfy the constraints.

@@ -92,7 +92,8 @@ class Trial:
         self._simulation = simulation
         self._resources = resources
         self._run = Run(schema.problem, None, Options(vacuity=False), InterpretedSearch)
-        self._run.program.progress.simulation = simulation
+        if simulation is not None:
+            self._run.program.progress.expect_simulation(simulation)
         self._built: Built | None = None
         self.warnings = [
             f"{name} may miss mutants, since its ENABLED, WF or SF refers to the original action"

@@ -90,7 +90,7 @@ class CompiledSearch(CompiledAttempt):
 
             self._adopt_counts(search, answer)
             violations = self._replay(search, answer, callbacks) or temporal.early_violations()
-            progress.run = Finished(search.stats, answer.initial)
+            progress.finish(Finished(search.stats, answer.initial))
             self._report_checkpoint_failures(child, spilling, is_last=answer.verdict == "incomplete")
             self._add_hits(answer.hits)
 

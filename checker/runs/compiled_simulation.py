@@ -74,7 +74,7 @@ class CompiledSimulation(CompiledAttempt):
         self._sampled.stats = self._total
         run.traversal = self._sampled
         violations = self._replay(self._sampled, answer, self._callbacks) or self._temporal.early_violations()
-        progress.run = Finished(self._total, 0)
+        progress.finish(Finished(self._total, 0))
         return run.result(Verdict.INCOMPLETE, self._total, violations)
 
     def _run_round(self, simulation: Simulation) -> Answer:

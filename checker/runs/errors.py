@@ -37,7 +37,7 @@ def locate_failure(
     checked = checked_program(program)
     if traversal is None:
         return reproduced(failure, program, compile_predicates, checked)
-    program.progress.in_step = False
+    program.progress.leave_step()
     with program.progress.searching(traversal):
         # The failure is in Init or Next, unless the traversal was checking a successor, which is then `pending`.
         if traversal.pending is None or not traversal.is_checking:

@@ -58,8 +58,7 @@ def with_postconditions(program: Program, result: CheckResult) -> CheckResult:
     if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is None:
         return result
 
-    # A postcondition may read the counterexample.
-    program.progress.counterexample = result.counterexample
+    program.progress.expect_postconditions(result.counterexample)
     for postcondition in program.problem.postconditions:
         try:
             if _holds(program, postcondition):

@@ -255,7 +255,7 @@ class Run(OpenModel):
 
     def check(self, limits: Limits) -> CheckResult:
         """Check the assumptions, then all behaviours. Raise SpecError for an error in the specification."""
-        self.program.progress.will_search = True
+        self.program.progress.expect_search()
         violated = self.check_assumptions()
         if violated is not None:
             return violated
@@ -315,8 +315,8 @@ class Run(OpenModel):
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
         from .simulating import schedule_actions, with_behaviour_to_show
 
-        self.program.progress.simulation = simulation
-        self.program.progress.seed = simulation.seed
+        self.program.progress.expect_simulation(simulation)
+        self.program.progress.reseed(simulation.seed)
         self.program.registers.random.seed(simulation.seed)
         # Ask now: after the assumptions, the default engine may call itself "compiled" too.
         is_compiled = self.search.name == COMPILED
@@ -473,8 +473,7 @@ class Run(OpenModel):
         if self._initial_warnings is None:
             self._initial_warnings = list(self.warnings)
         else:  # the last attempt may have been abandoned in the middle of a step
-            self.program.progress.composed = 0
-            self.program.progress.in_step = False
+            self.program.progress.abandon_step()
         # A property that an earlier attempt has skipped stays skipped, so its warning stays too.
         skipped = [warning for warning in self._unchecked if warning not in self._initial_warnings]
         self.warnings = [*plan.warnings, *self._initial_warnings, *skipped]

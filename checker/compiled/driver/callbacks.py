@@ -197,7 +197,7 @@ class HostCallbacks:
             self.failure = self._locate_error(error, self.sites[number])
             return b"!evaluation\n"
         finally:
-            self.program.progress.in_step = False
+            self.program.progress.leave_step()
 
         try:
             text = self._encode(value)
@@ -240,7 +240,7 @@ class HostCallbacks:
             return
         self.level = request["level"]
         self.is_checking = bool(request["checking"])
-        self.program.progress.in_step = bool(request["in_step"])
+        self.program.progress.resume_evaluation(in_step=bool(request["in_step"]))
         self.waiting = request["waiting"]
         self.initial_count = request["initial"]
         self.is_filling = bool(request["filling"])

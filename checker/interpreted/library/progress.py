@@ -77,6 +77,17 @@ class Progress:
     The "current state" has three sources, of which the first that is set counts: `shown` while a counterexample is
     displayed, `found_then` in a temporal property, and `run` in a search. `answers` maps each key of TLCGet to a
     function.
+
+    Other modules read the fields, and change them only through the transitions below. Generated code is the exception:
+    it assigns `in_step` and `composed` in its inner loops. A run takes these transitions, in this order:
+
+      expect_search, expect_simulation    before the assumptions are evaluated
+      searching                           around each attempt of an engine
+      abandon_step, restart               before another engine's attempt
+      finish                              after a compiled attempt
+      expect_postconditions               once the verdict is known
+
+    Invariant: `run` is set while `is_searching` is true.
     """
 
     def __init__(self, problem: Problem, split_next: Callable[[], SplitNext | None], journal: Journal) -> None:
@@ -146,14 +157,62 @@ class Progress:
         deadline = self.problem.deadline
         return inf if deadline is None else max(0, deadline - time.monotonic())
 
+    # --- transitions ------------------------------------------------------------------------------------------------
+
+    def expect_search(self) -> None:
+        """Make this run an exhaustive check."""
+        self.will_search = True
+
+    def expect_simulation(self, simulation: Simulation) -> None:
+        """Make this run a simulation."""
+        self.simulation = simulation
+
+    def reseed(self, seed: int) -> None:
+        """Replace the problem's seed."""
+        self.seed = seed
+
+    def begin_worker(self, number: int) -> None:
+        """Switch to another of TLC's workers."""
+        self.worker = number
+
+    def resume_evaluation(self, *, in_step: bool) -> None:
+        """Continue an evaluation that began elsewhere: in the compiled search, or before a TLCDefer."""
+        self.in_step = in_step
+
+    def leave_step(self) -> None:
+        """End the evaluation of an action property or action constraint, if one is under way."""
+        self.in_step = False
+
+    def abandon_step(self) -> None:
+        """Forget a step in the middle of which an attempt has ended."""
+        self.composed = 0
+        self.leave_step()
+
+    def revisit_state(self, distinct: int, queued: int, level: int) -> None:
+        """Within `temporal`, report the counts from the moment when the search had just expanded a state."""
+        self.found_then = (distinct, queued, level)
+
+    def finish(self, totals: Traversal) -> None:
+        """Report the final statistics of a compiled search or simulation from now on."""
+        self.run = totals
+
+    def expect_postconditions(self, counterexample: Counterexample | None) -> None:
+        """Keep the run's counterexample, which a POSTCONDITION may read."""
+        self.counterexample = counterexample
+
+    def request_exit(self) -> None:
+        """Ask the engine to end the run, for TLCSet("exit", TRUE)."""
+        self.is_exiting = True
+
     def must_exit(self) -> bool:
         """Set `is_exiting` if the problem's deadline has passed, and return it."""
         if not (self.is_exiting or self.seconds_left):
             self.is_exiting = self.is_overdue = True
         return self.is_exiting
 
-    def restart(self) -> None:
-        """Forget how far an abandoned attempt has come."""
+    def restart(self, *, was_exiting: bool) -> None:
+        """Forget how far an abandoned attempt has come. `was_exiting` is the value of `is_exiting` before it."""
+        self.is_exiting = was_exiting
         self.worker = 0
         self.schedule.lengths = (0, 0, 0)
         if self._elapsed is not None:  # waiting for the compiler must not use up a specification's time limit
@@ -171,6 +230,24 @@ class Progress:
             yield
         finally:
             self.is_searching = False
+
+    @contextmanager
+    def suspended(self) -> Iterator[None]:
+        """Return to the current search and worker after a `with` block, which may run another search."""
+        saved = self.run, self.is_searching, self.worker
+        try:
+            yield
+        finally:
+            self.run, self.is_searching, self.worker = saved
+
+    @contextmanager
+    def undoing_exit(self) -> Iterator[None]:
+        """At the end of a `with` block, withdraw any request to exit that the block has made."""
+        was_exiting = self.is_exiting
+        try:
+            yield
+        finally:
+            self.is_exiting = was_exiting
 
     @contextmanager
     def along(self, steps: Sequence[Step] | None) -> Iterator[None]:

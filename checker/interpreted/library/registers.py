@@ -75,7 +75,7 @@ class Registers:
         if not self.workers:
             self.workers = [self.values] * self.progress.problem.workers
         self.workers[self.progress.worker] = self.values
-        self.progress.worker = number
+        self.progress.begin_worker(number)
         self.values = dict(self.workers[number])
 
     def _all(self, kind: type) -> Value:
@@ -108,16 +108,15 @@ class Registers:
     def _snapshot(self) -> Callable[[], None]:
         values = dict(self.values)
         properties = dict(self.properties)
-        is_exiting = self.progress.is_exiting
+        was_exiting = self.progress.is_exiting
         generator = self.random.getstate()
 
         def reset() -> None:
             self.values = dict(values)
             self.properties = dict(properties)
-            self.progress.is_exiting = is_exiting
             self.workers = []
             self.random.setstate(generator)
-            self.progress.restart()
+            self.progress.restart(was_exiting=was_exiting)
 
         return reset
 
@@ -127,26 +126,25 @@ class Registers:
 
         This makes it safe to evaluate an expression again, if `unrepeatable_uses` finds nothing in it.
         """
-        saved = self.is_muted, self.progress.is_exiting, self.values, self.properties
+        saved = self.is_muted, self.values, self.properties
         self.is_muted = True
         self.values = dict(self.values)
         self.properties = dict(self.properties)
         try:
-            yield
+            with self.progress.undoing_exit():
+                yield
         finally:
-            self.is_muted, self.progress.is_exiting, self.values, self.properties = saved
+            self.is_muted, self.values, self.properties = saved
 
     @contextmanager
     def aside(self) -> Iterator[None]:
         """Within a `with` block, evaluate in the middle of a search, without output and without disturbing it."""
-        saved = self.progress.run, self.progress.is_searching
-        workers = self.progress.worker, list(self.workers)
+        workers = list(self.workers)
         try:
-            with self.muted(), self.journal.silenced():
+            with self.progress.suspended(), self.muted(), self.journal.silenced():
                 yield
         finally:
-            self.progress.run, self.progress.is_searching = saved
-            self.progress.worker, self.workers = workers
+            self.workers = workers
 
     # --- TLCGet and TLCSet --------------------------------------------------------------------------------------------
 
@@ -183,7 +181,8 @@ class Registers:
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
             self.properties[key.removeprefix(PROPERTY_PREFIX)] = show(value)  # a string keeps its quotes, as in TLC
         elif key == "exit":
-            self.progress.is_exiting = self.progress.is_exiting or value is TRUE
+            if value is TRUE:
+                self.progress.request_exit()
         elif key != "pause":
             _require_index("TLCSet", key)
             self.values[key] = value
