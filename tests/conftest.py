@@ -15,12 +15,13 @@ from comitia.checker.control.interrupts import STOP_REQUESTS
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Engine
-from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifying import VERIFY_VARIABLE
 
 from .imports import ROOT, module_name
 
-pytest_plugins = [f"tests.plugins.{name}" for name in ("tiers", "shards", "skips", "time_limit", "garbage")]
+pytest_plugins = [
+    f"tests.plugins.{name}" for name in ("tiers", "shards", "skips", "time_limit", "garbage", "compiler_cache")
+]
 
 # Let a failed assertion in a shared helper show its values, as one in a test does.
 pytest.register_assert_rewrite(*(module_name(path).replace("/", ".") for path in ROOT.glob("tests/**/support.py")))
@@ -91,12 +92,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="N",
         help="rewrite N models, which must not change their state counts (default 40)",
     )
-    parser.addoption(
-        "--compiler-cache",
-        type=lambda name: Path(name).absolute(),
-        metavar="DIR",
-        help="keep compiled C++ in DIR, for later runs (default: a new temporary folder)",
-    )
     parser.addoption("--regenerate", action="store_true", help="rewrite golden files instead of comparing with them")
 
 
@@ -114,14 +109,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def compiled_objects(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Give the test run its own compiler cache, and compile without optimisation to save time."""
-    shared = tmp_path_factory.getbasetemp()
-    if os.environ.get("PYTEST_XDIST_WORKER"):
-        shared = shared.parent
-    cache = pytestconfig.getoption("--compiler-cache") or shared / "compiled"
+def quick_builds() -> Iterator[None]:
+    """Compile without optimisation to save time."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv(CACHE_VARIABLE, str(cache))
         patch.setenv(FLAGS_VARIABLE, os.environ.get(FLAGS_VARIABLE, "-O0"))
         # Start fewer compiler processes, since parallel tests already use the other processors.
         patch.setattr(translation, "PART_CHARACTERS", 20_000)

@@ -24,11 +24,13 @@ def runtime_key(compiler: Compiler, unit: Path) -> str:
 
 @cache
 def runtime_digest() -> str:
-    """Return a hash of all source files of the runtime."""
+    """Return a hash of all source files of the runtime, and of the code that splits, compiles and links a program."""
+    paths = [os.path.join(folder, name) for folder, _, names in os.walk(RUNTIME) for name in names]
+    paths += [entry.path for entry in os.scandir(Path(__file__).parent) if entry.name.endswith(".py")]
     digest = blake2b()
-    for path in sorted(os.path.join(folder, name) for folder, _, names in os.walk(RUNTIME) for name in names):
+    for path in sorted(paths):
         with open(path, "rb", buffering=0) as file:
-            digest.update(file.read())
+            digest.update(f"\0{os.path.basename(path)}\0".encode() + file.read())
     return digest.hexdigest()
 
 

@@ -1,0 +1,53 @@
+"""Keeps compiled C++ between test runs.
+
+Each run has a cache folder of its own, which starts with links to the compiler's earlier outputs. The cache's other
+entries, such as the solver's answers and a model's last hand-over, would make a test depend on earlier runs.
+"""
+
+import os
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+import pytest
+from comitia.checker.compiled.toolchain.cache import PROGRAM
+from comitia.checker.compiled.toolchain.shared_parts import COMPILED_HEADER, RUNTIME_OBJECT
+from comitia.model.cache_limit import note_write, scratch_folder
+from comitia.model.caching import CACHE_VARIABLE
+
+DEFAULT_STORE = "build/compiled"
+
+
+def pytest_addoption(parser):
+    parser.addoption("--compiler-cache", type=Path, metavar="DIR", help=f"keep compiled C++ in DIR ({DEFAULT_STORE})")
+
+
+def link_outputs(source, target):
+    """Link the compiler's outputs that `target` lacks, and return the new paths with their sizes."""
+    sizes = {}
+    for path in source.iterdir():
+        if path.name.endswith((PROGRAM, RUNTIME_OBJECT, COMPILED_HEADER)):
+            with suppress(FileExistsError, FileNotFoundError):  # another run may add or prune the file
+                os.link(path, target / path.name)
+                sizes[target / path.name] = path.stat().st_size
+    return sizes
+
+
+@contextmanager
+def run_folder(store):
+    """Yield a new cache folder. Afterwards, add the compiler's outputs to `store`, within the cache's size limit."""
+    store.mkdir(parents=True, exist_ok=True)
+    with scratch_folder(store) as folder:
+        link_outputs(store, folder)
+        yield folder
+        for path, size in link_outputs(folder, store).items():
+            note_write(path, size)
+
+
+def pytest_configure(config):
+    if hasattr(config, "workerinput"):  # a worker of xdist inherits the variable
+        return
+    store = config.getoption("--compiler-cache") or config.rootpath / DEFAULT_STORE
+    stack = ExitStack()
+    config.add_cleanup(stack.close)
+    folder = stack.enter_context(run_folder(store.absolute()))
+    stack.enter_context(pytest.MonkeyPatch.context()).setenv(CACHE_VARIABLE, str(folder))
