@@ -244,7 +244,7 @@ def prove_inductive(
         assumptions=proof.assumptions,
         trace=trace,
         report=text.getvalue(),
-        warnings=proof.warnings,
+        warnings=tuple(map(str, proof.warnings)),
         details=details,
         exit_code=proof.exit_code,
     )
@@ -298,7 +298,7 @@ def prove_infer(
         assumptions=result.proof.assumptions if result.proof else (),
         trace=trace,
         report=text.getvalue(),
-        warnings=result.warnings,
+        warnings=tuple(map(str, result.warnings)),
         details=details,
         exit_code=result.exit_code,
         text=result.text,

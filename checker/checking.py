@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK
+from ..model.warning_kinds import reworded
 from .control.interface import (
     CHECK,
     HUNT,
@@ -119,7 +120,9 @@ def _with_short_paths(result: CheckResult) -> CheckResult:
 
     def short(warnings: tuple[str, ...]) -> tuple[str, ...]:
         # A warning that was printed already keeps its text, by which it is recognised and not printed again.
-        return tuple(warning if is_delivered(warning) else short_path(warning) for warning in warnings)
+        return tuple(
+            warning if is_delivered(warning) else reworded(warning, short_path(warning)) for warning in warnings
+        )
 
     return replace(
         result,

@@ -15,13 +15,13 @@ from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values import FALSE, TRUE, show
 from ..model.values.order import current_order
+from ..model.warning_kinds import Notice, WarningKind
 from .compiled.toolchain.compilers import CompilerMissing, find_compiler
 from .control.interface import HUNT, INTERPRETED, Interrupted, Limits, Observer, Options, StageObserver
 from .interactive.session import Session
 from .results.check_result import CheckResult, Verdict
 from .runs.compiled import CompiledEngine
 from .targets.catalog import CatalogHunt, CatalogModel, Suite, Target
-from .targets.expected_warnings import HUNTS_LEFT_OUT
 
 
 class Configuration(Struct):
@@ -103,7 +103,11 @@ class Hunts:
         omissions = tuple(f"{'; '.join(scopes)} ({reason})" for reason, scopes in left_out.items())
         checked = replace(passed.checked, searched=self._scope, sampled=tuple(sampled), left_out=omissions)
         # Whoever chooses the interpreter expects the omission. Any other one must fail a strict check.
-        warnings = [] if self._engine == INTERPRETED else [HUNTS_LEFT_OUT + reason for reason in left_out]
+        warnings = (
+            []
+            if self._engine == INTERPRETED
+            else [Notice(WarningKind.HUNTS_LEFT_OUT, f"hunts were left out: {reason}") for reason in left_out]
+        )
         return replace(passed, checked=checked, warnings=(*passed.warnings, *warnings))
 
     def _hunt(self, configuration: Configuration, observer: Observer | None) -> tuple[Problem, CheckResult]:

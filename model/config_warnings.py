@@ -10,6 +10,7 @@ from .problem import Problem
 from .semantics.ir import Expr, Level
 from .semantics.names import structure_key
 from .values import ModelValue, model_value
+from .warning_kinds import Notice, WarningKind
 
 
 def config_warnings(problem: Problem, config: ModelConfig) -> list[str]:
@@ -44,8 +45,12 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
             yield f"{name.span.place}: {name.name} cannot be violated: it is part of the specification"
         elif parts and all(repeats_fairness(problem, part.expr) for part in parts):
             yield (
-                f"{name.span.place}: {name.name} cannot be violated: it is part of the specification, "
-                "whose fairness it repeats"
+                Notice(
+                    WarningKind.REPEATS_FAIRNESS,
+                    f"{name.span.place}: {name.name} cannot be violated: it is part of the specification, "
+                    "whose fairness it repeats",
+                    name.name,
+                )
             )
 
 

@@ -26,7 +26,7 @@ LAYERS = (
     ("specs", "model/platforms"),
     ("model/cache_limit",),
     ("model/structs", "model/caching", "model/gc_pause", "model/writing", "model/verifying"),
-    ("model/source", "model/exit_codes"),
+    ("model/source", "model/exit_codes", "model/warning_kinds"),
     ("model/diagnostics",),
     ("model/files", "model/temporary_table"),
     ("model/values", "model/editable_file", "model/toml_file"),

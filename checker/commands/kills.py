@@ -50,6 +50,7 @@ class Row:
     as_expected: bool
     data: dict[str, Any] = field(default_factory=dict)
     """The row in the JSON report."""
+    warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +104,7 @@ def specification_row(model: CatalogModel, result: Summary) -> Row:
         cells,
         (result.verdict, result.violated) == (model.verdict, model.violated),
         {"model": model.name, "bug": model.bug, **result.data},
+        result.warnings,
     )
 
 
@@ -130,7 +132,7 @@ def variant_rows(variants: Iterable[dict[str, str]], results: Iterable[Summary])
         if result.killer is None:
             for warning in result.warnings:
                 warn(warning)
-        yield Row(cells, result.killer is not None, {"constants": values, **result.data})
+        yield Row(cells, result.killer is not None, {"constants": values, **result.data}, result.warnings)
 
 
 TABLES = {
@@ -240,7 +242,7 @@ def _report(
         click.echo("\n".join(lines))
 
     # A dropped rule is bound to leave some action or condition unused, so vacuity warnings do not count.
-    all_warnings = [warning for row in rows for warning in row.data.get("warnings", ())]
+    all_warnings = [warning for row in rows for warning in row.warnings]
     warnings = [warning for warning in all_warnings if topic_of(warning) is None]
     if shared.is_strict:
         for warning in warnings:

@@ -18,6 +18,7 @@ from collections.abc import Iterable, Iterator
 
 from ...model.properties import called_definition
 from ...model.semantics import ir
+from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.reachable import nodes_of
 from ..codegen.coverage import Coverage, Point
 from ..results.check_result import UNNAMED_ACTION
@@ -26,7 +27,7 @@ from .program import Program
 from .search_record import SearchRecord
 
 
-def action_warnings(search: SearchRecord, coverage: Coverage) -> list[str]:
+def action_warnings(search: SearchRecord, coverage: Coverage) -> list[Notice]:
     program = search.program
     never_enabled = {name for name, (generated, _) in search.stats.actions.items() if not generated}
     return [
@@ -39,44 +40,63 @@ def action_warnings(search: SearchRecord, coverage: Coverage) -> list[str]:
     ]
 
 
-def _confining_constraints(search: SearchRecord, never_enabled: set[str]) -> Iterator[str]:
+def _confining_constraints(search: SearchRecord, never_enabled: set[str]) -> Iterator[Notice]:
     """Name the constraints if they may be why only some actions were enabled."""
     names = search.program.problem.constraint_names
     if names and search.stats.depth == 1 and 0 < len(never_enabled) < len(search.stats.actions):
-        yield f"only initial states were explored: no step reaches another state within {', '.join(names)}"
+        yield Notice(
+            WarningKind.CONFINED,
+            f"only initial states were explored: no step reaches another state within {', '.join(names)}",
+            names[0],
+        )
 
 
-def _disabled_actions(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[str]:
+def _disabled_actions(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[Notice]:
     blocking = _never_true(program, coverage)
     for index in program.action_labels:
         label = program.labels[index]
-        if (label.name or UNNAMED_ACTION) not in never_enabled:
+        name = label.name or UNNAMED_ACTION
+        if name not in never_enabled:
             continue
         points = [point for point in blocking if point.action == label.name]
         switches = [point for point in points if program.analysis.is_closed(point.node)]
-        action = f"the action {label.name or UNNAMED_ACTION}"
+        action = f"the action {name}"
         if label.span:
             action += f" ({label.span.place})"
 
         if switches:
-            yield f"{action} is switched off: {_quote_all(coverage, switches)} is FALSE"
+            yield Notice(
+                WarningKind.SWITCHED_OFF, f"{action} is switched off: {_quote_all(coverage, switches)} is FALSE", name
+            )
         elif points:
             were = "was" if len(points) == 1 else "were"
-            yield f"{action} was never enabled: {_quote_all(coverage, points)} {were} never TRUE"
+            yield Notice(
+                WarningKind.NEVER_ENABLED,
+                f"{action} was never enabled: {_quote_all(coverage, points)} {were} never TRUE",
+                name,
+            )
         else:
-            yield f"{action} was never enabled: the sets that it chooses from were always empty"
+            yield Notice(
+                WarningKind.NEVER_ENABLED,
+                f"{action} was never enabled: the sets that it chooses from were always empty",
+                name,
+            )
 
 
-def _changeless_actions(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[str]:
+def _changeless_actions(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[Notice]:
     judged = {point.action for point in coverage.changes()} - never_enabled
     changing = {point.action for point in coverage.changes() if coverage.true(point)}
     for index in program.action_labels:
         label = program.labels[index]
         if label.name in judged - changing and label.span is not None:
-            yield f"the action {label.name} ({label.span.place}) never changed a variable"
+            yield Notice(
+                WarningKind.NO_CHANGE,
+                f"the action {label.name} ({label.span.place}) never changed a variable",
+                str(label.name),
+            )
 
 
-def _false_conjuncts(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[str]:
+def _false_conjuncts(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[Notice]:
     points = [
         point for point in _never_true(program, coverage) if (point.action or UNNAMED_ACTION) not in never_enabled
     ]
@@ -85,7 +105,10 @@ def _false_conjuncts(program: Program, coverage: Coverage, never_enabled: set[st
     constants = _Constants(program)
     for point in points:
         if not constants.is_constant(point.node):
-            yield f"in the action {point.action or UNNAMED_ACTION}, {_quote_all(coverage, [point])} was never TRUE"
+            name = point.action or UNNAMED_ACTION
+            yield Notice(
+                WarningKind.NEVER_TRUE, f"in the action {name}, {_quote_all(coverage, [point])} was never TRUE", name
+            )
 
 
 def _never_true(program: Program, coverage: Coverage) -> list[Point]:

@@ -12,6 +12,7 @@ from functools import partial
 
 from ...model.semantics import ir
 from ...model.source import Span
+from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.conjuncts import conjuncts
 from ..analysis.reachable import definition_of, nodes_of, reachable
 from ..codegen.coverage import Coverage, Point, place_of
@@ -20,7 +21,7 @@ from .program import Program
 from .search_record import SearchRecord
 
 
-def excluded_actions(search: SearchRecord, coverage: Coverage) -> Iterator[str]:
+def excluded_actions(search: SearchRecord, coverage: Coverage) -> Iterator[Notice]:
     """Yield a warning for each action that changed the state, but never within the constraints."""
     program = search.program
     constraints = " or ".join(program.problem.constraint_names)
@@ -36,8 +37,12 @@ def excluded_actions(search: SearchRecord, coverage: Coverage) -> Iterator[str]:
     for name, span in {action.name: action.span for action in actions}.items():
         if name in excluded and span is not None:
             yield (
-                f"every step of the action {name} ({span.place}) leaves the constraint {constraints}, "
-                "so nothing after it was searched"
+                Notice(
+                    WarningKind.OUTSIDE_CONSTRAINT,
+                    f"every step of the action {name} ({span.place}) leaves the constraint {constraints}, "
+                    "so nothing after it was searched",
+                    name,
+                )
             )
 
 
@@ -58,7 +63,7 @@ def _negated_actions(program: Program) -> set[str]:
     return {definition.name for definition in definitions if definition is not None}
 
 
-def rejected_assignments(program: Program, coverage: Coverage) -> Iterator[str]:
+def rejected_assignments(program: Program, coverage: Coverage) -> Iterator[Notice]:
     """Yield a warning for each variable whose assignment and UNCHANGED contradicted each other in some step.
 
     Whichever of the two comes second is evaluated as a test, so its counters show the contradiction.
@@ -72,8 +77,12 @@ def rejected_assignments(program: Program, coverage: Coverage) -> Iterator[str]:
         return
     for (action, name), span in _locate_conflicts(program, coverage, failed).items():
         yield (
-            f"in the action {action}, {name} is both assigned and UNCHANGED ({span.place}), "
-            "so the steps that would change it were dropped"
+            Notice(
+                WarningKind.ASSIGNED_AND_UNCHANGED,
+                f"in the action {action}, {name} is both assigned and UNCHANGED ({span.place}), "
+                "so the steps that would change it were dropped",
+                action,
+            )
         )
 
 

@@ -21,6 +21,7 @@ from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
+from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.conjuncts import conjuncts, innermost
 from ..codegen.coverage import Coverage, place_of
 from .action_warnings import action_warnings, quote
@@ -66,10 +67,12 @@ def implications(problem: Problem) -> list[Implication]:
     return collected
 
 
-def missing_arguments(coverage: Coverage) -> list[str]:
+def missing_arguments(coverage: Coverage) -> list[Notice]:
     """Return a warning for each EXCEPT whose key was outside the domain, which usually means a misspelt field."""
     return [
-        f"EXCEPT had no effect, because there is no such field or argument: {quote(point.node)}"
+        Notice(
+            WarningKind.OTHER, f"EXCEPT had no effect, because there is no such field or argument: {quote(point.node)}"
+        )
         for point in sorted(coverage.points.values(), key=place_of)
         if isinstance(point.node, ir.Update) and coverage.true(point)
     ]
@@ -90,7 +93,7 @@ class Vacuity:
         self._about_actions = action_warnings(search, coverage)
         self._implied = list(implied_by_types(program))
 
-    def warnings(self, omitted_actions: Sequence[str], *, is_all: bool) -> list[str]:
+    def warnings(self, omitted_actions: Sequence[Notice], *, is_all: bool) -> list[Notice]:
         """List the warnings, those on properties first. Unless `is_all`, one line sums up those beyond MAX_WARNINGS."""
         warnings = [
             *_false_premises(self._untried),
@@ -103,7 +106,10 @@ class Vacuity:
         excess = len(warnings) - MAX_WARNINGS
         if is_all or excess <= 1:
             return warnings
-        return [*warnings[:MAX_WARNINGS], f"{excess} more warnings of this kind; --coverage shows all"]
+        return [
+            *warnings[:MAX_WARNINGS],
+            Notice(WarningKind.OTHER, f"{excess} more warnings of this kind; --coverage shows all"),
+        ]
 
     def untested(self, temporal: Mapping[ir.Node, str]) -> dict[str, str]:
         """Map each untested property to the reason. `temporal` has the reasons for the untested temporal formulas."""
@@ -133,38 +139,55 @@ def _untried_implications(program: Program, coverage: Coverage, candidates: Sequ
     return [untried[node] for node in sorted(untried, key=lambda node: (node.span.line, node.span.column))]
 
 
-def _false_premises(untried: Sequence[Implication]) -> Iterator[str]:
+def _false_premises(untried: Sequence[Implication]) -> Iterator[Notice]:
     """Yield a warning for each untried implication that is not nested in another."""
     premises = {implication.antecedent for implication in untried}
     for implication in untried:
         if premises.isdisjoint(implication.outer):
-            yield f"in {implication.predicate}, the left side of `=>` was never TRUE: {quote(implication.antecedent)}"
+            yield Notice(
+                WarningKind.FALSE_PREMISE,
+                f"in {implication.predicate}, the left side of `=>` was never TRUE: {quote(implication.antecedent)}",
+                implication.predicate,
+            )
 
 
-def _constant_conjuncts(program: Program) -> Iterator[str]:
+def _constant_conjuncts(program: Program) -> Iterator[Notice]:
     for invariant in program.problem.invariants:
         parts = list(conjuncts(program, invariant.expr))
         constant = [part for part in parts if program.analysis.is_closed(part)]
         if constant and len(constant) == len(parts):
-            yield f"the invariant {invariant.name} depends on no variable"
+            yield Notice(WarningKind.CONSTANT, f"the invariant {invariant.name} depends on no variable", invariant.name)
         else:
-            yield from (f"in the invariant {invariant.name}, {quote(part)} depends on no variable" for part in constant)
+            for part in constant:
+                yield Notice(
+                    WarningKind.CONSTANT,
+                    f"in the invariant {invariant.name}, {quote(part)} depends on no variable",
+                    invariant.name,
+                )
 
 
-def _equal_invariants(program: Program) -> Iterator[str]:
+def _equal_invariants(program: Program) -> Iterator[Notice]:
     names: dict[int, str] = {}
     for invariant in program.problem.invariants:
         first = names.setdefault(id(innermost(program, invariant.expr)), invariant.name)
         if first != invariant.name:
-            yield f"the invariants {first} and {invariant.name} are identical"
+            yield Notice(WarningKind.OTHER, f"the invariants {first} and {invariant.name} are identical")
 
 
-def _implied_invariants(invariants: Sequence[Implied]) -> Iterator[str]:
+def _implied_invariants(invariants: Sequence[Implied]) -> Iterator[Notice]:
     for implied in invariants:
         name = implied.invariant.name
         sources = " and ".join(implied.sources)
         if implied.is_whole:
-            yield f"the invariant {name} holds in every state allowed by {sources}, reachable or not"
+            yield Notice(
+                WarningKind.IMPLIED_BY_TYPES,
+                f"the invariant {name} holds in every state allowed by {sources}, reachable or not",
+                name,
+            )
         else:
             for part in implied.parts:
-                yield f"in the invariant {name}, {quote(part)} holds in every state allowed by {sources}"
+                yield Notice(
+                    WarningKind.IMPLIED_BY_TYPES,
+                    f"in the invariant {name}, {quote(part)} holds in every state allowed by {sources}",
+                    name,
+                )

@@ -13,13 +13,14 @@ from collections.abc import Iterable
 
 from ...model.problem import Problem
 from ...model.semantics.resolved import ResolvedModule
+from ...model.warning_kinds import Notice, reworded
 from ..interpreted.failures import prepared_interpreter
 from .actions import uncalled_actions
 from .assignments import contradicted_assignments, unassigned_variables
 from .outline import Behaviour, Finding, Outline
 
 
-def lint(module: ResolvedModule) -> list[str]:
+def lint(module: ResolvedModule) -> list[Notice]:
     """Return the warnings about a module in source order. Each begins with its place."""
     from .strings import unassigned_strings  # a check does not load it
 
@@ -29,13 +30,14 @@ def lint(module: ResolvedModule) -> list[str]:
         return _format_findings(finding for rule in rules for finding in rule(outline))
 
 
-def omitted_actions(problem: Problem) -> list[str]:
+def omitted_actions(problem: Problem) -> list[Notice]:
     """Return a warning for each action that neither the model nor any definition of its module uses."""
     assert problem.init is not None and problem.next is not None
     outline = Outline(problem, [Behaviour("Next", [problem.init], problem.next)])
     return _format_findings(uncalled_actions(outline))
 
 
-def _format_findings(findings: Iterable[Finding]) -> list[str]:
-    ordered = sorted((span.source.name, span.line, span.column, f"{span.place}: {text}") for span, text in findings)
-    return list(dict.fromkeys(warning for *_, warning in ordered))
+def _format_findings(findings: Iterable[Finding]) -> list[Notice]:
+    located = {reworded(warning, f"{span.place}: {warning}"): span for span, warning in findings}
+    ordered = sorted((span.source.name, span.line, span.column, warning) for warning, span in located.items())
+    return [warning for *_, warning in ordered]

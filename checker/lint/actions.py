@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.source import Span
+from ...model.warning_kinds import Notice, WarningKind
 from .assignments import Assignments, Names
 from .outline import Behaviour, Finding, Outline
 
@@ -61,7 +62,12 @@ def _forgotten_actions(
         is_new = not any(assigned <= assignments.always_assigned(part.body) for part in called_parts)
         changes_state = any(isinstance(node, ir.Prime) for node in outline.nodes(action.body))
         if action.span and action.span.source in files and is_new and changes_state:
-            yield action.span, f"the next-state relation never calls the action {action.name}"
+            yield (
+                action.span,
+                Notice(
+                    WarningKind.OMITTED, f"the next-state relation never calls the action {action.name}", action.name
+                ),
+            )
 
 
 def _without_other_uses(outline: Outline, candidates: list[ir.Definition]) -> list[ir.Definition]:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ...model.semantics import ir
+from ...model.warning_kinds import Notice, WarningKind
 from .outline import Behaviour, Finding, Outline
 
 Names = frozenset[ir.Variable | ir.Local]
@@ -147,7 +148,12 @@ class Assignments:
                 missing -= partly
         if missing:
             names = ", ".join(sorted(variable.name for variable in missing))
-            yield node.span, f"{action} leaves {names} unassigned here; give a next value or use UNCHANGED"
+            yield (
+                node.span,
+                Notice(
+                    WarningKind.OTHER, f"{action} leaves {names} unassigned here; give a next value or use UNCHANGED"
+                ),
+            )
 
 
 def unassigned_variables(outline: Outline) -> Iterator[Finding]:
@@ -165,4 +171,7 @@ def contradicted_assignments(outline: Outline) -> Iterator[Finding]:
         for conflict in conflicts(outline.problem, behaviour.next):
             if conflict.is_certain:
                 place = conflict.assignment.span.place
-                yield conflict.unchanged.span, f"{conflict.variable.name} is both assigned ({place}) and UNCHANGED"
+                yield (
+                    conflict.unchanged.span,
+                    Notice(WarningKind.OTHER, f"{conflict.variable.name} is both assigned ({place}) and UNCHANGED"),
+                )

@@ -8,10 +8,11 @@ from typing import NamedTuple
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.source import Span
+from ...model.warning_kinds import Notice
 from ..analysis.reachable import nodes_of
 
-Finding = tuple[Span, str]
-"""The place and the text of a warning."""
+Finding = tuple[Span, Notice]
+"""A warning and its place."""
 
 
 class Behaviour(NamedTuple):

@@ -29,6 +29,7 @@ from operator import attrgetter
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.values import show
+from ...model.warning_kinds import Notice, WarningKind
 from .outline import Finding, Outline
 
 MAX_FIELD_DEPTH = 2
@@ -242,4 +243,7 @@ def unassigned_strings(outline: Outline) -> Iterator[Finding]:
             # An open value may hold any string, so it gets a warning only if it is known to hold a similar one.
             if state.variables and (near or not state.is_open) and not is_generated:
                 hint = f"; did you mean {show(spellings[near[0]])}?" if near else ""
-                yield compared.strings[text], f"the string {show(text)} is compared but never assigned{hint}"
+                yield (
+                    compared.strings[text],
+                    Notice(WarningKind.OTHER, f"the string {show(text)} is compared but never assigned{hint}"),
+                )

@@ -9,6 +9,7 @@ from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import Struct
+from ...model.warning_kinds import Notice, WarningKind
 from . import formula as f
 from .formula import Atom, Kind, Literal, Premise
 
@@ -86,7 +87,11 @@ def untried_premises(obligations: Sequence[Obligation], ever_holds: Callable[[At
 
     for (name, operator, span), instances in places.items():
         if all(map(is_never_true, instances)):
-            yield f"in {name}, the left side of `{operator}` was never TRUE: `{span.brief()}` ({span.place})"
+            yield Notice(
+                WarningKind.FALSE_PREMISE,
+                f"in {name}, the left side of `{operator}` was never TRUE: `{span.brief()}` ({span.place})",
+                name,
+            )
 
 
 def rests_on_false_premises(obligation: Obligation, ever_holds: Callable[[Atom], bool]) -> bool:

@@ -21,6 +21,7 @@ from typing import NamedTuple
 from ...model.diagnostics import InputError, MemoryExhausted, SpecError
 from ...model.problem import Problem
 from ...model.structs import replace
+from ...model.warning_kinds import Notice, WarningKind
 from ..compiled.driver.budget import budget_of
 from ..compiled.driver.replay import EngineLimit, NotReplayable
 from ..compiled.optimise.effects import Dependence, dependence_of_search
@@ -148,7 +149,7 @@ class Trial:
         except SpecError as error:
             if self._resources.engine != "auto":
                 raise
-            self.warnings.append(f"interpreted, since {error.message}")
+            self.warnings.append(Notice(WarningKind.FALLBACK, f"interpreted, since {error.message}"))
             warn(self.warnings[-1])
             self._built = None
             return run_one(self._check)

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from ...model.files import is_file
 from ...model.problem import NamedExpr, Problem
+from ...model.warning_kinds import subject_of
 from ..results.check_result import Checked, CheckResult, SymmetryUse, Verdict
 from ..targets.catalog import CONSTANT, Target, assignment, specs_folder
 
@@ -28,8 +29,7 @@ def checked_by(result: CheckResult, problem: Problem, target: Target) -> Checked
         return tuple(dict.fromkeys(formula.name for formula in formulas if formula and formula.name not in without))
 
     properties = names([*problem.initial_properties, *problem.action_properties, *problem.temporal_properties])
-    # Each such warning begins with the name of the property.
-    skipped = {warning.partition(" is not checked")[0] for warning in result.unchecked}
+    skipped = set(map(subject_of, result.unchecked))
     postconditions = tuple(formula.name for formula in problem.postconditions if formula.name not in skipped)
     skips_deadlock = problem.next is None or any("deadlock" in bound for bound in result.bounds)
 

@@ -87,7 +87,7 @@ def inference_object(inference: Inference, model: str) -> dict[str, object]:
         "atoms": inference.atoms,
         "states": inference.states,
         "counterexamples": inference.counterexamples,
-        "warnings": list(inference.warnings),
+        "warnings": list(map(str, inference.warnings)),
         "seconds": round(inference.seconds, 3),
         "error": None,
     }

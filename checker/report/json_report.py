@@ -28,7 +28,7 @@ def report_object(
         "engine": result.engine,
         "trace": None if result.counterexample is None else trace_object(result.counterexample, source),
         "error": None if result.error is None else error_object(result.error),
-        "warnings": list(result.warnings),
+        "warnings": list(map(str, result.warnings)),
     }
 
     if result.violated_at is not None:
@@ -42,7 +42,7 @@ def report_object(
     if result.hunted_in is not None:
         report["hunted_in"] = result.hunted_in
     if result.expected_warnings:
-        report["expected_warnings"] = list(result.expected_warnings)
+        report["expected_warnings"] = list(map(str, result.expected_warnings))
     if result.explanation is not None:
         report["explanation"] = explanation_object(result.explanation)
     if bug is not None:

@@ -214,7 +214,7 @@ def proof_object(proof: ProofResult, model: str) -> dict[str, object]:
         "original": proof.original,
         "history": list(proof.history),
         "cross_checks": list(proof.cross_checks),
-        "warnings": list(proof.warnings),
+        "warnings": list(map(str, proof.warnings)),
         "obligations": [obligation_object(obligation, model) for obligation in proof.obligations],
         "queries": proof.queries,
         "cached": proof.cached,

@@ -51,7 +51,7 @@ class Summary(NamedTuple):
             "depth": self.stats.depth,
             "seconds": round(self.stats.seconds, 2),
             "error": self.error,
-            "warnings": list(self.warnings),
+            "warnings": list(map(str, self.warnings)),
         }
         if self.hunted_in is not None:
             row["hunted_in"] = self.hunted_in

@@ -241,7 +241,7 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
         trace=tuple(plain_step(step, converter) for step in steps),
         loop=None if counterexample is None else counterexample.loop,
         error=None if result.error is None else str(result.error),
-        warnings=result.warnings,
+        warnings=tuple(map(str, result.warnings)),
         behaviours=stats.behaviours,
         seed=result.seed,
         checked=result.checked,

@@ -14,6 +14,7 @@ from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.source import Span
 from ...model.structs import Struct, field, replace
+from ...model.warning_kinds import WarningKind, kind_of
 
 if TYPE_CHECKING:
     from .explanation import Explanation
@@ -33,8 +34,6 @@ class Verdict(StrEnum):
 
 UNNAMED_ACTION = "Next"
 """The name that reports give to the disjuncts of Next that are not inside a named definition."""
-NO_FINAL_CHECK = "not checked, since the search did not finish"
-"""Ends the warning about the temporal properties of an interrupted search."""
 
 EXIT_CODES: dict[Verdict, int] = {
     Verdict.PASS: exit_codes.SUCCESS,
@@ -345,7 +344,7 @@ class CheckResult(Struct, eq=True):
     def is_violated(self) -> bool | None:
         """True if a behaviour is wrong, and False if none was found. None if the check failed or skipped a property."""
         if self.verdict is Verdict.INCOMPLETE:
-            has_gap = self.unchecked or any(warning.endswith(NO_FINAL_CHECK) for warning in self.warnings)
+            has_gap = self.unchecked or WarningKind.NO_FINAL_CHECK in map(kind_of, self.warnings)
             has_started = self.stats.generated or self.stats.depth
             return False if has_started and not has_gap else None
         if self.verdict in (Verdict.ERROR, Verdict.ASSUMPTION):

@@ -18,6 +18,7 @@ from threading import Thread
 from typing import TYPE_CHECKING
 
 from ...model.values.steps import watched_by
+from ...model.warning_kinds import Notice, WarningKind
 from ..compiled.driver.budget import resident_bytes
 from ..compiled.mode import Cause
 from ..control.notices import warn
@@ -191,7 +192,7 @@ class CompilerHandover:
         except (NotCompilable, compilers.CompilerMissing) as reason:
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
-            warn(f"interpreted, which is slower: {reason}{place}")
+            warn(Notice(WarningKind.FALLBACK, f"interpreted, which is slower: {reason}{place}"))
             return
 
         self._unit = unit

@@ -13,6 +13,7 @@ from collections.abc import Callable
 
 from ...model.problem import Problem
 from ...model.structs import replace
+from ...model.warning_kinds import Notice, WarningKind
 from ..control.interface import SearchFailed
 from ..results.check_result import CheckResult, Verdict
 
@@ -81,6 +82,10 @@ class Hunted:
         reductions = self._reductions
         if not reductions and result.symmetry is not None and result.symmetry.proved:
             reductions = "`--symmetry auto`"
-        origin = f"{reductions} {HIDDEN}" if is_complete and reductions else NOT_SHORTEST
+        origin = (
+            Notice(WarningKind.HIDDEN_BY_REDUCTION, f"{reductions} {HIDDEN}")
+            if is_complete and reductions
+            else NOT_SHORTEST
+        )
         finding = replace(finding, warnings=(*result.warnings, *causes, origin), coverage=result.coverage)
         return replace(finding, stats=result.stats, unchecked=result.unchecked, graph=result.graph, why=result.why)

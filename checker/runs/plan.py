@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from ...model.structs import Struct, replace
+from ...model.warning_kinds import Notice, WarningKind
 from ..control.interface import COMPILED, INTERPRETED
 
 
@@ -87,6 +88,9 @@ def next_plan(plan: Plan, failure: BaseException) -> Plan | None:
         case process.NotStarted() if not plan.is_rebuilt:  # The executable does not run.
             return replace(plan, is_rebuilt=True)
         case process.NotStarted() | replay.EngineLimit() | replay.NotReplayable() if plan.may_interpret:
-            return Plan(INTERPRETED, warnings=(f"interpreted, since {failure.message}", *plan.warnings))
+            return Plan(
+                INTERPRETED,
+                warnings=(Notice(WarningKind.FALLBACK, f"interpreted, since {failure.message}"), *plan.warnings),
+            )
         case _:
             return None

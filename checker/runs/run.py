@@ -31,6 +31,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.base import Value
+from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.apalache import stand_in_warnings
 from ..analysis.reachable import searched
 from ..analysis.repeatable import changing_uses, unrepeatable_uses
@@ -63,7 +64,7 @@ from ..interpreted.search_record import SearchRecord
 from ..interpreted.symmetry_group import QUANTIFIED, Decision, Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
-from ..results.check_result import NO_FINAL_CHECK, CheckResult, Stats, SymmetryUse, Verdict, Violation
+from ..results.check_result import CheckResult, Stats, SymmetryUse, Verdict, Violation
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
 from .hunted import Hunted
@@ -306,7 +307,8 @@ class Run(OpenModel):
             (formula.name for formula in problem.temporal_properties), "a hunt looks for no loops; `--simulate` does"
         )
         others = [
-            f"{formula.name} is not checked by a hunt" for formula in (*problem.possible, *problem.postconditions)
+            Notice(WarningKind.SKIPPED_FORMULA, f"{formula.name} is not checked by a hunt", formula.name)
+            for formula in (*problem.possible, *problem.postconditions)
         ]
         self._unchecked += others
         self.warnings += others
@@ -349,7 +351,11 @@ class Run(OpenModel):
     def skip(self, names: Iterable[str], reason: str) -> None:
         """Record that temporal properties are not checked, so that the run cannot pass."""
         for name in names:
-            warning = f"{name} is not checked, except for conjuncts like P, []P and [][A]_v: {reason}"
+            warning = Notice(
+                WarningKind.SKIPPED_FORMULA,
+                f"{name} is not checked, except for conjuncts like P, []P and [][A]_v: {reason}",
+                name,
+            )
             if warning not in self._unchecked:
                 self._unchecked.append(warning)
                 self.warnings.append(warning)
@@ -690,7 +696,9 @@ class Run(OpenModel):
         """Say that the temporal properties get no final check. Without early checks, they had none at all."""
         names = dict.fromkeys(obligation.name for obligation in self.obligations())
         if self.checks_early:
-            self.warnings.append(f"{', '.join(names)}: {NO_FINAL_CHECK}")
+            self.warnings.append(
+                Notice(WarningKind.NO_FINAL_CHECK, f"{', '.join(names)}: not checked, since the search did not finish")
+            )
         else:
             self.skip(names, "the search did not finish")
 

@@ -13,6 +13,7 @@ from contextlib import nullcontext
 from ...model import exit_codes
 from ...model.config_warnings import repeats_fairness
 from ...model.diagnostics import EvaluationError, SpecError
+from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.repeatable import unrepeatable_uses
 from ..control.interface import SearchFailed
 from ..interpreted.search_record import SearchRecord
@@ -125,10 +126,20 @@ class TemporalCheck:
         if is_unfair:
             constraints = ", ".join(run.problem.constraint_names)
             within = f" within {constraints}" if constraints else ""
-            run.warnings.append(f"no behaviour of {run.problem.module.name}{within} is fair, so {names} cannot fail")
+            run.warnings.append(
+                Notice(
+                    WarningKind.NO_FAIR_BEHAVIOUR,
+                    f"no behaviour of {run.problem.module.name}{within} is fair, so {names} cannot fail",
+                    run.problem.module.name,
+                )
+            )
         run.warnings += [
-            f"the fairness condition `{span.brief()}` ({span.place}) demands a step that Next forbids, "
-            "so behaviours that wait for it were not checked"
+            Notice(
+                WarningKind.FORBIDDEN_FAIRNESS,
+                f"the fairness condition `{span.brief()}` ({span.place}) demands a step that Next forbids, "
+                "so behaviours that wait for it were not checked",
+                span.brief(),
+            )
             for span in forbidden
         ]
         for obligation in run.obligations():

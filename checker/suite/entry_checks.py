@@ -19,18 +19,15 @@ from ...model.files import is_folder
 from ...model.platforms import IS_POSIX
 from ...model.problem import Problem
 from ...model.structs import replace
+from ...model.warning_kinds import WarningKind, kind_of
 from ..checking import Request, run_check
 from ..control.interface import Limits
 from ..report.terminal import print_result
 from ..results.check_result import Checked, CheckResult, Verdict
 from ..results.exercised import Exercised
-from ..runs.hunted import HIDDEN
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
 from ..targets.expected_warnings import (
-    FALLBACK,
-    HUNTS_LEFT_OUT,
     RETIRED_IN_VERSION_2,
-    UNCHECKED_ALGORITHM,
     WARNINGS_VERSION,
     count_topics,
     expected_among,
@@ -80,7 +77,9 @@ def check_model(model: CatalogModel, request: Request, *, records: bool, version
     result, has_behaviours = _run_model(model, request)
     report = io.StringIO()
     print_result(report, result, model.name)
-    report.writelines(f"{warning}\n" for warning in result.warnings if warning.endswith(HIDDEN))
+    report.writelines(
+        f"{warning}\n" for warning in result.warnings if kind_of(warning) is WarningKind.HIDDEN_BY_REDUCTION
+    )
     stats = result.stats
     verdict = _describe_verdict(result)
     if failure := _describe_difference(model, result, report):
@@ -114,7 +113,8 @@ def _run_model(model: CatalogModel, request: Request) -> tuple[CheckResult, bool
     if result.error is not None and result.verdict is not Verdict.ASSERT:
         raise result.error
     if not IS_POSIX:  # Windows never compiles, which must neither fail a strict suite nor be recorded in it
-        result = replace(result, warnings=tuple(text for text in result.warnings if not text.startswith(FALLBACK)))
+        warnings = tuple(warning for warning in result.warnings if kind_of(warning) is not WarningKind.FALLBACK)
+        result = replace(result, warnings=warnings)
     return result, loaded[0].next is not None
 
 
@@ -136,20 +136,21 @@ def _compare_warnings(
     model: CatalogModel, result: CheckResult, verdict: str, *, records: bool, version: int
 ) -> Finding:
     """Return the finding of a model that has the expected verdict. Only unexpected warnings are passed on."""
-    unrecordable = tuple(warning for warning in result.warnings if warning.startswith(HUNTS_LEFT_OUT))
+    # If this warning were recorded, the model would pass without its hunts.
+    unrecordable = tuple(warning for warning in result.warnings if kind_of(warning) is WarningKind.HUNTS_LEFT_OUT)
     topics = count_topics(warning for warning in result.warnings if warning not in unrecordable)
     # Both sides count warnings by topic, so the difference holds those that the entry does not expect.
-    modules = [name for kind, name in topics - model.warnings if kind == UNCHECKED_ALGORITHM]
+    modules = [name for kind, name in topics - model.warnings if kind == WarningKind.UNCHECKED_ALGORITHM.key]
     if modules:
         key = "twin_warnings" if model.twin_of else "warnings"
-        line = f"{key}.{UNCHECKED_ALGORITHM} = {modules}"
+        line = f"{key}.{WarningKind.UNCHECKED_ALGORITHM.key} = {modules}"
         failure = f"the PlusCal algorithm was not checked; if that is intended, set `{line}` in {MODELS}"
         return Finding(verdict, failure, result.unexpected_warnings)
 
     expected = expected_among(result.warnings, model.warnings)
     new = [warning for warning in result.warnings if warning not in expected]
     missing = list(model.warnings - topics)
-    if version < WARNINGS_VERSION:
+    if version == 1:
         missing = [(kind, name) for kind, name in missing if not RETIRED_IN_VERSION_2.match(name)]
     gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in missing]
     measured = {name: getattr(result.stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}

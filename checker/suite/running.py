@@ -18,12 +18,13 @@ from typing import Any
 from ...model.diagnostics import InputError, InternalError, SpecError, error_object
 from ...model.files import is_file
 from ...model.structs import replace
+from ...model.warning_kinds import WarningKind, kind_of
 from ..checking import Request
 from ..control.forks import Stopped, run_each
 from ..results.check_result import Verdict
 from ..results.outcome import Outcome
 from ..targets.catalog import CatalogModel, CatalogProof, CatalogSearch, CatalogTrace, Entry
-from ..targets.expected_warnings import DROPPED_SYMMETRY, HUNTS_LEFT_OUT, WARNINGS_VERSION, count_topics, is_known_to
+from ..targets.expected_warnings import is_known_to
 from ..targets.loading import locate_in_suite
 from .cases import ADOPT_HINT, Case
 from .entry_checks import COUNTS, Finding, check_code, check_model, check_proof, check_traces
@@ -128,7 +129,7 @@ def _compare_with_record(case: Case, finding: Finding, options: RunOptions) -> s
 
     # A kind of warning that is newer than the suite does not fail it; see `targets/expected_warnings.py`.
     if options.is_strict and any(is_known_to(case.warnings_version, warning) for warning in finding.warnings):
-        lacks_hunts = any(warning.startswith(HUNTS_LEFT_OUT) for warning in finding.warnings)
+        lacks_hunts = WarningKind.HUNTS_LEFT_OUT in map(kind_of, finding.warnings)
         can_record = "warnings" in finding.measured and case.suite is not None and not lacks_hunts
         remedy = " (--record accepts these)" if can_record else ""
         return "\n".join([f"--strict allows no warning{remedy}", *finding.warnings])
@@ -137,8 +138,8 @@ def _compare_with_record(case: Case, finding: Finding, options: RunOptions) -> s
 
 def _predates_dropped_symmetry(case: Case, finding: Finding) -> bool:
     """Test whether an entry's counts are from a release that applied a SYMMETRY which is now dropped."""
-    kinds = {kind for kind, _ in count_topics(finding.warnings)}
-    return case.warnings_version < WARNINGS_VERSION and DROPPED_SYMMETRY in kinds
+    dropped = WarningKind.DROPPED_SYMMETRY
+    return case.warnings_version < dropped.suite_version and dropped in map(kind_of, finding.warnings)
 
 
 def _run(case: Case, options: RunOptions, threads: int) -> Finding:

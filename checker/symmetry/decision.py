@@ -28,6 +28,7 @@ from math import factorial, prod
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.base import ModelValue, Value, model_value
+from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.reachable import nodes_of
 from ..control.interface import AUTO, TRUST
 from ..interpreted.program import Program
@@ -75,9 +76,10 @@ class Examination:
         self._try_to_refute(factors)
 
         consequence = "may give a wrong verdict" if policy == TRUST else "is not used"
-        name = self._problem.symmetry and self._problem.symmetry.name
+        kind = WarningKind.TRUSTED_SYMMETRY if policy == TRUST else WarningKind.DROPPED_SYMMETRY
+        name = self._problem.symmetry.name if self._problem.symmetry else ""
         warnings = [
-            f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}"
+            Notice(kind, f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}", name)
             for factor, reason in self._rejected.items()
         ]
         if policy == TRUST:

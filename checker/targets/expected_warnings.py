@@ -1,10 +1,8 @@
 """Matches the warnings of a check with those that a model's entry in `models.toml` expects.
 
 An entry identifies warnings by their kind, the definition that they are about, and their number. It holds no positions,
-so it survives edits of the specification. A warning of no kind in `KINDS` is identified by its text.
-
-For example, `warnings.never_true = ["Send*2"]` expects two warnings with the *topic* `("never_true", "Send")`. The kind
-is recognised from the text, so a warning that is reworded needs a new pattern here.
+so it survives edits of the specification. For example, `warnings.never_true = ["Send*2"]` expects two warnings with the
+*topic* `("never_true", "Send")`. A warning that is about no definition is recorded under `other`, with its text.
 
 A new kind of warning must not fail an existing suite under `--strict`. So it counts only in suites whose
 `warnings_version` is recent enough.
@@ -16,45 +14,32 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
-UNCHECKED_ALGORITHM = "unchecked_algorithm"
-OTHER = "other"
-DROPPED_SYMMETRY = "dropped_symmetry"
-WARNINGS_VERSION = 2
-"""The value of `warnings_version` in a suite that knows all kinds. A suite without that field has version 1."""
-KINDS_OF_VERSION_2 = {
-    "outside_constraint": r"every step of the action (\S+) .* leaves the constraint ",
-    "omitted": r".*: the next-state relation never calls the action (\S+)$",
-    "assigned_and_unchanged": r"in the action (\S+), \S+ is both assigned and UNCHANGED ",
-    "forbidden_fairness": r"the fairness condition `([^`*]+).* demands a step that Next forbids",
-    "no_fair_behaviour": r"no behaviour of (\S+) .*?is fair, ",
-    "repeats_fairness": r".*: (\S+) cannot be violated: .* whose fairness it repeats$",
-    DROPPED_SYMMETRY: r"SYMMETRY (\S+) is not used for ",
-    "trusted_symmetry": r"SYMMETRY (\S+) may give a wrong verdict for ",
-}
-RETIRED_IN_VERSION_2 = re.compile(r"module \S+ has no constant `|.*: under SYMMETRY the verdict ")
-"""Matches the warnings that are no longer given: for the declaration of a model value, and for any liveness check
-under SYMMETRY."""
-KINDS = {
-    "switched_off": r"the action (\S+) .*?is switched off: ",
-    "never_enabled": r"the action (\S+) .*?was never enabled: ",
-    "no_change": r"the action (\S+) .* never changed a variable$",
-    "never_true": r"in the action (\S+), .* was never TRUE$",
-    "false_premise": r"in (\S+), the left side of `[=~]>` was never TRUE: ",
-    "constant": r"(?:in )?the invariant ([^\s,]+).* depends on no variable$",
-    "implied_by_types": r"(?:in )?the invariant ([^\s,]+).* holds in every state allowed by ",
-    UNCHECKED_ALGORITHM: (
-        r".*?(\w+)\.tla:\d+:\d+: .*"
-        r"(?:and its translation differ|only the TLA\+ in the file is checked|PlusCal algorithm is not checked)"
-    ),
-    "confined": r"only initial states were explored: .*? within ([^\s,*]+)",
-    **KINDS_OF_VERSION_2,
-}
-"""The pattern of each kind of warning. Its group is the name of the definition or module."""
+from ...model.warning_kinds import SUITE_VERSIONS, WarningKind, kind_of, subject_of
 
-HUNTS_LEFT_OUT = "hunts were left out: "
-"""Begins a warning that is never recorded, since the model would then pass without its hunts."""
-FALLBACK = "interpreted, "
-"""Begins the warnings that a search was not compiled. Whether they are given depends on the machine's speed."""
+OTHER = WarningKind.OTHER.key
+WARNINGS_VERSION = max(SUITE_VERSIONS.values())
+"""The value of `warnings_version` in a suite that knows all kinds. A suite without that field has version 1."""
+RETIRED_IN_VERSION_2 = re.compile(r"module \S+ has no constant `|.*: under SYMMETRY the verdict ")
+"""Matches the recorded texts of the warnings that are no longer given: for the declaration of a model value, and for
+any liveness check under SYMMETRY."""
+RECORDED_AS = {
+    WarningKind.STALE_TRANSLATION: WarningKind.UNCHECKED_ALGORITHM,
+    WarningKind.FALLBACK: WarningKind.OTHER,
+    WarningKind.SKIPPED_FORMULA: WarningKind.OTHER,
+    WarningKind.NO_FINAL_CHECK: WarningKind.OTHER,
+    WarningKind.HUNTS_LEFT_OUT: WarningKind.OTHER,
+    WarningKind.HIDDEN_BY_REDUCTION: WarningKind.OTHER,
+}
+"""The kinds that have no key of their own in `models.toml`."""
+KINDS = tuple(kind.key for kind in WarningKind if kind not in RECORDED_AS and kind is not WarningKind.OTHER)
+"""The keys under which warnings are recorded by their subjects."""
+RECORDED_PART = {
+    WarningKind.CONSTANT: r"[^\s,]+(?=.*$)",
+    WarningKind.IMPLIED_BY_TYPES: r"[^\s,]+(?=.*$)",
+    WarningKind.CONFINED: r"[^\s,*]+",
+    WarningKind.FORBIDDEN_FAIRNESS: r"[^`*]+",
+}
+"""The part of a subject that an entry holds, for the kinds whose subject may be an expression instead of a name."""
 
 PLACE = re.compile(r"^.+?:\d+:\d+: |^line \d+, col .+?: |:\d+:\d+|[^\s(`]*[/\\](?=\w+\.(?:tla|cfg|launch))")
 """Matches the parts of a warning that change when a line is inserted, or when the command runs in another folder."""
@@ -66,19 +51,18 @@ Topic = tuple[str, str]
 
 
 def topic_of(warning: str) -> Topic | None:
-    """Return the topic of a warning, or None if it is of no kind in `KINDS`."""
-    for kind, pattern in KINDS.items():
-        if match := re.match(pattern, warning):
-            return kind, match[1]
-    return None
+    """Return the topic of a warning, or None if the warning is recorded by its text."""
+    kind = kind_of(warning)
+    key = RECORDED_AS.get(kind, kind).key
+    name = re.match(RECORDED_PART.get(kind, r"\S+$"), subject_of(warning))
+    return (key, name[0]) if name and key != OTHER else None
 
 
 def is_known_to(version: int, warning: str) -> bool:
-    """Test whether a suite with this `warnings_version` could have recorded a warning."""
-    if version >= WARNINGS_VERSION:
-        return True
-    kind, _ = _topic_or_text(warning)
-    return kind not in KINDS_OF_VERSION_2
+    """Test whether a warning counts in a suite with this `warnings_version`."""
+    kind = kind_of(warning)
+    # Only a suite that lists hunts can lose them, and no suite is older than its fields.
+    return kind.suite_version <= version or kind is WarningKind.HUNTS_LEFT_OUT
 
 
 def _topic_or_text(warning: str) -> Topic:

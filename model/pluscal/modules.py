@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
+from pathlib import PurePath
 from typing import Any
 
 from ..diagnostics import ParseError, SemanticError, SpecError
@@ -19,6 +20,7 @@ from ..source import Source, Span
 from ..structs import Struct, fields_getter, replace
 from ..syntax import tree
 from ..syntax.parser import parse_module
+from ..warning_kinds import Notice, WarningKind
 from .algorithm import BEGIN, END, Translated, find_algorithm, find_markers
 from .comparison import TERMINATING, declared_names, differences, is_identical
 from .layout import Origins, above
@@ -98,7 +100,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
         if prefers_algorithm or not (present or has_variables):
             raise
         text = f"the PlusCal algorithm has an error, so only the TLA+ in the file is checked: {error.message}"
-        return Translated(module, warnings=((error.span or source.place(header.start()), text),))
+        return Translated(module, warnings=(_unchecked(error.span or source.place(header.start()), text),))
 
     if present:
         identical = _match_units(present, units)
@@ -137,9 +139,14 @@ def _unmarked_warning(
         return None
     if marker_error is not None:
         text = f"{marker_error.message}, so only the TLA+ in the file is checked, and not the PlusCal algorithm"
-        return marker_error.span or translation.algorithm.span, text
+        return _unchecked(marker_error.span or translation.algorithm.span, text)
     text = f"the PlusCal algorithm is not checked, because the module itself declares `{min(clashes)}`"
-    return translation.algorithm.span, text
+    return _unchecked(translation.algorithm.span, text)
+
+
+def _unchecked(span: Span, text: str, kind: WarningKind = WarningKind.UNCHECKED_ALGORITHM) -> tuple[Span, Notice]:
+    """Return a warning that the algorithm is not checked. Its subject is the module of the file."""
+    return span, Notice(kind, text, PurePath(span.source.name).stem)
 
 
 def _module_text(source: Source, module: tree.Module, site: Site, translation: Translation) -> str:
@@ -219,7 +226,7 @@ def _difference_warning(
         f"the PlusCal algorithm and its translation differ in {shown}. The translation is checked: "
         "`comitia translate` updates it, and `--retranslate` checks the algorithm instead"
     )
-    return span, ". Note that ".join([text, *notes])
+    return _unchecked(span, ". Note that ".join([text, *notes]), WarningKind.STALE_TRANSLATION)
 
 
 def unstated_options(

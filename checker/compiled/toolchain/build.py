@@ -21,6 +21,7 @@ from pathlib import Path
 
 from ....model.caching import cache_folders
 from ....model.structs import replace
+from ....model.warning_kinds import Notice, WarningKind
 from ...control.interrupts import interruptible
 from ...control.workers import processors
 from . import compilers, shared_parts
@@ -45,7 +46,7 @@ FAST_LINK_FLAGS = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
 def fallback_warning(failure: CompilationFailed | OSError) -> str:
     """Return the warning for a check that goes on in the interpreter after a failed build."""
     cause = "" if isinstance(failure, OSError) else "the C++ compiler failed: "
-    return f"interpreted, since {cause}{first_error_line(failure)}"
+    return Notice(WarningKind.FALLBACK, f"interpreted, since {cause}{first_error_line(failure)}")
 
 
 def build(

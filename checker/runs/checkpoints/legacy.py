@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from ....model.problem import Problem
+from ....model.warning_kinds import WarningKind, kind_of
 from ...control.interface import COMPILED
 
 FIRST_WITH_NAMES = 4
@@ -86,7 +87,7 @@ def _was_checked_differently(problem: Problem, *, has_graph: bool) -> bool:
 
 def _may_differ_from_translation(problem: Problem) -> bool:
     """Test whether `--retranslate` is given, or is advised because it would change the model."""
-    return problem.is_retranslated or any("`--retranslate`" in warning for warning in problem.warnings)
+    return problem.is_retranslated or WarningKind.STALE_TRANSLATION in map(kind_of, problem.warnings)
 
 
 class _PlainDataUnpickler(pickle.Unpickler):

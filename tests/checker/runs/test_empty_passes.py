@@ -2,10 +2,12 @@
 
 import json
 from pathlib import Path
+from unittest.mock import patch
 
 import comitia
 import pytest
-from comitia.checker.targets.expected_warnings import KINDS_OF_VERSION_2, count_topics, topics_table
+from comitia.checker.report import terminal
+from comitia.checker.targets.expected_warnings import count_topics, is_known_to, topics_table
 
 from ...support import run
 
@@ -35,10 +37,11 @@ def check(engine="interpreted", **options):
 
 
 def slips(engine="interpreted", *options):
-    report = json.loads(run("check", "M.tla", "--engine", engine, "--json", "-", *options).stdout)
-    assert report["verdict"] == "pass"
-    topics = topics_table(count_topics(report["warnings"]))
-    return {kind: names for kind, names in topics.items() if kind in KINDS_OF_VERSION_2}
+    # JSON has only the texts of the warnings, so take their kinds from the result.
+    with patch.object(terminal, "print_result") as printer:
+        assert run("check", "M.tla", "--engine", engine, *options).exit_code == 0
+    warnings = printer.call_args.args[1].warnings
+    return topics_table(count_topics(warning for warning in warnings if not is_known_to(1, warning)))
 
 
 CONSTRAINED = r"""Inc == x' = x + 1 /\ UNCHANGED <<y, z>>

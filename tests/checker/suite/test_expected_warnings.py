@@ -6,16 +6,19 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner, Result
+from comitia.checker.checking import Request, run_check
 from comitia.checker.commands.cli import main
 from comitia.checker.interpreted import vacuity
-from comitia.checker.targets.catalog import find_target
+from comitia.checker.runs import results as run_results
+from comitia.checker.targets.catalog import Settings, find_target
 from comitia.checker.targets.expected_warnings import (
     KINDS,
-    KINDS_OF_VERSION_2,
+    WARNINGS_VERSION,
     count_topics,
     expected_among,
     read_topics,
 )
+from comitia.model.warning_kinds import Notice, WarningKind
 
 MODEL = "multipaxos/with-refuse-old-accept"
 VACUOUS = r"""---- MODULE Vacuous ----
@@ -34,6 +37,10 @@ Fixed == 1 < 2
 Weak == x < 9
 Bound == x < 1
 ===="""
+
+
+def check(module, *invariants):
+    return run_check(find_target(str(module), settings=Settings(invariants=invariants)), Request("interpreted"))
 
 
 def run(*arguments: str) -> Result:
@@ -62,7 +69,7 @@ def test_a_changed_model_expects_nothing(tmp_path: Path) -> None:
 
 
 def test_one_warning_too_many_shows_all_of_its_topic() -> None:
-    warnings = [f"in the action {name}, `x = {n}` (M.tla:{n}:1) was never TRUE" for n, name in enumerate("AAB")]
+    warnings = [Notice(WarningKind.NEVER_TRUE, f"any text {n}", name) for n, name in enumerate("AAB")]
     assert expected_among([*warnings, "other"], read_topics({"never_true": ["A*2"]})) == tuple(warnings[:2])
     assert expected_among(warnings, read_topics({"never_true": ["A", "B"], "no_change": ["A"]})) == (warnings[2],)
 
@@ -71,10 +78,40 @@ def test_each_kind_matches_its_warning(tmp_path: Path) -> None:
     module = tmp_path / "Vacuous.tla"
     module.write_text(VACUOUS)
     module.with_suffix(".cfg").write_text("INIT Init NEXT Next INVARIANTS Premise Fixed Weak")
-    results = [comitia.check(module, invariants=more, engine="interpreted") for more in ([], ["TypeOK"])]
+    results = [check(module), check(module, "TypeOK")]
     names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak", "Vacuous", "Bound"]
     module.with_suffix(".cfg").write_text("INIT Init NEXT Next CONSTRAINT Bound")
-    results.append(comitia.check(module, engine="interpreted"))
+    results.append(check(module))
     warnings = [warning for result in results for warning in result.warnings]
-    kinds = [kind for kind in KINDS if kind not in KINDS_OF_VERSION_2]  # test_empty_passes.py has the others
+    kinds = KINDS[: len(names)]  # test_empty_passes.py has the others
     assert set(count_topics(warnings)) == {*zip(kinds, names, strict=True), ("outside_constraint", "Partly")}
+
+
+@pytest.fixture
+def counter(tmp_path):
+    module = tmp_path / "M.tla"
+    module.write_text("---- MODULE M ----\nVARIABLE x\nInit == x = TRUE\nNext == x' = ~x\n====")
+    module.with_suffix(".cfg").write_text("INIT Init NEXT Next")
+    return module
+
+
+@pytest.mark.parametrize(("releases_later", "exit_code"), [(0, 1), (1, 0)])
+def test_a_kind_of_a_later_release_fails_no_strict_suite(counter, monkeypatch, releases_later, exit_code):
+    suite = f'warnings_version = {WARNINGS_VERSION}\n[[model]]\nname = "m"\nmodule = "M.tla"\n'
+    counter.with_name("models.toml").write_text(suite)
+    monkeypatch.setattr(WarningKind.OMITTED, "suite_version", WARNINGS_VERSION + releases_later)
+    monkeypatch.setattr(run_results, "omitted_actions", lambda _: [Notice(WarningKind.OMITTED, "a new text", "x")])
+    result = CliRunner().invoke(main, ["test", str(counter.parent), "--strict"])
+    assert "a new text" in result.stdout
+    assert result.exit_code == exit_code
+
+
+def test_an_expression_is_recorded_as_in_0_6_0(counter):
+    topics = count_topics(check(counter, "TRUE # FALSE", "x # x => x").warnings)
+    assert ("constant", "TRUE") in topics
+    assert any(kind == "other" and text.startswith("in x # x => x, the left side") for kind, text in topics)
+
+
+def test_the_api_gives_plain_strings(counter):
+    (warning,) = comitia.check(counter, invariants=["TRUE"], engine="interpreted").warnings
+    assert type(warning) is str

@@ -1,0 +1,78 @@
+"""The kinds of warning. Decisions about a warning depend on its kind, so that its text may be reworded.
+
+CONTRIBUTING.md says how to add a warning.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, unique
+
+SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2}
+"""For each release that introduced kinds, the `warnings_version` of the suites that it writes."""
+
+
+@unique
+class WarningKind(Enum):
+    """A kind of warning, with its key and the release that introduced it. "0.5.0" includes the earlier releases."""
+
+    SWITCHED_OFF = "switched_off", "0.5.0"
+    NEVER_ENABLED = "never_enabled", "0.5.0"
+    NO_CHANGE = "no_change", "0.5.0"
+    NEVER_TRUE = "never_true", "0.5.0"
+    FALSE_PREMISE = "false_premise", "0.5.0"
+    CONSTANT = "constant", "0.5.0"
+    IMPLIED_BY_TYPES = "implied_by_types", "0.5.0"
+    UNCHECKED_ALGORITHM = "unchecked_algorithm", "0.5.0"
+    STALE_TRANSLATION = "stale_translation", "0.5.0"
+    CONFINED = "confined", "0.5.0"
+    FALLBACK = "fallback", "0.5.0"
+    """A search was not compiled. This depends on the machine."""
+    SKIPPED_FORMULA = "skipped_formula", "0.5.0"
+    NO_FINAL_CHECK = "no_final_check", "0.5.0"
+    """An interrupted search has not checked its temporal properties on all the states that it found."""
+    OUTSIDE_CONSTRAINT = "outside_constraint", "0.6.0"
+    OMITTED = "omitted", "0.6.0"
+    ASSIGNED_AND_UNCHANGED = "assigned_and_unchanged", "0.6.0"
+    FORBIDDEN_FAIRNESS = "forbidden_fairness", "0.6.0"
+    NO_FAIR_BEHAVIOUR = "no_fair_behaviour", "0.6.0"
+    REPEATS_FAIRNESS = "repeats_fairness", "0.6.0"
+    DROPPED_SYMMETRY = "dropped_symmetry", "0.6.0"
+    TRUSTED_SYMMETRY = "trusted_symmetry", "0.6.0"
+    HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
+    HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
+    """A VIEW or SYMMETRY hides a counterexample from the complete search."""
+    OTHER = "other", "0.5.0"
+    """The remaining warnings of the releases up to 0.6.0. They fail every strict suite, so no new one belongs here."""
+
+    def __init__(self, key: str, release: str) -> None:
+        self.key = key
+        self.suite_version = SUITE_VERSIONS[release]
+
+
+class Notice(str):
+    """The text of a warning, with its kind and its subject, which is the name of a definition or module, or empty."""
+
+    kind: WarningKind
+    subject: str
+
+    def __new__(cls, kind: WarningKind, text: str, subject: str = "") -> Notice:
+        notice = super().__new__(cls, text)
+        notice.kind = kind
+        notice.subject = subject
+        return notice
+
+    def __reduce__(self) -> tuple[type[Notice], tuple[WarningKind, str, str]]:
+        return Notice, (self.kind, str(self), self.subject)
+
+
+def kind_of(warning: str) -> WarningKind:
+    return warning.kind if isinstance(warning, Notice) else WarningKind.OTHER
+
+
+def subject_of(warning: str) -> str:
+    return warning.subject if isinstance(warning, Notice) else ""
+
+
+def reworded(warning: str, text: str) -> Notice:
+    """Return a warning of the same kind and subject with another text, such as one that begins with its place."""
+    return Notice(kind_of(warning), text, subject_of(warning))
