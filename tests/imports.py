@@ -42,24 +42,34 @@ def external_imports(module):
     return {name.partition(".")[0] for name in names}
 
 
+def type_imports(path):
+    """Return the statements under `if TYPE_CHECKING:`."""
+    conditionals = [node for node in syntax_tree(path).body if isinstance(node, ast.If)]
+    return [statement for node in conditionals if ast.unparse(node.test) == "TYPE_CHECKING" for statement in node.body]
+
+
 @cache
-def internal_imports(module):
-    """Return the modules of the package that a module imports, also inside functions and for type checking only."""
+def internal_imports(module, *, with_types=True):
+    """Return the modules of the package that a module imports, also inside functions."""
     path, found = MODULES[module], set()
+    skipped = [] if with_types else type_imports(path)
     for node in import_statements(path):
-        if isinstance(node, ast.ImportFrom) and node.level > 0:
+        if isinstance(node, ast.ImportFrom) and node.level > 0 and node not in skipped:
             base = path.relative_to(ROOT).parents[node.level - 1].joinpath(*(node.module or "").split("."))
             found.update(str(base / one.name) if str(base / one.name) in MODULES else str(base) for one in node.names)
     return found & MODULES.keys()
 
 
 def import_cycles():
-    """Return each group of modules that import each other, directly or indirectly."""
+    """Return each group of modules that import each other at run time, directly or indirectly.
+
+    A class may call functions in other files that take it, so those may import it for their annotations.
+    """
     reachable = {}
     for module in MODULES:
         seen, pending = set(), [module]
         while pending:
-            new = internal_imports(pending.pop()) - seen
+            new = internal_imports(pending.pop(), with_types=False) - seen
             seen |= new
             pending += new
         reachable[module] = seen

@@ -120,7 +120,7 @@ ENTRY_POINTS = (
     "checker/hosts/child",
     "checker/commands/coverage",
     "checker/conformance/pytest_plugin",
-    "checker/conformance/watcher",
+    "checker/conformance/protocols/watcher",
     "checker/commands/check",
     "checker/commands/compare",
     "checker/commands/export",

@@ -3,11 +3,11 @@
 Whatever decides the order of evaluation is here, so that both engines find the same states, and the same error, as TLC.
 Start with `walk`. Three objects cooperate to generate a function, and each generator has a subclass of each:
 
-- The walk (`paths.PathWriter`, `assignments.AssignmentWriter`, then `walk.Walk`) turns an action into nested loops. It
+- The walk (`walk.Walk`, with the records of `paths`) turns an action into nested loops. It
   has helpers for the code after a disjunction (`continuations`), recursive actions (`reentry`), `f[x]` as an action
   (`applications`), `\\A` (`for_all`), `\\cdot` (`composition`), ENABLED (`action_tests`), pruned loops (`choice_uses`,
   `choice_plans`, `choices`) and simulation (`selection`).
-- The emitter (`bindings.Binder`, `lazy_values.LazyBinder`, then `emitter.BaseEmitter`) translates expressions, by the
+- The emitter (`emitter.BaseEmitter`, with the types of `bindings`) translates expressions, by the
   table in `nodes`. It decides when an argument or a LET definition is evaluated, and `inlining` decides which calls are
   inlined. `single_entry` rewrites `f[a]` for `unbuilt_functions`, and `membership` tests `x \\in S` without building S.
 - The writer (`writer.BaseWriter`) collects the statements. `tree` defines them, and `scopes` checks their variables.

@@ -6,18 +6,21 @@ body then yields one state for each disjunct that is TRUE, even if the disjunct 
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...model.semantics import ir
 from ..operators import native_of
 from .context import Context, Deferred, Evaluated
-from .lazy_values import LazyBinder
-from .paths import Continuation, PathWriter
+from .emitter import BaseEmitter
+from .paths import Continuation
 from .reentry import call_function
 from .single_entry import bind_argument
 
+if TYPE_CHECKING:
+    from .walk import Walk
 
-def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
+
+def walk_application(walk: Walk, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
     """Write the code for `f[x]` as part of an action.
 
     If `f` stands for a function constructor, its body is treated as an action. Otherwise `f[x]` is a plain guard.
@@ -38,7 +41,7 @@ def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Co
         walk.walk(constructor.body, bind_argument(walk.emitter, constructor, argument, inner), then)
 
 
-def _names_closure(emitter: LazyBinder[Any], function: ir.Expr, context: Context) -> bool:
+def _names_closure(emitter: BaseEmitter[Any], function: ir.Expr, context: Context) -> bool:
     """Test whether `function` is a name that must not be evaluated again for each application, or stands for one."""
     while isinstance(function, ir.LocalRef | ir.Call):
         meaning = emitter.expand_name(function, context)
@@ -63,7 +66,7 @@ def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, C
 
 
 def _enclosing_function(
-    walk: PathWriter, function: ir.Expr, context: Context
+    walk: Walk, function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor, Context] | None:
     r"""If `function` is the f in the body of a recursive `f[x \in S] == ...`, return f's constructor and context."""
     binding = context.env.get(function.local) if isinstance(function, ir.LocalRef) else None
@@ -71,7 +74,7 @@ def _enclosing_function(
 
 
 def _constructor_of(
-    emitter: LazyBinder[Any], function: ir.Expr, context: Context
+    emitter: BaseEmitter[Any], function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor | None, Context]:
     """Find the function constructor that an expression stands for, through definitions and LET.
 
@@ -96,7 +99,7 @@ def _constructor_of(
     return constructor, context
 
 
-def _recursive_function(emitter: LazyBinder[Any], call: ir.Call, context: Context) -> ir.FunctionConstructor | None:
+def _recursive_function(emitter: BaseEmitter[Any], call: ir.Call, context: Context) -> ir.FunctionConstructor | None:
     """Return the body of the called top-level definition, if it is a recursive function."""
     if call.target in context.env or isinstance(call.target, ir.Local):
         return None

@@ -23,13 +23,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from enum import IntEnum
+from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
 from ...model.structs import Struct, replace
 from ..analysis.reachable import nodes_of
 from .choice_uses import INNER, ChosenValue, mentions, reads_variables
 from .context import Context, Evaluated
-from .paths import Formula, PathWriter
+from .paths import Formula
+
+if TYPE_CHECKING:
+    from .walk import Walk
 
 MAX_CONJUNCT_SIZE = 600
 """The most IR nodes in a conjunct. Its code is written twice."""
@@ -94,7 +98,7 @@ class Planner:
     Call `plan` only once: `_unassigned` and `_has_size_test` describe the conjuncts that it has passed.
     """
 
-    def __init__(self, walk: PathWriter, chosen: int | Evaluated, *, of_subsets: bool) -> None:
+    def __init__(self, walk: Walk, chosen: int | Evaluated, *, of_subsets: bool) -> None:
         self.domain = Evaluated(None)
         """The binding that is to receive the domain of the chosen functions."""
         self._walk = walk

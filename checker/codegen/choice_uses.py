@@ -12,8 +12,8 @@ from collections.abc import Collection
 from ...model.semantics import ir
 from ...model.semantics.names import bound_by
 from ...model.structs import Struct, field
-from .bindings import Binder
 from .context import Context, Deferred, Evaluated
+from .emitter import BaseEmitter
 from .paths import Formula
 
 MAX_KEY_SIZE = 12
@@ -34,7 +34,7 @@ class Uses(Struct, frozen=False):
 class ChosenValue:
     """The chosen value x. `receiver` is the index of its state variable, or the binding of its bound variable."""
 
-    def __init__(self, emitter: Binder, receiver: int | Evaluated, *, is_set: bool) -> None:
+    def __init__(self, emitter: BaseEmitter, receiver: int | Evaluated, *, is_set: bool) -> None:
         self._emitter = emitter
         self._receiver = receiver
         self.is_set = is_set
@@ -147,7 +147,7 @@ class ChosenValue:
         return mentions(self._emitter, node, context, self._receiver)
 
 
-def mentions(emitter: Binder, node: ir.Node, context: Context, binding: Evaluated) -> bool:
+def mentions(emitter: BaseEmitter, node: ir.Node, context: Context, binding: Evaluated) -> bool:
     """Test whether a node uses a name with this very binding, directly or through arguments and LET definitions."""
     for part, within in emitter.parts([node], context):
         free_names = emitter.analysis.facts(part).free
@@ -156,5 +156,5 @@ def mentions(emitter: Binder, node: ir.Node, context: Context, binding: Evaluate
     return False
 
 
-def reads_variables(emitter: Binder, node: ir.Node, context: Context, indices: Collection[int]) -> bool:
+def reads_variables(emitter: BaseEmitter, node: ir.Node, context: Context, indices: Collection[int]) -> bool:
     return not emitter.next_reads([node], context).isdisjoint(indices)

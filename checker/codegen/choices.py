@@ -20,6 +20,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
+from typing import TYPE_CHECKING
 
 from ...model.diagnostics import EvaluationError
 from ...model.semantics import ir
@@ -28,16 +29,17 @@ from ...model.values import sets
 from .choice_plans import ForAll, Planner, Step, Test, builtin_name
 from .choice_uses import INNER
 from .context import Context, Evaluated
-from .paths import Continuation, Formula, PathWriter
+from .paths import Continuation, Formula
 from .tree import Const, Name, call, join, prim
+
+if TYPE_CHECKING:
+    from .walk import Walk
 
 FEW_ELEMENTS = 64
 """A set of at most this many elements is faster to enumerate than to prune."""
 
 
-def pruned_assignment(
-    walk: PathWriter, index: int, values: Formula, then: Continuation, *, of_powerset: bool
-) -> Name | None:
+def pruned_assignment(walk: Walk, index: int, values: Formula, then: Continuation, *, of_powerset: bool) -> Name | None:
     r"""Write the pruning of `x' \in S`, or of `x' \subseteq S`. Return the runtime's choice, if any."""
     if not then.formulas:
         return None
@@ -49,7 +51,7 @@ def pruned_assignment(
 
 @contextmanager
 def pruned_witnesses(
-    walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+    walk: Walk, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
 ) -> Iterator[Context | None]:
     r"""Open the loops of `\E bounds : body`, and yield the body's context. Yield None if no set can be pruned.
 
@@ -77,7 +79,7 @@ def pruned_witnesses(
 
 
 @contextmanager
-def _witness_loop(walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[Context]:
+def _witness_loop(walk: Walk, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[Context]:
     """Open the loop for the last of `bounds`, pruned if possible, and yield the context inside it."""
     *inner_bounds, bound = bounds
     needed = [body, *(inner.set for inner in inner_bounds)]
@@ -102,7 +104,7 @@ def _split(bound: ir.Bound) -> list[ir.Bound]:
     return [bound] if bound.is_tuple else [replace(bound, locals=(local,)) for local in bound.locals]
 
 
-def _may_prune(walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> bool:
+def _may_prune(walk: Walk, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> bool:
     r"""Test, without writing code, whether at least one of the loops of an `\E` can be pruned."""
     emitter = walk.emitter
     if len(bounds) == 1:
@@ -121,7 +123,7 @@ def _may_prune(walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, cont
 
 
 def _plan_witness(
-    walk: PathWriter, chosen: Evaluated, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+    walk: Walk, chosen: Evaluated, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
 ) -> tuple[Planner, list[Step]] | None:
     """Plan the pruning of the last of `bounds`, before the others have values."""
     *others, bound = bounds
@@ -134,7 +136,7 @@ def _plan_witness(
 
 
 def _make_planner(
-    walk: PathWriter, chosen: int | Evaluated, node: ir.Expr, context: Context, *, of_powerset: bool = False
+    walk: Walk, chosen: int | Evaluated, node: ir.Expr, context: Context, *, of_powerset: bool = False
 ) -> Planner | None:
     r"""Return a planner for a choice from the set `node`, or None if pruning is impossible or would not pay.
 
@@ -158,7 +160,7 @@ def _make_planner(
 
 
 def _write_pruning(
-    walk: PathWriter,
+    walk: Walk,
     chosen: int | Evaluated,
     planner: Planner,
     steps: Sequence[Step],
@@ -190,7 +192,7 @@ def _depth(steps: Sequence[Step]) -> int:
     return max((len(step.bindings) + _depth(step.steps) for step in quantifiers), default=1)
 
 
-def _write_steps(walk: PathWriter, choice: Name, chosen: int | Evaluated, steps: Sequence[Step]) -> None:
+def _write_steps(walk: Walk, choice: Name, chosen: int | Evaluated, steps: Sequence[Step]) -> None:
     for step in steps:
         with walk.when(prim("{}.is_open", choice)), walk.path():
             if isinstance(step, Test):
@@ -199,7 +201,7 @@ def _write_steps(walk: PathWriter, choice: Name, chosen: int | Evaluated, steps:
                 _write_for_all(walk, choice, chosen, step)
 
 
-def _write_for_all(walk: PathWriter, choice: Name, chosen: int | Evaluated, step: ForAll) -> None:
+def _write_for_all(walk: Walk, choice: Name, chosen: int | Evaluated, step: ForAll) -> None:
     emitter = walk.emitter
     span = step.bounds[0].span
     # The loops are not told of the body. They would cache its LET definitions, which differ from probe to probe.
@@ -218,7 +220,7 @@ def _write_for_all(walk: PathWriter, choice: Name, chosen: int | Evaluated, step
         _write_steps(walk, choice, chosen, step.steps)
 
 
-def _write_test(walk: PathWriter, choice: Name, chosen: int | Evaluated, test: Test) -> None:
+def _write_test(walk: Walk, choice: Name, chosen: int | Evaluated, test: Test) -> None:
     """Write the loop that evaluates one conjunct on each probe, and calls `accept()` if it holds."""
     emitter = walk.emitter
     accept = Continuation(lambda: walk.statement(prim("{}.accept()", choice)), 1)

@@ -13,12 +13,17 @@ The code of B is nested in that of A, and the rest of the action in that of B. E
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ...model.semantics import ir
 from .context import Context
-from .paths import Continuation, PathWriter
+from .paths import Continuation
+
+if TYPE_CHECKING:
+    from .walk import Walk
 
 
-def walk_composition(walk: PathWriter, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
+def walk_composition(walk: Walk, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
     """Write code that runs `then`, the rest of the action, for each step of a composition."""
     walk.splitting = False
     _Composition(walk, node, context, then).write_first()
@@ -27,7 +32,7 @@ def walk_composition(walk: PathWriter, node: ir.TemporalOperator, context: Conte
 class _Composition:
     """Writes the three parts. A part is written once for each branch before it, so each undoes its changes."""
 
-    def __init__(self, walk: PathWriter, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
+    def __init__(self, walk: Walk, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
         self.walk = walk
         self.first, self.second = node.args
         self.context = context

@@ -1,4 +1,4 @@
-"""Describes what each TLA+ name in scope stands for during code generation. `bindings.py` creates these bindings."""
+"""Describes what each TLA+ name in scope stands for during code generation. `emitter.py` creates these bindings."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Deferred(Struct, frozen=False):
     expr: ir.Expr
     context: Context
     holds_closure: bool | None = None
-    """The cached answer of `LazyBinder.holds_closure`."""
+    """The cached answer of `BaseEmitter.holds_closure`."""
 
 
 class Closure(ir.Let):

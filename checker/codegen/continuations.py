@@ -14,10 +14,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from typing import TYPE_CHECKING
 
 from .bindings import is_current_word
-from .paths import Continuation, PathWriter
+from .paths import Continuation
 from .tree import Expr, Name, NextValue, call
+
+if TYPE_CHECKING:
+    from .walk import Walk
 
 SHARED_WEIGHT = 60
 """The code after a disjunction becomes a function if copying it to each branch would add more IR nodes than this."""
@@ -32,7 +36,7 @@ Assigned = Mapping[int, Expr]
 """The code for each next-state value that one branch of an action has assigned, by the index of the variable."""
 
 
-def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
+def share(walk: Walk, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
     """Write the branches of a disjunction, IF or CASE, each followed by the rest of the action, `then`.
 
     `emit` writes the branches, and `arms` is their number. If a copy of `then` in each branch would be too long, `then`
@@ -67,7 +71,7 @@ def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Conti
     walk.emitter.writer.replay(statements)
 
 
-def _write_functions(walk: PathWriter, functions: Mapping[Name, Assigned], then: Continuation) -> None:
+def _write_functions(walk: Walk, functions: Mapping[Name, Assigned], then: Continuation) -> None:
     """Write the rest of an action, `then`, as one function for all branches that assign the same state variables.
 
     UNCHANGED counts as an assignment, so a branch with `x' = 1` and one with `UNCHANGED x` share the function.
@@ -92,14 +96,14 @@ def _write_functions(walk: PathWriter, functions: Mapping[Name, Assigned], then:
 
 
 @contextmanager
-def _open_function(walk: PathWriter, name: Name, assigned: Assigned) -> Iterator[None]:
+def _open_function(walk: Walk, name: Name, assigned: Assigned) -> Iterator[None]:
     with walk.path():
         walk.emitter.next_state = dict(assigned)
         with walk.open_function(name, list(_parameters(assigned).values())):
             yield
 
 
-def _call(walk: PathWriter, name: Name, assigned: Assigned) -> None:
+def _call(walk: Walk, name: Name, assigned: Assigned) -> None:
     arguments = [walk.argument(index) for index in _parameters(assigned)]
     walk.call(call(name, *arguments))
 

@@ -12,13 +12,18 @@ So `\A p \in S : A(p) \/ B(p)` becomes a recursive function:
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ...model.semantics import ir
 from .context import Context
-from .paths import Continuation, Instances, PathWriter
+from .paths import Continuation, Instances
 from .tree import Const, Expr, prim
 
+if TYPE_CHECKING:
+    from .walk import Walk
 
-def walk_for_all(walk: PathWriter, node: ir.Quantifier, context: Context, then: Continuation) -> None:
+
+def walk_for_all(walk: Walk, node: ir.Quantifier, context: Context, then: Continuation) -> None:
     """Translate an `\\A` in an action as the conjunction of its instances.
 
     If its body contains a disjunction, each instance chooses a disjunct independently.
@@ -31,7 +36,7 @@ def walk_for_all(walk: PathWriter, node: ir.Quantifier, context: Context, then: 
 
 
 def _walk_instances_from(
-    walk: PathWriter, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
+    walk: Walk, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
 ) -> None:
     r"""Translate an `\A` in an action into a generated function that calls itself once for each bound value.
 

@@ -6,19 +6,24 @@ An inlined body sees the expressions of its arguments. A generated function rece
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
 from ..analysis.strings import Traits
 from .context import (
     Context,
 )
-from .lazy_values import LazyBinder
+
+if TYPE_CHECKING:
+    from .emitter import BaseEmitter
 
 INLINE_ENTRY_SIZE = 15
 """The most IR nodes of an inlined operator that computes one entry of a function; see `single_entry`."""
 
 
-def should_inline(binder: LazyBinder, definition: ir.Definition, args: Sequence[ir.Argument], context: Context) -> bool:
+def should_inline(
+    binder: BaseEmitter, definition: ir.Definition, args: Sequence[ir.Argument], context: Context
+) -> bool:
     """Test whether inlining a call is faster, or necessary because no function can be generated for it."""
     facts = binder.analysis.body(definition)
     if facts.primed:
@@ -45,7 +50,7 @@ def should_inline(binder: LazyBinder, definition: ir.Definition, args: Sequence[
 
 
 def is_enabled_action(
-    binder: LazyBinder, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
+    binder: BaseEmitter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
 ) -> bool:
     """Test whether `arg` is an action that `definition` uses under ENABLED, as in `Op(A) == ENABLED A`.
 

@@ -20,14 +20,17 @@ action `Op(3) /\ Rest` becomes roughly:
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from .context import Binding, Context, Deferred, Evaluated, Named, OperatorParameter
-from .paths import Continuation, Entry, Outcome, PathWriter
+from .paths import Continuation, Entry, Outcome
 from .single_entry import bind_argument
 from .tree import Expr, Name, NextValue
+
+if TYPE_CHECKING:
+    from .walk import Walk
 
 WriteBody = Callable[[Sequence[Name], Continuation], None]
 
@@ -40,9 +43,7 @@ class _Passed(NamedTuple):
     argument: Expr
 
 
-def _call_entry(
-    walk: PathWriter, target: object, passed: Sequence[_Passed], write: WriteBody, then: Continuation
-) -> None:
+def _call_entry(walk: Walk, target: object, passed: Sequence[_Passed], write: WriteBody, then: Continuation) -> None:
     """Write a call of the function generated for the recursive operator or function `target`, followed by `then`.
 
     The function is written first, unless this is a recursive call from inside it. `write` writes its body, given the
@@ -58,7 +59,7 @@ def _call_entry(
     walk.reenter(entry, [*arguments, *next_values], continuations)
 
 
-def _entry_key(walk: PathWriter, target: object) -> object:
+def _entry_key(walk: Walk, target: object) -> object:
     """Identify a generated function. Its code depends on which variables are assigned, so each such set needs its own.
 
     The key leaves out the next-state values that are in locals (`NextValue`), because those are passed as arguments.
@@ -71,7 +72,7 @@ def _entry_key(walk: PathWriter, target: object) -> object:
     return target, frozenset(walk.assigned), fixed_values, current, walk.suffix
 
 
-def _write_entry(walk: PathWriter, key: object, passed: Sequence[_Passed], write: WriteBody) -> Entry:
+def _write_entry(walk: Walk, key: object, passed: Sequence[_Passed], write: WriteBody) -> Entry:
     """Write the function for a recursive body. Meanwhile it is in `walk.entries`, where recursive calls find it."""
     emitter = walk.emitter
     writer = walk.emitter.writer
@@ -98,7 +99,7 @@ def _write_entry(walk: PathWriter, key: object, passed: Sequence[_Passed], write
     return entry
 
 
-def _resume(walk: PathWriter, entry: Entry) -> None:
+def _resume(walk: Walk, entry: Entry) -> None:
     """At the end of one branch of a recursive operator's body, write a call that runs the rest of the action.
 
     The operator's generated function receives the rest of the action as several callbacks: one for each set of state
@@ -111,7 +112,7 @@ def _resume(walk: PathWriter, entry: Entry) -> None:
     walk.resume(entry.then, callback_number, new_values)
 
 
-def _write_continuation(walk: PathWriter, entry: Entry, outcome: Outcome, then: Continuation) -> Name:
+def _write_continuation(walk: Walk, entry: Entry, outcome: Outcome, then: Continuation) -> Name:
     """Write a callback that runs the rest of the action, `then`, after a recursive operator. Return its name.
 
     The callback's parameters are the next-state values that the body of the recursive operator has assigned.
@@ -129,7 +130,7 @@ def _write_continuation(walk: PathWriter, entry: Entry, outcome: Outcome, then: 
 
 
 def call_operator(
-    walk: PathWriter, node: ir.Call, definition: ir.Definition, outer: Context, context: Context, then: Continuation
+    walk: Walk, node: ir.Call, definition: ir.Definition, outer: Context, context: Context, then: Continuation
 ) -> None:
     """Write the code for a call of a recursive operator that is part of an action.
 
@@ -179,7 +180,7 @@ def _binding_key(binding: Binding) -> object:
 
 
 def _inlined_argument(
-    walk: PathWriter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context, *, inside: bool
+    walk: Walk, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context, *, inside: bool
 ) -> Binding | None:
     """Return the binding of an argument that must be inlined into the body of a recursive operator.
 
@@ -213,7 +214,7 @@ def _inlined_argument(
 
 
 def call_function(
-    walk: PathWriter, function: ir.FunctionConstructor, context: Context, argument: Expr, then: Continuation
+    walk: Walk, function: ir.FunctionConstructor, context: Context, argument: Expr, then: Continuation
 ) -> None:
     """Write the code for a recursive function that is applied to `argument` as part of an action."""
     emitter = walk.emitter

@@ -13,17 +13,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
 from ...model.values.core import sequence
 from ..analysis.instances import Part, SplitNext
 from .bindings import T
 from .context import Binding, Context, Evaluated
-from .paths import Continuation, PathWriter
+from .paths import Continuation
 from .tree import call
 
+if TYPE_CHECKING:
+    from .walk import Walk
 
-def walk_selected(walk: PathWriter, split: SplitNext, then: Continuation) -> None:
+
+def walk_selected(walk: Walk, split: SplitNext, then: Continuation) -> None:
     """Write the code for the selected action of Next."""
     emitter = walk.emitter
     table = emitter.embed(sequence(sequence(action.choices) for action in split.actions))
@@ -32,7 +36,7 @@ def walk_selected(walk: PathWriter, split: SplitNext, then: Continuation) -> Non
     _walk_part(walk, then, split.root, Context({}), choices, position=1)
 
 
-def _element_at(walk: PathWriter[T], place: ir.Node, elements: T, index: T) -> T:
+def _element_at(walk: Walk[T], place: ir.Node, elements: T, index: T) -> T:
     """Return an operand for `elements[index]`."""
     span = place.span
     elements_name = ir.Local("items")
@@ -43,7 +47,7 @@ def _element_at(walk: PathWriter[T], place: ir.Node, elements: T, index: T) -> T
 
 
 def _bind_elements(
-    walk: PathWriter[T], place: ir.Node, names: Sequence[ir.Local], elements: T, first: int
+    walk: Walk[T], place: ir.Node, names: Sequence[ir.Local], elements: T, first: int
 ) -> dict[object, Binding]:
     """Bind names to the elements of a sequence, from index `first` on."""
     bindings: dict[object, Binding] = {}
@@ -52,9 +56,7 @@ def _bind_elements(
     return bindings
 
 
-def _walk_part(
-    walk: PathWriter[T], then: Continuation, part: Part, context: Context, choices: T, position: int
-) -> None:
+def _walk_part(walk: Walk[T], then: Continuation, part: Part, context: Context, choices: T, position: int) -> None:
     r"""Write the code that descends from a part of Next to the selected action.
 
     `choices` lists, for that action, the number of the disjunct at each `\/` and the value at each `\E` on the way.
@@ -93,7 +95,7 @@ def _walk_part(
             walk.walk(node, context, then)
 
 
-def _write_switch(walk: PathWriter[T], chosen: T, count: int, arm: Callable[[int], None]) -> None:
+def _write_switch(walk: Walk[T], chosen: T, count: int, arm: Callable[[int], None]) -> None:
     """Write `count` branches, of which only the one whose number is `chosen` runs."""
 
     def guarded(number: int) -> None:
@@ -105,7 +107,7 @@ def _write_switch(walk: PathWriter[T], chosen: T, count: int, arm: Callable[[int
         walk.write_branch(partial(guarded, number))
 
 
-def shuffled_arms(walk: PathWriter, count: int, arm: Callable[[int], None]) -> None:
+def shuffled_arms(walk: Walk, count: int, arm: Callable[[int], None]) -> None:
     """Write the arms of a disjunction, to be tried in random order."""
     with walk.path():
         numbers = walk.emitter.embed(frozenset(range(count)))
@@ -114,7 +116,7 @@ def shuffled_arms(walk: PathWriter, count: int, arm: Callable[[int], None]) -> N
 
 
 @contextmanager
-def shuffled_witnesses(walk: PathWriter, bounds: Sequence[ir.Bound], context: Context) -> Iterator[Context]:
+def shuffled_witnesses(walk: Walk, bounds: Sequence[ir.Bound], context: Context) -> Iterator[Context]:
     r"""Start the loops of an `\E` in random order, and yield the context of their body."""
     sets = [walk.emitter.keep(walk.emitter.value(bound.set, context)) for bound in bounds]
     with ExitStack() as loops:

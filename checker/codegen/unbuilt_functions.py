@@ -8,12 +8,13 @@ the source of f is the IF, whose sources are its two arms.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
 from ...model.semantics.names import bound_by
 from ..analysis.guards import has_loop
 from ..operators import native_of
-from .bindings import UNKNOWN, Binder, Part
+from .bindings import UNKNOWN, Part
 from .context import (
     Context,
     Deferred,
@@ -21,11 +22,14 @@ from .context import (
     OperatorParameter,
 )
 
+if TYPE_CHECKING:
+    from .emitter import BaseEmitter
+
 
 class ConstructorSearch:
     """One search for an unbuilt function, from an expression through its sources."""
 
-    def __init__(self, binder: Binder) -> None:
+    def __init__(self, binder: BaseEmitter) -> None:
         self._binder = binder
         self._entered: set[ir.Definition] = set()
         """The recursive operators whose bodies the search has entered."""
@@ -55,7 +59,7 @@ class ConstructorSearch:
         return is_function
 
 
-def has_cheap_path(binder: Binder, node: ir.Node, context: Context) -> bool:
+def has_cheap_path(binder: BaseEmitter, node: ir.Node, context: Context) -> bool:
     r"""Test whether it is cheap to evaluate an expression as far as the bodies of its function constructors.
 
     In `IF c THEN [x \in S |-> e] ELSE g`, that includes c and S, but not e.
@@ -83,7 +87,7 @@ def has_cheap_path(binder: Binder, node: ir.Node, context: Context) -> bool:
     return _is_cheap(binder, around, context) and all(has_cheap_path(binder, *source) for source in sources)
 
 
-def _is_cheap(binder: Binder, nodes: Sequence[ir.Node], context: Context) -> bool:
+def _is_cheap(binder: BaseEmitter, nodes: Sequence[ir.Node], context: Context) -> bool:
     """Test whether expressions certainly have no effect, loop or recursion, apart from their constants."""
     for part, within in binder.parts(nodes, context):
         if binder.analysis.is_closed(part):
@@ -95,7 +99,7 @@ def _is_cheap(binder: Binder, nodes: Sequence[ir.Node], context: Context) -> boo
     return True
 
 
-def _sources(binder: Binder, node: ir.Node, context: Context, seen: set[ir.Definition]) -> list[Part]:
+def _sources(binder: BaseEmitter, node: ir.Node, context: Context, seen: set[ir.Definition]) -> list[Part]:
     """List the expressions from which `node` takes its value. `seen` collects the recursive operators entered."""
     match node:
         case ir.If():
@@ -113,7 +117,7 @@ def _sources(binder: Binder, node: ir.Node, context: Context, seen: set[ir.Defin
 
 
 def _sources_of_name(
-    binder: Binder, node: ir.LocalRef | ir.Call, context: Context, seen: set[ir.Definition]
+    binder: BaseEmitter, node: ir.LocalRef | ir.Call, context: Context, seen: set[ir.Definition]
 ) -> list[Part]:
     callee = binder.find_callee(node, context) if isinstance(node, ir.Call) else None
     if isinstance(callee, ir.Definition) and callee.is_recursive:

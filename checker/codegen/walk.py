@@ -14,8 +14,9 @@ For example, `\\E p \\in S : p > x /\\ (x' = p \\/ x' = 0)` becomes roughly this
         N0 = p; finish(N0)
         N0 = 0; finish(N0)
 
-The parameter `then` is always the continuation. This file handles connectives, `\\E` and calls, and delegates the rest.
-`paths.PathWriter` documents the methods that have no docstring here, and the state of a walk. Its main parts are:
+The parameter `then` is always the continuation. The fields of a `Walk` describe the point of the code that is being
+written, and walking a formula changes them. So each alternative is written inside `with walk.path():`, which restores
+them for the next one. The main fields are:
 
     assigned    the next-state values that the path has so far
     splitting   True in Next's top-level disjunction, where a called definition gives the action its name
@@ -28,41 +29,49 @@ supplies the statements of its language.
 
 from __future__ import annotations
 
-from abc import abstractmethod
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from typing import Self
+from typing import Any, Generic, Self
 
 from ...model.semantics import ir
 from ..analysis.instances import SplitNext
 from .applications import walk_application
-from .assignments import AssignmentWriter
 from .bindings import T, is_current_word, is_lazy
-from .choices import pruned_witnesses
+from .choices import pruned_assignment, pruned_witnesses
 from .composition import walk_composition
 from .context import Context, Deferred
 from .continuations import share
-from .coverage import Point
+from .coverage import Coverage, Point
 from .emitter import BaseEmitter
 from .for_all import walk_for_all
-from .paths import Continuation
+from .paths import Continuation, Entry, Instances
 from .reentry import call_operator
 from .selection import shuffled_arms, shuffled_witnesses, walk_selected
-from .tree import Expr, NextValue, call
+from .tree import Expr, Name, NextValue, Return, Role, call, prim
 
 LONG_ARM_SIZE = 2_000
 """The number of IR nodes from which an arm of an IF or CASE counts as long."""
 
 
-class Walk(AssignmentWriter[T]):
+class Walk(ABC, Generic[T]):
     """Writes code that enumerates the states that satisfy Init or an action.
 
     The callback `finish` writes the code that handles one completed state. It finds the state's values in `assigned`.
 
+    With `is_test`, the code only decides whether a next state exists, and its functions return the answer. With
+    `is_step`, the formula is Next, so its conjuncts are tracked for coverage.
+
     `own_variables` is the number of extra variables in the next state. An ENABLED written in an instantiated module
     needs them, because it chooses next-state values for the variables that this module declares.
     """
+
+    variable_count: int
+    """The number of variables in a complete next state. `Walk` sets it."""
+
+    POWERSET: str
+    """The name of the runtime's function for SUBSET."""
 
     def __init__(
         self,
@@ -73,9 +82,443 @@ class Walk(AssignmentWriter[T]):
         is_step: bool = False,
         own_variables: int = 0,
     ) -> None:
-        super().__init__(emitter, is_test=is_test, is_step=is_step)
+        self.emitter = emitter
+        self.is_test = is_test
+        self.is_step = is_step
+        self.entries: dict[object, Entry] = {}
+        """The generated functions of the recursive operators and functions whose bodies are being translated."""
+        self.functions: dict[Expr, tuple[ir.FunctionConstructor, Context]] = {}
+        """The recursive TLA+ functions whose bodies are being translated.
+
+        Each key is the generated expression that holds the function as a value.
+        """
+        self.operators: frozenset[object] = frozenset()
+        """The recursive operators whose bodies are being translated."""
+        self.suffix: int | None = None
+        r"""A number that is appended to the generated names of next-state values while A of `A \cdot B` is translated.
+
+        A assigns the intermediate state. The suffix keeps those values apart from the ones that B assigns.
+        """
+        self.action: ir.Definition | None = None
+        """The definition after which the steps of this path are named: the last one entered while `splitting`."""
+        self.action_call: tuple[ir.Call, Context] | None = None
+        """The call of the action that is being translated, and the context of that call."""
+        self.disjunct: ir.Expr | None = None
+        """The innermost disjunct that contains the formula being translated, within the current action's definition."""
+        self.is_once = emitter.is_init and not is_test
+        """True while the code being written runs only once per search."""
+        self.is_random = False
+        """True to try disjuncts and elements in random order. See the module `selection`."""
+        self.composing = False
+        r"""True while an action composition `A \cdot B` is being translated."""
+        self.is_probing = False
+        """True while the code being written prunes a choice, and generates no state. See the module `choices`."""
+        self.splitting = True
+        """True while Next's top-level disjunction is being translated. TLC treats its disjuncts as named actions."""
         self.finish = finish
         self.variable_count = emitter.program.variable_count + own_variables
+
+    @property
+    def assigned(self) -> dict[int, Expr]:
+        """The code for each next-state value assigned so far in the current branch of the action, by variable index."""
+        assigned = self.emitter.next_state
+        assert isinstance(assigned, dict)
+        return assigned
+
+    @contextmanager
+    def path(self) -> Iterator[None]:
+        """Start one branch of an action. Its assignments and evaluated lazy values are forgotten when it ends."""
+        emitter = self.emitter
+        saved = (dict(self.assigned), self.action, self.action_call, self.disjunct, self.splitting)
+        emitter.writer.scopes.append({})
+        yield
+        emitter.writer.scopes.pop()
+        emitter.next_state, self.action, self.action_call, self.disjunct, self.splitting = saved
+
+    def function_name(self, hint: str) -> Name:
+        """Return an unused name for a helper function in the code of an action."""
+        return self.emitter.name(hint, self.emitter.FUNCTION_TYPE, Role.FUNCTION)
+
+    def fresh_next_value(self, index: int) -> NextValue:
+        """Return a new name for the next-state value of a variable."""
+        return NextValue(index, self.emitter.serial(), self.next_type(index))
+
+    def next_type(self, index: int) -> str:
+        """Return the type of the next-state value of a variable in the target language."""
+        return self.emitter.VALUE_TYPE
+
+    def continuations_type(self) -> str:
+        """Return the type, in the generated language, of the list of callbacks that a recursive action receives."""
+        return ""
+
+    def argument(self, index: int) -> Expr:
+        """Return the code that passes the next-state value of a variable to a generated helper function."""
+        return self.assigned[index]
+
+    def to_stored_form(self, index: int, value: T) -> Expr:
+        """Convert the code for a value to the form in which states store variable number `index`."""
+        return value.boxed
+
+    def branches(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether a formula is more than a guard: it assigns a variable, or it can hold in several ways."""
+        return self.assigns(node, context) or self.emitter.has_several_ways(node, context)
+
+    # --- coverage -----------------------------------------------------------------------------------------------------
+
+    @property
+    def action_name(self) -> str | None:
+        """The name of the enclosing action of Next: empty for an unnamed disjunct, and None outside Next."""
+        if not self.is_step:
+            return None
+        return self.action.name if self.action is not None else ""
+
+    def record(self, point: Point | None, *, holds: bool) -> None:
+        """Write code that updates the TRUE or the FALSE counter of a coverage point. Do nothing if `point` is None."""
+        self.emitter.record(point, holds=holds)
+
+    def record_guard(self, node: ir.Node, *, holds: bool) -> None:
+        """Write code that records whether a guard was TRUE or FALSE, if coverage tracks that guard."""
+        if self.coverage is not None:
+            self.record(self.coverage.conjunct(node, self.action_name), holds=holds)
+
+    def record_step(self, node: ir.Node) -> None:
+        """Write code that records the coverage of a conjunct that is not a guard, such as an assignment."""
+        if self.coverage is not None:
+            self.record(self.coverage.step(node, self.action_name), holds=True)
+
+    # --- statements that both languages have --------------------------------------------------------------------------
+
+    def statement(self, effect: Expr) -> None:
+        """Write a statement that consists of one function call."""
+        self.emitter.writer.do(effect)
+
+    def call(self, invocation: Expr) -> None:
+        """Write a call of a generated helper function that holds part of the action.
+
+        If the code only tests whether a next state exists (`is_test`), it returns as soon as the helper finds one.
+        """
+        if self.is_test:
+            self.emitter.writer.when(invocation, Return(self.emitter.TRUE))
+        else:
+            self.statement(invocation)
+
+    def succeed(self) -> None:
+        """Write the `return` that reports that a next state exists, in code that only tests this, as for ENABLED."""
+        self.emitter.writer.return_(self.emitter.TRUE)
+
+    def leave(self) -> None:
+        """Write the `return` that leaves the generated function without reporting a next state."""
+        self.emitter.writer.return_(self.emitter.FALSE if self.is_test else None)
+
+    def when(self, condition: Expr) -> AbstractContextManager[None]:
+        return self.emitter.writer.if_(condition)
+
+    def otherwise(self) -> AbstractContextManager[None]:
+        return self.emitter.writer.else_()
+
+    def declare(self, name: NextValue, value: Expr) -> None:
+        """Write the declaration of the local variable that holds a state variable's next-state value."""
+        self.emitter.writer.let(name, value)
+
+    # --- the target language ------------------------------------------------------------------------------------------
+
+    @property
+    @abstractmethod
+    def coverage(self) -> Coverage | None: ...
+
+    @abstractmethod
+    def abandon(self) -> None:
+        """Write the statement that leaves the current path."""
+
+    @abstractmethod
+    def fail(self) -> Any:
+        """Return the code that abandons the current branch of the action, for use as the `fail` of `emitter.guard`."""
+
+    @abstractmethod
+    def fail_guard(self, node: ir.Expr, context: Context) -> None:
+        """Write the code that abandons the current branch of the action because `node` is FALSE."""
+
+    @abstractmethod
+    def write_branch(self, emit: Callable[[], None]) -> None:
+        """Call `emit` to write a disjunct other than the last, so that the later disjuncts run even if it fails."""
+
+    @abstractmethod
+    def write_last_branch(self, emit: Callable[[], None]) -> None:
+        """Write the last disjunct, with `emit`. No code follows it."""
+
+    @abstractmethod
+    def open_function(self, name: Name, values: Sequence[NextValue] = ()) -> AbstractContextManager[None]:
+        """Start a nested function with the parameters `values`.
+
+        After the function ends, the state variables that its body assigned count as unassigned again.
+        """
+
+    @abstractmethod
+    def is_deep(self, more: int) -> bool:
+        """Test whether `more` additional loops would nest too deeply, so that they must go in a new function."""
+
+    @abstractmethod
+    def differ(self, left: T, right: T) -> Expr:
+        """Return the generated condition that two values differ."""
+
+    @abstractmethod
+    def loop_over_elements(
+        self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
+    ) -> AbstractContextManager[T]:
+        """Start a loop over the elements of a set, and yield the loop variable.
+
+        With `of_powerset`, the loop runs over the subsets of the set instead.
+        """
+
+    @property
+    def prunes_choices(self) -> bool:
+        """True if the loop of a choice may skip the elements that fail the conjuncts after it."""
+        return self.emitter.optimisations.choice_pruning and not (self.coverage and self.coverage.everything)
+
+    @abstractmethod
+    def loop_over_candidates(self, source: Expr) -> AbstractContextManager[T]:
+        """Start a loop over the probes or the elements of a pruned choice, and yield the loop variable."""
+
+    @abstractmethod
+    def begin_iteration(self) -> None:
+        r"""Write the code that starts each iteration of the loop for an `x' \in S` or an `\E`."""
+
+    @abstractmethod
+    def list_instances(self, node: ir.Quantifier, context: Context) -> Instances:
+        """Write code that lists all combinations of values for the bound variables of an `\\A`."""
+
+    @abstractmethod
+    def open_instance_function(self, name: Name, index: Name) -> AbstractContextManager[Expr]:
+        r"""Start the generated function that evaluates the body of an `\A` in an action, for one choice of values.
+
+        The parameter `index` numbers the choices of values for the bound variables. The function is recursive: this
+        method yields the code that calls it for `index + 1`.
+        """
+
+    @abstractmethod
+    def call_instance(self, name: Name, index: Expr) -> None:
+        r"""Write the first call of `name`, a generated function that evaluates the body of an `\A` in an action.
+
+        The function handles one choice of values for the bound variables, and calls itself for the next choice. `index`
+        is the number of the choice to start with.
+        """
+
+    @abstractmethod
+    def open_recursive_function(self, entry: Entry) -> AbstractContextManager[None]:
+        """Start the generated function for the body of a recursive operator or function that is part of an action."""
+
+    @abstractmethod
+    def reenter(self, entry: Entry, arguments: Sequence[Expr], continuations: Sequence[Name]) -> None:
+        """Write a call of the function generated for a recursive operator or function that is part of an action.
+
+        `continuations` are passed to it as callbacks. They run the rest of the action.
+        """
+
+    @abstractmethod
+    def open_continuation(self, name: Name, values: Sequence[NextValue]) -> AbstractContextManager[None]:
+        """Start a generated function that runs the rest of the action once a call of a recursive operator has held.
+
+        The method `reenter` passes this function to the operator as a callback.
+        """
+
+    @abstractmethod
+    def resume(self, then: Name, index: int, values: Sequence[Expr]) -> None:
+        """Write the code that continues an action after the body of a recursive operator has been satisfied.
+
+        `then` is a list of callbacks that run the rest of the action. The code calls `then[index]` with `values`.
+        """
+
+    @abstractmethod
+    def count_composed(self) -> None:
+        r"""Write code that adds the intermediate state of `A \cdot B` to the number of generated states."""
+
+    # --- assignments --------------------------------------------------------------------------------------------------
+    #
+    # Translates the formulas that give a variable its next-state value: `x' = e`, `x' \in S` and `UNCHANGED x`.
+    #
+    # Only the first such formula for x on a path through an action assigns x. Later ones are tests. For example, `x'
+    # \in S /\ UNCHANGED <<x, y>>` becomes roughly this, where N0 holds x':
+    #
+    #   for N0 in S:
+    #       if N0 != x: continue
+    #       finish(N0, y)
+    #
+    # Throughout, `index` is the number of the state variable x, and `then` writes the rest of the action.
+
+    def assigns(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether a formula refers to a variable that has no value yet in the state being built."""
+        return len(self.assigned) < self.variable_count and self.emitter.reads_unassigned([node], context)
+
+    def find_assigned_variable(self, node: ir.Argument, context: Context) -> int | None:
+        """Return the index of the state variable that `node = e` would assign, or None if it is only a test."""
+        if isinstance(node, ir.Prime):
+            variable = self.find_variable(node.expr, context)
+        elif self.emitter.is_init or context.primed:
+            variable = self.find_variable(node, context)
+        else:
+            expansion = self._expand(node, context)
+            return None if expansion is None else self.find_assigned_variable(*expansion)
+        return None if variable is None or variable in self.assigned else variable
+
+    def find_variable(self, node: ir.Argument, context: Context) -> int | None:
+        """Return the index of the variable that `node` denotes, directly or through parameters and definitions."""
+        if isinstance(node, ir.VariableRef):
+            return node.variable.index
+        expansion = self._expand(node, context)
+        return None if expansion is None else self.find_variable(*expansion)
+
+    def _expand(self, node: ir.Argument, context: Context) -> tuple[ir.Expr, Context] | None:
+        """Return the expression that a parameter, a definition without parameters or a LET stands for, or None."""
+        if isinstance(node, ir.Let):
+            return node.body, self.emitter.bind_let(node, context)
+        if isinstance(node, ir.Call) and node.args:
+            return None
+        if not isinstance(node, (ir.LocalRef, ir.Call)):
+            return None
+        return self.emitter.expand_name(node, context)
+
+    def assign(self, index: int, value: Expr, then: Continuation) -> None:
+        """Write code that gives a variable its next-state value, and runs `then`."""
+        if not is_current_word(value):
+            name = NextValue(index, self.suffix, self.next_type(index))
+            self.declare(name, value)
+            value = name
+        self.assigned[index] = value
+        then.emit()
+
+    def walk_assignment(self, node: ir.Builtin, index: int, context: Context, then: Continuation) -> None:
+        r"""Translate `x' = e`, `x' \in S` or `x' \subseteq S`, where x has no next-state value yet."""
+        name = node.operator.name
+        _, right = node.args
+        assert not isinstance(right, (ir.Lambda, ir.OperatorRef))
+        if name == "=":
+            self.record_step(node)
+            if not context.primed and self.find_variable(right, context) == index:  # x' = x is UNCHANGED x
+                self.assigned[index] = self.emitter.component(index, primed=False)
+                then.emit()
+            else:
+                self.assign(index, self.next_value(index, right, context), then)
+        elif name == r"\in" and isinstance(right, ir.SetFilter) and self.is_once and not right.bound.is_tuple:
+            self.walk_filtered_choice(node, index, right, context, then)
+        else:
+            self.walk_choice(node, index, right, context, then)
+
+    def walk_choice(self, node: ir.Builtin, index: int, right: ir.Expr, context: Context, then: Continuation) -> None:
+        r"""Translate `x' \in S` or `x' \subseteq S` into a loop that assigns each possible value to x."""
+        self.is_once = False
+        of_powerset = node.operator.name == r"\subseteq"
+        with self.path(), self._choice_loop(index, right, context, then, of_powerset=of_powerset) as element:
+            self.begin_iteration()
+            self.record_step(node)
+            self.assign(index, self.to_stored_form(index, element), then)
+
+    def _choice_loop(
+        self, index: int, right: ir.Expr, context: Context, then: Continuation, *, of_powerset: bool
+    ) -> AbstractContextManager[T]:
+        """Select the loop over the set `right`, or over its subsets: a shuffled, a pruned or a plain one."""
+        if self.is_random:
+            values = self.emitter.value(right, context).boxed
+            if of_powerset:
+                values = call(self.POWERSET, values)
+            return self.loop_over_candidates(call("shuffled", values))
+        choice = pruned_assignment(self, index, (right, context), then, of_powerset=of_powerset)
+        if choice is not None:
+            return self.loop_over_candidates(prim("{}.elements()", choice))
+        return self.loop_over_elements(index, right, context, of_powerset=of_powerset)
+
+    def walk_filtered_choice(
+        self, node: ir.Builtin, index: int, right: ir.SetFilter, context: Context, then: Continuation
+    ) -> None:
+        """Translate `x \\in {y \\in S : p}` as a loop over S that tests p on each element, without building the set.
+
+        TLC does the same (SetPredValue.elements).
+        """
+        self.is_once = False
+        with self.path(), self.loop_over_filtered(index, right.bound, right.predicate, context) as inner:
+            self.begin_iteration()
+            self.emitter.guard(right.predicate, inner, self.fail())
+            self.record_step(node)
+            element = self.emitter.value(ir.LocalRef(node.span, right.bound.locals[0]), inner)
+            self.assign(index, self.to_stored_form(index, element), then)
+
+    def loop_over_filtered(
+        self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context
+    ) -> AbstractContextManager[Context]:
+        r"""Start the loop over S for `x' \in {y \in S : p}`. The caller tests p (`predicate`) inside the loop.
+
+        `index` is the number of the state variable x.
+        """
+        return self.search_loops([bound], predicate, context)
+
+    @abstractmethod
+    def search_loops(
+        self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+    ) -> AbstractContextManager[Context]:
+        """Start the loops that look for values of the bound variables for which `body` is TRUE.
+
+        The loops may skip values that fail the first conjuncts of `body`.
+        """
+
+    def next_value(self, index: int, node: ir.Expr, context: Context) -> Expr:
+        """Return the code for `node` as the next-state value of a variable, in the form in which states store it."""
+        return self.to_stored_form(index, self.emitter.value(node, context))
+
+    def walk_unchanged(self, node: ir.Unchanged, expr: ir.Expr, context: Context, then: Continuation) -> None:
+        """Translate `UNCHANGED e` in an action.
+
+        If e is a state variable x, this assigns `x' = x`. Tuples and definitions are expanded to find such variables.
+        For any other e, the UNCHANGED is only tested as a guard.
+        """
+        self.splitting = False
+        if isinstance(expr, ir.Tuple):
+            self._walk_all_unchanged(node, expr.elements, context, then)
+            return
+
+        variable = self.find_variable(expr, context)
+        if variable is not None and not context.primed:
+            self._walk_unchanged_variable(node, expr, variable, context, then)
+            return
+
+        expansion = None if context.primed else self._expand(expr, context)
+        if expansion is None and isinstance(expr, ir.Call):
+            expansion = self.emitter.enter_call(expr, context)
+        if expansion is None:
+            self.check(ir.Unchanged(node.span, expr), context, then)
+        else:
+            body, body_context = expansion
+            self.walk_unchanged(node, body, body_context, then)
+
+    def _walk_all_unchanged(
+        self, node: ir.Unchanged, exprs: Sequence[ir.Expr], context: Context, then: Continuation
+    ) -> None:
+        if not exprs:
+            then.emit()
+            return
+        first, *others = exprs
+        rest = Continuation(lambda: self._walk_all_unchanged(node, others, context, then), then.weight)
+        self.walk_unchanged(node, first, context, rest)
+
+    def _walk_unchanged_variable(
+        self, node: ir.Unchanged, expr: ir.Expr, variable: int, context: Context, then: Continuation
+    ) -> None:
+        emitter = self.emitter
+        current_value = emitter.variable(variable, primed=False)
+        if variable not in self.assigned:
+            if self.coverage is not None:
+                self.coverage.assigning.add((id(expr), self.action_name))
+            self.assigned[variable] = emitter.component(variable, primed=False)
+            then.emit()
+            return
+
+        if self.coverage is not None:
+            self.coverage.unchanged.add(id(expr))
+        with self.when(self.differ(emitter.variable(variable, primed=True), current_value)):
+            self.record_guard(expr, holds=False)
+            self.fail_guard(node, context)
+        self.record_guard(expr, holds=True)
+        then.emit()
+
+    # --- formulas -----------------------------------------------------------------------------------------------------
 
     def change_point(self) -> Point | None:
         """Return the coverage counters that record whether the current action changes the state, or None.
@@ -129,6 +572,7 @@ class Walk(AssignmentWriter[T]):
     # --- the walk -----------------------------------------------------------------------------------------------------
 
     def walk(self, node: ir.Expr, context: Context, then: Continuation) -> None:
+        """Write code that runs `then` once for each way in which a formula holds."""
         if self.is_step and self.coverage is not None and node in self.coverage.wrapped:
             self.enter_wrapped(self.coverage.wrapped_change(node))
         if len(self.assigned) == self.variable_count:
@@ -176,6 +620,7 @@ class Walk(AssignmentWriter[T]):
                 self.check(node, context, then)
 
     def check(self, node: ir.Expr, context: Context, then: Continuation) -> None:
+        """Write code that tests a formula which assigns no state variable, and runs `then` if the formula holds."""
         self.emitter.guard(node, context, self.fail(), self.action_name)
         then.emit()
 

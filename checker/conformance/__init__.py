@@ -45,9 +45,8 @@ Other files
   pytest_hooks.py    the pytest plugin, which `pytest_plugin.py` loads
   trace_schema.py    checks the lines of Comitia's own trace format
   conditions.py      finds the fields of an event that a `where` condition reads
-  copied_mapping.py  updates users' copies of an old bundled mapping
   mutation.py        alters a conforming trace, to test the mapping
-  watcher.py         writes the log of a user's Raft nodes
+  protocols/         the knowledge about Raft and PBFT
 
 JUnit and other output for CI servers is in `checker/report/ci.py`. Linearizability is in `checker/histories/`.
 """

@@ -32,11 +32,11 @@ from .judgement import Judgement, error_judgement
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.foreign import is_foreign
 from .logs.live import live_run
-from .logs.raft_lines import STATE
 from .logs.runs import joined, read_batches
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
 from .mutation import mutation_score
+from .protocols.raft_lines import STATE
 from .replay.coverage import with_exercised
 from .replay.search import Search
 from .replay.segments import Run

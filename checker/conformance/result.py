@@ -20,8 +20,8 @@ from .binding.subject import Checks, Subject
 from .binding.waivers import Use, add_uses
 from .diagnosis.causes import Causes
 from .diagnosis.refusal import Refusal
-from .logs.raft_states import MISTAKES
 from .mapping import Mapping
+from .protocols.raft_states import MISTAKES
 from .replay.findings import Findings, SilentStep, Violation
 from .replay.search import Search
 from .replay.situations import SituationCounter

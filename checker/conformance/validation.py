@@ -27,13 +27,13 @@ from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..targets.java_classes import refuse_java_classes
 from .binding.subject import Subject
-from .copied_mapping import migrate_copied_mapping
 from .diagnosis.causes import explain_violation, find_causes, find_refusals
 from .logs.itf import closes_loop, unrolled
 from .logs.mapped import mapped
-from .logs.raft_states import MISTAKES
 from .logs.runs import read_run
 from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
+from .protocols.copied_mapping import migrate_copied_mapping
+from .protocols.raft_states import MISTAKES
 from .replay.candidates import Taken
 from .replay.coverage_recorder import Recorder
 from .replay.invariants import Invariants

@@ -9,7 +9,7 @@ operands: the values that a formula reads.
 relations: the part of a value that breaks a relation.
 predicates: why a formula is TRUE or FALSE in a state or on a step.
 guards, actions: why an action is disabled, or refuses a step.
-lasso, temporal: whether and why a behaviour violates a temporal property.
+temporal: whether and why a behaviour violates a temporal property.
 fairness: why its loop is fair.
 departures: where a counterexample depends on a guard that a seeded bug drops.
 growth: which variables keep a search from ending. This is a heuristic, and the only part that runs during a search.

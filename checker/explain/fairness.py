@@ -18,8 +18,8 @@ from ..results.explanation import FairnessNote
 from .actions import why_refused
 from .evaluator import Scope, attempt
 from .guards import false_guards
-from .lasso import Lasso, disjoin, is_universal
 from .quoting import source_text
+from .temporal import Behaviour, disjoin, is_universal
 
 MAX_NOTES = 12
 
@@ -39,7 +39,7 @@ class _Exit(NamedTuple):
     successor: State
 
 
-def fairness_notes(lasso: Lasso) -> Iterator[FairnessNote]:
+def fairness_notes(lasso: Behaviour) -> Iterator[FairnessNote]:
     """Say of each action that is enabled in the loop, but never taken, why fairness does not force it."""
     evaluator = lasso.evaluator
     relation = lasso.evaluator.problem.next
@@ -58,7 +58,7 @@ def fairness_notes(lasso: Lasso) -> Iterator[FairnessNote]:
         yield from _disabled_notes(lasso, conditions[:MAX_NOTES], loop[0])
 
 
-def _split_conditions(lasso: Lasso, expr: ir.Expr, scope: Scope) -> Iterator[_Condition]:
+def _split_conditions(lasso: Behaviour, expr: ir.Expr, scope: Scope) -> Iterator[_Condition]:
     """Split a conjunction of fairness conditions."""
     expr, scope = lasso.evaluator.unfold(expr, scope)
     parts = lasso.parts(expr, scope) if is_universal(expr) else None
@@ -70,7 +70,7 @@ def _split_conditions(lasso: Lasso, expr: ir.Expr, scope: Scope) -> Iterator[_Co
         yield from _split_conditions(lasso, part, inner)
 
 
-def _find_untaken_actions(lasso: Lasso, relation: ir.Expr, loop: Sequence[Scope]) -> dict[str, list[_Exit]]:
+def _find_untaken_actions(lasso: Behaviour, relation: ir.Expr, loop: Sequence[Scope]) -> dict[str, list[_Exit]]:
     """Return the steps that leave the states of the loop, for each action that matches no step of the loop."""
     program = lasso.evaluator.program
     successors = program.compile_steps(relation)
@@ -92,7 +92,7 @@ def _find_untaken_actions(lasso: Lasso, relation: ir.Expr, loop: Sequence[Scope]
 
 
 def _untaken_note(
-    lasso: Lasso, name: str, steps: Sequence[_Exit], conditions: Sequence[_Condition], loop: Sequence[Scope]
+    lasso: Behaviour, name: str, steps: Sequence[_Exit], conditions: Sequence[_Condition], loop: Sequence[Scope]
 ) -> FairnessNote | None:
     """Say why fairness does not force the action `name`, whose possible steps are `steps`. Return None if unknown.
 
@@ -122,7 +122,7 @@ def _untaken_note(
     return None
 
 
-def _disabled_notes(lasso: Lasso, conditions: Sequence[_Condition], last: Scope) -> list[FairnessNote]:
+def _disabled_notes(lasso: Behaviour, conditions: Sequence[_Condition], last: Scope) -> list[FairnessNote]:
     """Explain the conditions that are disabled in the state in which the behaviour stutters.
 
     An action that passes more of its guards comes first: it is the likeliest to be blocked by mistake.
@@ -143,7 +143,7 @@ def _disabled_notes(lasso: Lasso, conditions: Sequence[_Condition], last: Scope)
     return [note for _, note in ranked]
 
 
-def _why_unfair(lasso: Lasso, conditions: Sequence[_Condition], steps: Sequence[_Exit]) -> tuple[Span | None, str]:
+def _why_unfair(lasso: Behaviour, conditions: Sequence[_Condition], steps: Sequence[_Exit]) -> tuple[Span | None, str]:
     """Say why no condition covers some steps. If only a subscript is to blame, also return its condition."""
     for condition, scope in conditions:
         scopes = (scope._replace(current=state, next=successor) for _, state, successor in steps)
@@ -154,12 +154,12 @@ def _why_unfair(lasso: Lasso, conditions: Sequence[_Condition], steps: Sequence[
     return None, "no WF or SF covers it"
 
 
-def _is_interrupted(lasso: Lasso, condition: ir.Fairness, scope: Scope, loop: Sequence[Scope]) -> bool:
+def _is_interrupted(lasso: Behaviour, condition: ir.Fairness, scope: Scope, loop: Sequence[Scope]) -> bool:
     """Test whether a fairness condition is disabled in some state of the loop."""
     return False in lasso.enabled_in(condition, scope, loop)
 
 
-def _condition_text(lasso: Lasso, condition: ir.Fairness, scope: Scope) -> str:
+def _condition_text(lasso: Behaviour, condition: ir.Fairness, scope: Scope) -> str:
     """Quote one instance of a fairness condition, as in `WF_vars(Ask(c)) for c = c1`."""
     used = lasso.evaluator.facts(condition.action, scope).free
     bindings = ", ".join(f"{local.name} = {brief(value)}" for local, value in scope.values.items() if local in used)

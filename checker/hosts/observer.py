@@ -24,7 +24,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ..conformance.watcher import RaftState, RaftWatcher
+from ..conformance.protocols.watcher import RaftState, RaftWatcher
 from .events import leading_term, parse_event
 from .nodes import Node, NodeFinder
 from .plan import OUTPUT, PBFT, RAFT, TRACE, identity

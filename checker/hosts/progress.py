@@ -11,7 +11,7 @@ import pickle
 from collections.abc import Callable
 from typing import Any
 
-from ..conformance.watcher import RaftState
+from ..conformance.protocols.watcher import RaftState
 from .events import decided_number
 from .processes import HostLoop
 

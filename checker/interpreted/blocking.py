@@ -21,7 +21,7 @@ from ..codegen.bindings import CURRENT
 from ..codegen.context import Context, Deferred, InlineOperator, Named
 from ..codegen.tree import Expr, Name, call, prim
 from ..results.check_result import Guard
-from .generate.expressions import Emitter
+from .generate.emitter import PythonEmitter
 from .generate.operands import FALSE, TRUE, tuple_of
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES
@@ -97,7 +97,7 @@ class _GuardWriter:
     def __init__(self, program: Program, tally: _Tally) -> None:
         self.program = program
         self.tally = tally
-        self.emitter: Emitter = program.emitter(CURRENT, None)
+        self.emitter: PythonEmitter = program.emitter(CURRENT, None)
         self.writer = self.emitter.writer
         self.outcome = program.name_of(_outcome)
         self.report_name = program.name_of(tally.report)

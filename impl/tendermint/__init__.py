@@ -2,7 +2,7 @@
 
 Replicas decide on a sequence of values, provided that the faulty ones hold less than a third of the voting weight.
 
-  core            the protocol, built on `rules`
+  core            the protocol and its rules
   effects         the durable state
   messages        the messages and their validation
   votes           the store of received votes

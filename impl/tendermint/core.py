@@ -22,15 +22,17 @@ Safety depends only on `position`, which is persisted before any signed message 
 votes and proposal, so a restarted replica signs nothing that conflicts with them.
 
 The public inputs are in `comitia.impl.agreement.Replica`. It calls `_take` for a message, and `_expire` and `_ask` for
-a tick. `_advance` applies the rules that these have enabled. The safety conditions are in the base class, `Rules`.
+a tick. `_advance` applies the rules that these have enabled.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import cast
 
+from ..agreement.certificates import is_certified
+from ..agreement.checkpointing import CheckpointingReplica
 from ..agreement.snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from ..common.encoding import Digest, digest_of
 from ..signing import Authentication, Signed, make_votes
@@ -50,14 +52,13 @@ from .messages import (
     Vote,
     fault_of,
 )
-from .rules import Rules
 from .votes import Ballots
 
 MAX_DECISION_BYTES_SENT = 1 << 22
 """The size limit for the decisions in one answer to a lagging replica. A single larger decision is still sent."""
 
 
-class TendermintCore(Rules):
+class TendermintCore(CheckpointingReplica[Position, Message, Certified]):
     """One Tendermint replica.
 
     `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is the state persisted before
@@ -65,6 +66,8 @@ class TendermintCore(Rules):
 
     Raises ValueError if `replica_id` is not in the configuration, or if the cluster has no name.
     """
+
+    config: Config
 
     def __init__(
         self,
@@ -90,6 +93,67 @@ class TendermintCore(Rules):
             self._proposals[self.position.proposal.propose.content.round] = self.position.proposal
         # Messages that arrived early for the next height, at most one per sender and kind.
         self._early: dict[tuple[str, type], Message] = {}
+
+    # Rules ------------------------------------------------------------------------------------------------------------
+    #
+    # The rules that Tendermint's safety and liveness depend on.
+    #
+    # Each rule is a method, so that a test can override it and check that the bug is detected. Line numbers refer to
+    # algorithm 1 in Buchman, Kwon and Milosevic, "The latest gossip on BFT consensus" (2018).
+    #
+    # A *polka* is a quorum of prevotes for one value in one round, and a *commit* is a quorum of precommits. A replica
+    # is *locked* on the last value that it has precommitted at this height.
+
+    # Authentication --------------------------------------------------------------------------------------------------
+
+    def _is_authentic(self, message: Signed[object]) -> bool:
+        return self.authentication.is_authentic(message)
+
+    def _may_propose(self, sender: str, height: int, round_: int) -> bool:
+        return sender == self.config.proposer(height, round_)
+
+    def _is_certified(self, certificate: Certificate) -> bool:
+        return is_certified(self.authentication, self.config, certificate)
+
+    def _is_proven(self, proposal: Proposal) -> bool:
+        """Return True if the proposal is new and has no polka, or has the valid polka of `proof_round` (line 28)."""
+        content = proposal.propose.content
+        polka = proposal.polka
+        if content.proof_round == NEW or polka is None:
+            return content.proof_round == NEW and polka is None
+        return polka.vote == Prevote(content.height, content.proof_round, content.digest) and self._is_certified(polka)
+
+    # Quorums ---------------------------------------------------------------------------------------------------------
+
+    def _is_polka(self, voters: Collection[str]) -> bool:
+        return self.config.is_quorum(voters)
+
+    def _is_commit(self, voters: Collection[str]) -> bool:
+        return self.config.is_quorum(voters)
+
+    def _may_jump(self, heard: Collection[str]) -> bool:
+        """Return True if the replicas heard from in a round must include a correct one (line 55)."""
+        return self.config.has_correct(heard)
+
+    # Locks and values ------------------------------------------------------------------------------------------------
+
+    def _is_valid(self, value: bytes) -> bool:
+        return self.application.validate(self.position.height, value)
+
+    def _lock_allows(self, digest: Digest, proof_round: int) -> bool:
+        """Return True if there is no lock, the value is the locked one, or its polka is not older (lines 23 and 29)."""
+        locked = self.position.locked
+        return locked is None or locked.digest == digest or locked.round <= proof_round
+
+    def _locked_after(self, round_: int) -> Choice | None:
+        """Return the lock to keep when leaving `round_`. Nothing that happened in the round releases it."""
+        return self.position.locked
+
+    def _known_value(self) -> Choice | None:
+        """Return the value that a proposer must propose again, if any (line 15)."""
+        return self.position.valid
+
+    # Interface --------------------------------------------------------------------------------------------------------
 
     def _forget_height(self) -> None:
         """Reset what a height keeps in memory: votes, proposals by round, certificates by kind and round, timers."""

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
         validate,
     )
     from .checker.cluster import Call, Cluster, NoProgress, Packet  # pyright: ignore[reportMissingImports]
-    from .checker.conformance.watcher import RaftState, RaftWatcher  # pyright: ignore[reportMissingImports]
+    from .checker.conformance.protocols.watcher import RaftState, RaftWatcher  # pyright: ignore[reportMissingImports]
     from .checker.histories.checking import HistoryResult  # pyright: ignore[reportMissingImports]
     from .checker.hosts.api import Hosts, RunFailed  # pyright: ignore[reportMissingImports]
     from .checker.interactive.model import Model  # pyright: ignore[reportMissingImports]
@@ -78,7 +78,7 @@ __version__ = "0.6.0"  # not from the package's metadata, which may be outdated 
 
 # The module of each exported name, unless that is `.checker.api`.
 _HOMES: dict[str, str] = dict.fromkeys(("Byzantine", "Context", "Spec", "System", "verify"), ".checker.verify.api")
-_HOMES |= dict.fromkeys(("RaftState", "RaftWatcher"), ".checker.conformance.watcher")
+_HOMES |= dict.fromkeys(("RaftState", "RaftWatcher"), ".checker.conformance.protocols.watcher")
 _HOMES |= dict.fromkeys(("Hosts", "RunFailed"), ".checker.hosts.api")
 _HOMES |= dict.fromkeys(("Call", "Cluster", "NoProgress", "Packet"), ".checker.cluster")
 _HOMES |= {

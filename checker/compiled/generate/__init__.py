@@ -24,9 +24,9 @@ step, and writes the message.
 The generated code is a tree (`codegen/tree.py`), whose expressions have the type `Expr`. `call("f", a)` is `f(a)`, and
 `prim("{} + {}", a, b)` fills a template. The functions that it calls are declared in the headers of `../runtime`.
 
-  the program      unit, unit_base, constant_unit, numbering, assembly, symmetry
+  the program      unit, constant_unit, numbering, assembly, symmetry
   its functions    actions, next_walk, predicates, refinement, temporal, outlining
-  expressions      emitter, cpp_emitter, lazy_values, logic, operators, callbacks, sets, membership, functions, updates
+  expressions      cpp_emitter, translations, logic, operators, callbacks, sets, membership, functions, updates
   memoisation      memo, memo_keys, memo_definitions
   loops            domains, field_loops, loop_nest, rounds
   packed values    packed, encoding, enumerations, elements, bit_sets, bits

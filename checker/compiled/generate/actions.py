@@ -19,6 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...codegen.context import Binding, Context
@@ -27,30 +28,32 @@ from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed
 from ...codegen.walk import Walk
 from ..mode import Feature
+from ..optimise.fair_actions import NO_CONDITIONS, Conditions
 from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import Array, Enumeration, Layout
 from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, UNSET, Cpp, Elements, atom, equality, method, type_of
 from .domains import loop_domain
-from .emitter import Emitter
 from .encoding import is_packed_directly, packed_value
 from .field_loops import field_domains, field_loops
 from .memo import allocates, memoised
 from .outlining import outline
 from .packed import component, encoded
 from .printer import CONTINUE, Path
-from .unit_base import NO_CONDITIONS, Conditions
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 class CppWalk(Walk[Cpp]):
     """Writes the C++ that enumerates the states that satisfy an action.
 
-    Most methods implement hooks, whose contracts are in `codegen/paths.py` and `codegen/walk.py`. An integer `index` is
+    Most methods implement hooks, whose contracts are in `codegen/walk.py`. An integer `index` is
     usually the number of a state variable, and `assigned` maps it to the code for its next value. `is_step` is set for
     Next. `is_test` is set if the code only asks whether the action can hold, as for ENABLED.
     """
 
-    emitter: Emitter
+    emitter: CppEmitter
     POWERSET = "subset_of"
 
     @property

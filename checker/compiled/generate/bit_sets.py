@@ -10,6 +10,8 @@ that drops an element receives S as the parameter `compared_with`, and makes the
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ....model.semantics import ir
 from ....model.values.core import as_frozenset
 from ...codegen.context import Context
@@ -29,15 +31,17 @@ from ..optimise.layouts import BitSet, Enumeration, Integers, Layout
 from .bits import bit, bit_set_constant, bit_set_type, bit_set_words, is_empty
 from .cpp import Cpp, layout_name
 from .elements import index_of, try_index_of
-from .emitter import Emitter
 from .enumerations import table_entry
 from .packed import encoded
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 BIT_OPERATIONS = {UNION: "({} | {})", INTERSECTION: "({} & {})", DIFFERENCE: "({} & ~ {})"}
 
 
 def as_bit_set(
-    emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, compared_with: Expr | None
+    emitter: CppEmitter, node: ir.Argument, layout: BitSet, context: Context, compared_with: Expr | None
 ) -> Expr:
     """Emit a set as a bit set of the given layout.
 
@@ -57,12 +61,12 @@ def as_bit_set(
     return encoded(layout, emitter.value(node, context))
 
 
-def new_bit_set(emitter: Emitter, element: Layout) -> Name:
+def new_bit_set(emitter: CppEmitter, element: Layout) -> Name:
     """Declare an empty bit set that a loop will fill."""
     return emitter.writer.let(emitter.name("l", bit_set_type(element), is_mutable=True), bit_set_constant(element, 0))
 
 
-def _as_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, compared_with: Expr | None) -> Expr:
+def _as_bit(emitter: CppEmitter, node: ir.Expr, layout: BitSet, context: Context, compared_with: Expr | None) -> Expr:
     """Emit the singleton set `{node}` as a bit set. `compared_with` is as for `as_bit_set`."""
     value = known_value(emitter, node, context)
     if value is not None:
@@ -72,7 +76,7 @@ def _as_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, c
     return _bit_or_drop(emitter, node, layout, context, compared_with)
 
 
-def _bit_or_overflow(emitter: Emitter, node: ir.Expr, element: Layout, context: Context) -> Expr:
+def _bit_or_overflow(emitter: CppEmitter, node: ir.Expr, element: Layout, context: Context) -> Expr:
     """Emit the bit of an element. If it has none, the generated code reports an encoding overflow."""
     constructor = constructor_of(emitter, node, element, context)
     if constructor is None:
@@ -83,7 +87,7 @@ def _bit_or_overflow(emitter: Emitter, node: ir.Expr, element: Layout, context: 
     return bit(element, call("checked_code", index))
 
 
-def _bit_or_drop(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, compared_with: Expr) -> Expr:
+def _bit_or_drop(emitter: CppEmitter, node: ir.Expr, layout: BitSet, context: Context, compared_with: Expr) -> Expr:
     """Emit the bit of an element, or the empty set if it has none."""
     element = layout.element
     index = try_index_of(emitter, node, element, context)
@@ -103,7 +107,7 @@ def _bit_or_nothing(element: Layout, index: Expr) -> Expr:
     return call("bit_of_word", index) if bit_set_words(element) == 1 else bit(element, index)
 
 
-def enumerated_set_as_bit_set(emitter: Emitter, value: Cpp, layout: BitSet) -> Cpp:
+def enumerated_set_as_bit_set(emitter: CppEmitter, value: Cpp, layout: BitSet) -> Cpp:
     """Convert a set to a bit set. The given set is stored as an index into a fixed list of possible sets."""
     assert isinstance(value.kind, Enumeration)
     element = layout.element
@@ -111,13 +115,13 @@ def enumerated_set_as_bit_set(emitter: Emitter, value: Cpp, layout: BitSet) -> C
     return Cpp(table_entry(emitter, bit_set_type(element), bit_sets, value.expr), layout)
 
 
-def try_set_operation(emitter: Emitter, node: ir.Builtin, context: Context) -> Cpp | None:
+def try_set_operation(emitter: CppEmitter, node: ir.Builtin, context: Context) -> Cpp | None:
     """Emit a union, intersection or difference on bit sets. Return None if the operands do not allow it."""
     layout = layout_of_set_operation(emitter, node, context)
     return None if layout is None else set_operation(emitter, node, layout, context)
 
 
-def set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context: Context) -> Cpp:
+def set_operation(emitter: CppEmitter, node: ir.Builtin, layout: BitSet, context: Context) -> Cpp:
     """Emit a union, intersection or difference as a bitwise operation on bit sets of the given layout."""
     left, right = node.args
     empty = bit_set_constant(layout.element, 0)
@@ -139,7 +143,7 @@ def set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context: C
     return Cpp(prim(BIT_OPERATIONS[name], first, second), layout)
 
 
-def try_inclusion(emitter: Emitter, left: ir.Argument, right: ir.Argument, context: Context) -> Expr | None:
+def try_inclusion(emitter: CppEmitter, left: ir.Argument, right: ir.Argument, context: Context) -> Expr | None:
     """Emit `left \\subseteq right` on bit sets. Return None if the operands do not allow it."""
     layout = layout_of(emitter, left, context)
     if not isinstance(layout, BitSet) or not layout.is_comparable:
@@ -159,7 +163,7 @@ def try_inclusion(emitter: Emitter, left: ir.Argument, right: ir.Argument, conte
     return is_empty(layout.element, prim("{} & ~({})", subset, superset))
 
 
-def try_cardinality(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp | None:
+def try_cardinality(emitter: CppEmitter, node: ir.Argument, context: Context) -> Cpp | None:
     """Emit the cardinality of a set as a count of bits. Return None if the set is not stored as a bit set."""
     layout = layout_of(emitter, node, context)
     if not isinstance(layout, BitSet):

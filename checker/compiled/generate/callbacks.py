@@ -6,7 +6,7 @@ number and the arguments to Python. `driver/callbacks.py` answers. An operator's
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
@@ -16,12 +16,14 @@ from ...operators import ROWS, Key
 from ..interface import CallbackSite
 from ..optimise.effects import GET, LEVEL, Args, dependence_of, register_name
 from .cpp import FALSE, TRUE, Cpp
-from .emitter import Emitter
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 GET_AND_SET: Final = ("TLCExt", "TLCGetAndSet")
 
 
-def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
+def callback_value(emitter: CppEmitter, operator: Operator, args: Args, context: Context) -> Cpp:
     """Return the value of an operator that has no C++ implementation."""
     unit = emitter.unit
     key = (operator.module, operator.name)
@@ -43,7 +45,7 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     return _callback(emitter, key, context, *arguments, needs_trace=_needs_trace(emitter, key, args))
 
 
-def _needs_trace(emitter: Emitter, key: Key, args: Args) -> bool:
+def _needs_trace(emitter: CppEmitter, key: Key, args: Args) -> bool:
     """Test whether the answer may depend on the behaviour that leads to the current state."""
     if key == GET:
         register = args[0].value if isinstance(args[0], ir.Literal) else None
@@ -54,7 +56,7 @@ def _needs_trace(emitter: Emitter, key: Key, args: Args) -> bool:
     return key == ("TLCExt", "Trace")
 
 
-def _callback(emitter: Emitter, key: Key, context: Context, *arguments: Expr, needs_trace: bool = False) -> Cpp:
+def _callback(emitter: CppEmitter, key: Key, context: Context, *arguments: Expr, needs_trace: bool = False) -> Cpp:
     """Emit a callback. An operator's `fast_path` is a runtime function that is called in place of `call_host`."""
     number = emitter.unit.callback_number(CallbackSite(key, context.primed, emitter.span))
     fast_path = ROWS[key].fast_path if emitter.optimisations.compiled_effects else None
@@ -63,7 +65,7 @@ def _callback(emitter: Emitter, key: Key, context: Context, *arguments: Expr, ne
     return emitter.in_order(Cpp(call("host_callback", function, number, trace_flag, *arguments)))
 
 
-def _get_and_set(emitter: Emitter, args: Args, context: Context) -> Cpp:
+def _get_and_set(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
     """Translate `TLCGetAndSet(key, Op, value, default)` into one callback that reads and one that writes.
 
     A single callback cannot be used, because the operator `Op` cannot be passed to Python.

@@ -1,49 +1,440 @@
-"""Translates TLA+ expressions into C++: dispatch on IR nodes, calls and loops.
+"""Translates TLA+ expressions into C++.
 
-Each kind of node has a function in another module, which `TRANSLATIONS` lists. `value` returns an operand (`Cpp`), and
-`test` a C++ condition. Either may first write statements. A *thunk* is an argument that is passed unevaluated; see
-`lazy_values.py`.
+`codegen.emitter.BaseEmitter` holds the part that the Python generator shares, and explains values, tests and guards.
+Each kind of node has a function in another module, which `TRANSLATIONS` lists. `value` returns an operand, and `test` a
+C++ condition. Either may first write statements.
+
+An *operand* (`Cpp`) is a C++ expression with its representation: *boxed* in the general type `V`, a native number or
+Boolean, or packed into bits by a *layout*. A state is either the name of a complete array or, while an action builds
+it, a mapping from the indices of the variables assigned so far to their code.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
+from ....model.semantics.levels import TOO_DEEP
 from ....model.semantics.operators import Operator
-from ...codegen.bindings import INLINE_SIZE, State
-from ...codegen.context import Binding, Context, LocalFunction, OperatorParameter
-from ...codegen.emitter import Arguments
-from ...codegen.tree import Expr, Name, Statement, StateWord, call, prim
+from ....model.source import Span
+from ....model.values.base import Value
+from ...codegen.bindings import State
+from ...codegen.context import Binding, Context, Deferred, LocalFunction, OperatorParameter, ThunkParameter
+from ...codegen.coverage import Point
+from ...codegen.emitter import INLINE_SIZE, Arguments, BaseEmitter
+from ...codegen.tree import Do, Expr, Name, Role, Statement, StateWord, call, has_role, prim, with_role
 from ...operators import builtin_of, native_of
+from ..interface import NotCompilable
 from ..optimise.expression_layouts import layout_of
+from ..optimise.field_prefilter import FieldPrefilter
+from ..optimise.layouts import BitSet, Booleans, Integers, Layout
 from . import functions, logic, sets, updates  # noqa: F401  # importing them registers their nodes
 from .bits import word_count
-from .cpp import Bits, Cpp, Integer, LoopDomain, Range, atom
+from .cpp import (
+    CURRENT_STATE,
+    FALSE,
+    NULLPTR,
+    TRUE,
+    TRUE_VALUE,
+    UNSET,
+    Bits,
+    Cpp,
+    Integer,
+    Kind,
+    LoopDomain,
+    Range,
+    atom,
+    failure,
+    global_name,
+    type_of,
+)
 from .domains import bit_loop, loop_domains
-from .emitter import TRANSLATIONS, FieldPrefilter
-from .lazy_values import LazyValueEmitter
 from .loop_nest import Level, LoopNest
 from .memo import is_worth_memoising, memoised
 from .operators import native_call, operator_value
-from .packed import decoded
+from .packed import component, decoded, encoded
 from .printer import CONTINUE
-from .unit_base import UnitBase
-from .writer import unnamed
+from .translations import TRANSLATIONS
+from .writer import Writer, unnamed
+
+if TYPE_CHECKING:
+    from .unit import Unit
+
+SHARED_SIZE = 12
+"""For an expression with at least this many IR nodes, one shared thunk compiles faster than two copies of its code."""
+
+HITS = global_name("hits", "u64[]")
+"""The C++ array of coverage counters. Each covered expression has two counters, one for TRUE and one for FALSE."""
+UNASSIGNED = failure("unassigned")
+"""A C++ expression that raises the error for reading a variable that has no value yet."""
 
 
-class CppEmitter(LazyValueEmitter):
-    """The concrete emitter, which translates the TLA+ expressions of one C++ function.
+class CppEmitter(BaseEmitter[Cpp]):
+    """Writes the expressions of one C++ function into `writer`. `BaseEmitter` documents the overridden methods."""
 
-    The contracts of the overridden methods are in `emitter.Emitter`, and in its base classes in `codegen/emitter.py`,
-    `codegen/lazy_values.py` and `codegen/bindings.py`.
-    """
+    VALUE_TYPE = "V"
+    INDEX_TYPE = "u64"
+    FUNCTION_TYPE = "auto"
+    OPERATOR_TYPE = "Op*"
+    TRUTH_TYPE = "bool"
+    TRUE = TRUE
+    FALSE = FALSE
+    MEMBER = "member"
+    NO_CASE = Cpp(failure("no_case"))
+    AND = " && "
+    OR = " || "
+    NOT = "!({})"
 
-    def __init__(self, unit: UnitBase, *, current_state: State = None, next_state: State = None) -> None:
-        super().__init__(unit, current_state=current_state, next_state=next_state)
+    def __init__(self, unit: Unit, *, current_state: State = None, next_state: State = None) -> None:
+        self.unit = unit
+        self.program = unit.program
+        self.analysis = unit.program.analysis
+        self.optimisations = unit.optimisations
+        self.writer: Writer = Writer()  # pyright: ignore[reportIncompatibleVariableOverride]
+        self.current_state = current_state
+        self.next_state = next_state
+        self.is_init = False
+        self.has_partial_states = False
+        """True if the generated function may receive a state with unassigned variables, so it checks each read."""
+        self.innermost: Name | None = None
+        """The iterator of the loop that was opened last, or None if that loop runs over numbers or a bit set."""
+        self.memoises = False
+        """True if expressions are looked up in memo tables before they are evaluated (see `memo`)."""
+        self.enclosing_key: frozenset[Expr] | None = None
+        """The memo key (the inputs) of the innermost memoised expression that encloses the code being translated.
+
+        A subexpression that depends on all of these inputs is not memoised. It is evaluated only after a cache miss for
+        the enclosing expression, so its own lookup would be a cache miss too.
+        """
+        self.applications: set[Expr] = set()
+        """The function applications `f[x]` whose values are stored on first use and then reused."""
+        self.shared_names: set[Expr] = set()
+        """The C++ variables that the method `shared` has declared to hold reusable values."""
+        self.span: Span | None = None
+        """The place in the specification that is being translated."""
+        self._kinds: dict[Expr, Kind] = {}
+        """The C++ representation of each lazy value that has already been evaluated."""
+        self._layouts: dict[Name, Layout] = {}
+        """For each variable or thunk that caches a lazy value in packed form, the layout of that value."""
+        self._wide_values: dict[Name, Name] = {}
+        """Maps the one-word cache local of a lazily evaluated value to a wider C++ local, if one word is too small.
+
+        The wider local then holds the value, and the one-word local only records that it has been evaluated.
+        """
         self._nest: LoopNest | None = None
         """The loops that `loops` has opened last."""
+
+    # --- names and operands -------------------------------------------------------------------------------------------
+
+    def serial(self) -> int:
+        return self.unit.serial()
+
+    def name(self, hint: str = "w", type: str = "V", role: Role = Role.VALUE, *, is_mutable: bool = False) -> Name:
+        return Name(self.unit.fresh(hint), type, role, is_mutable=is_mutable)
+
+    def operand(self, boxed: Expr) -> Cpp:
+        return Cpp(boxed, simple=True)
+
+    def constant(self, node: ir.Expr) -> Cpp | None:
+        return self.unit.constant(node)
+
+    def embed(self, value: Value) -> Cpp:
+        return self.unit.embed(value)
+
+    def constant_value(self, node: ir.Expr) -> Value | None:
+        return self.unit.folding.value(node)
+
+    def keep(self, cpp: Cpp, hint: str = "w") -> Cpp:
+        """Return an operand that costs nothing to use twice. Store the value in a new variable if necessary."""
+        if cpp.simple:
+            return cpp
+        return Cpp(self.writer.let(self.name(hint, cpp.type), cpp.expr), cpp.kind, simple=True)
+
+    def require_member(self, argument: Expr, domain: Cpp) -> None:
+        self.writer.when(prim("!{}", call("member", argument, domain.boxed)), Do(call("outside_domain")))
+
+    def in_order(self, cpp: Cpp) -> Cpp:
+        """Return an operand, stored in a C++ variable first if this search must keep the order of evaluation.
+
+        C++ evaluates the operands of one expression in any order, but statements in sequence.
+        """
+        return self.keep(cpp) if self.unit.orders_operands else cpp
+
+    @contextmanager
+    def at(self, node: ir.Node, context: Context) -> Iterator[None]:
+        """Set `span` to the place of `node` while it is translated."""
+        span = self.span
+        self.span = node.span
+        try:
+            yield
+        except RecursionError:
+            raise NotCompilable(f"{TOO_DEEP} for the compiled engine", node.span) from None
+        self.span = span
+
+    def number(self, node: ir.Argument, context: Context) -> Expr:
+        """Return the i64 for an expression that must be an integer."""
+        cpp = self.value(node, context)
+        return cpp.expr if cpp.kind == "int" else call("number", cpp.boxed)
+
+    def boolean(self, condition: Expr) -> Cpp:
+        return Cpp(condition, "bool")
+
+    def truth(self, cpp: Cpp, /) -> Expr:
+        """Return the C++ condition for a value that must be a Boolean."""
+        return cpp.expr if cpp.kind == "bool" else call("truth", cpp.boxed)
+
+    def unpack(self, locals_: Sequence[ir.Local], element: Cpp, env: dict[object, Binding]) -> None:
+        """Write a check that `element` is a tuple of the right length, and bind `locals_` to its items in `env`."""
+        items = prim("{}->items()", call("object_of", call("require_tuple", element.boxed, len(locals_))))
+        name = self.writer.let(self.name("e", "const V*"), items)
+        for position, local in enumerate(locals_):
+            env[local] = atom(self.operand(prim("{}[{}]", name, position)))
+
+    # --- conditions ---------------------------------------------------------------------------------------------------
+
+    def select(self, condition: Expr, emit_then: Callable[[], Cpp], emit_else: Callable[[], Cpp]) -> Cpp:
+        """Return the value of `IF condition THEN … ELSE …`."""
+        then, then_statements, _ = self.capture(emit_then)
+        otherwise, else_statements, _ = self.capture(emit_else)
+        kind = then.kind if then.kind == otherwise.kind else None
+        if kind is None:
+            then = Cpp(then.boxed)
+            otherwise = Cpp(otherwise.boxed)
+        if not then_statements and not else_statements:
+            return Cpp(prim("({} ? {} : {})", condition, then.expr, otherwise.expr), kind)
+
+        writer = self.writer
+        result = writer.let(self.name("w", then.type, is_mutable=True))
+        with writer.if_(condition):
+            writer.replay(then_statements)
+            writer.set(result, then.expr)
+        with writer.else_():
+            writer.replay(else_statements)
+            writer.set(result, otherwise.expr)
+        return Cpp(result, kind, simple=True)
+
+    def require(self, test: Expr, node: ir.Expr, fail: Statement, action: str | None) -> None:
+        """Write code that runs `fail` unless `test`, the translation of the conjunct `node`, holds."""
+        coverage = self.unit.coverage
+        point = None if coverage is None else coverage.conjunct(node, action)
+        if test == TRUE:
+            if point is not None and point.is_counted:
+                self.record(point, holds=True)
+        elif point is None:
+            self.writer.when(prim("!({})", test), fail)
+        else:
+            with self.writer.if_(prim("!({})", test)):
+                self.record(point, holds=False)
+                self.writer.add(fail)
+            self.record(point, holds=True)
+
+    def record(self, point: Point | None, *, holds: bool) -> None:
+        """Write code that updates the TRUE or FALSE coverage counter of `point`. Do nothing if `point` is None."""
+        if point is not None:
+            true_counter = 2 * self.unit.place_of(point)
+            counter = true_counter if holds else true_counter + 1
+            update = "{}[{}] += 1" if point.is_counted else "{}[{}] = 1"
+            self.write_record(Do(prim(update, HITS, counter)))
+
+    def branch(self, node: ir.Expr, context: Context) -> Expr:
+        """Return the C++ test for a condition inside an expression. With full coverage, also count its outcomes."""
+        test = self.test(node, context)
+        point = None if self.unit.coverage is None else self.unit.coverage.branch(node)
+        return test if point is None else call("counted", self.unit.place_of(point), test)
+
+    # --- states -------------------------------------------------------------------------------------------------------
+
+    def has_value(self, index: int, *, primed: bool) -> bool:
+        """Test whether a variable has been assigned by the code generated so far."""
+        state = self.state(primed=primed)
+        return isinstance(state, Name) or (state is not None and index in state)
+
+    def has_both_values(self, index: int) -> bool:
+        """Test whether the code being generated can read both a variable and its primed form without an error."""
+        if self.has_partial_states or self.is_init or self.current_state != CURRENT_STATE:
+            return False
+        return self.has_value(index, primed=True)
+
+    def component(self, index: int, *, primed: bool) -> Expr:
+        """Return the code for state variable number `index`, in the form in which states store it.
+
+        A large bit set takes several machine words, but the result is still one expression. It is either the first of
+        these words in the state array, or a C++ `Bits` local that holds them all. `words_of_state` expands both forms.
+        """
+        state = self.state(primed=primed)
+        if isinstance(state, Name):
+            return StateWord(state, self.unit.start_of(index))
+        return UNASSIGNED if state is None else state.get(index, UNASSIGNED)
+
+    def layout(self, index: int, *, primed: bool) -> Layout | None:
+        """Return the layout of a variable, or None if it is not packed or not assigned."""
+        return self.unit.layout(index) if self.has_value(index, primed=primed) else None
+
+    def words_of_state(self, index: int, component: Expr) -> list[Expr]:
+        """Split the stored form of a variable's value into the individual words that it occupies in a state."""
+        count = word_count(self.unit.layout(index))
+        if count == 1 or component == UNSET:
+            return [component] * count
+        if isinstance(component, StateWord):
+            return [StateWord(component.state, component.index + word) for word in range(count)]
+        return [call("word_of", component, word) for word in range(count)]
+
+    def state_array(self, *, primed: bool, on_stack: bool = False) -> Expr:
+        """Return the current or next state as an array that can be passed to a function."""
+        state = self.state(primed=primed)
+        if isinstance(state, Name):
+            return state
+        # Code for a constant expression has no state to pass.
+        if state is None and not primed and not self.is_init:
+            return NULLPTR
+
+        assigned = state or {}
+        indices = range(self.program.variable_count + self.own_variables)
+        words = [word for index in indices for word in self.words_of_state(index, assigned.get(index, UNSET))]
+        if on_stack:
+            return self.writer.let_array(self.name("t", "const V[]"), words)
+        return self.writer.let(self.name("t", "const V*"), call("state_of", *words))
+
+    def whole_next_state(self) -> Name:
+        """Return the next state as a C++ array.
+
+        This is needed for `(ENABLED A)'` and for an ENABLED in Init. Both evaluate `ENABLED A` in the state that is
+        being built, so that state is passed as the starting state of A.
+        """
+        state = self.state_array(primed=True)
+        assert isinstance(state, Name)
+        return state
+
+    # --- lazy values --------------------------------------------------------------------------------------------------
+    #
+    # Writes the C++ that evaluates an argument or a LET definition where it is first needed, and at most once.
+    #
+    # That is TLC's rule, and it matters because an unused value may have an error. Such a value is held in one of three
+    # ways:
+    #
+    #   a variable   `V v = ...;`                    in straight code, where the first use is known
+    #   a slot       `if (is_unset(v)) v = ...;`     if a loop needs it; `V v = UNSET;` stands before the loop
+    #   a thunk      `thunk->get()`                  if a closure or a called function needs it
+    #
+    # A slot or thunk holds one word. A value with a *layout* is stored there packed into bits, and any other is
+    # *boxed*.
+
+    def shared(self, key: object, emit: Callable[[], Cpp]) -> Cpp:
+        # The holder is what earlier code has declared for this value: nothing, a thunk or a slot that may still be
+        # empty, or a variable that has the value. In each case, the rest of this block can then use a plain variable.
+        holder = self.writer.find(key)
+        if holder is None:
+            evaluated = emit()
+            cpp = self.keep(evaluated, "v")
+            if not evaluated.simple:
+                self.shared_names.add(cpp.expr)
+        elif has_role(holder, Role.THUNK):
+            cpp = self._from_thunk(with_role(holder, Role.VALUE))
+        elif has_role(holder, Role.SLOT):
+            cpp = self._from_slot(with_role(holder, Role.VALUE), emit)
+        else:
+            return Cpp(holder, self._kinds.get(holder), simple=True)
+        self._kinds[cpp.expr] = cpp.kind
+        self.writer.remember(key, cpp.expr)
+        return cpp
+
+    def _layout_of_shared(self, key: object) -> Layout | None:
+        """Return the packed layout in which the lazy value `key` is cached, or None if it is cached unpacked."""
+        # The key of an argument or a definition is the pair of it and a flag for a prime. Other keys are never packed.
+        if not isinstance(key, tuple):
+            return None
+        shared, primed = key
+        if isinstance(shared, Deferred):
+            if self.holds_closure(shared):
+                return None
+            layout = layout_of(self, shared.expr, shared.context.primed_if(primed))
+        else:
+            layout = self.unit.layout_of_definition(shared)
+            if layout is None:
+                layout = layout_of(self, shared.body, Context({}, primed))
+        return None if isinstance(layout, (Booleans, Integers)) else layout
+
+    def declare_slot(self, name: Name, key: object) -> None:
+        self.writer.let(name, UNSET)
+        layout = self._layout_of_shared(key)
+        if layout is not None:
+            self._layouts[name] = layout
+        if isinstance(layout, BitSet) and word_count(layout) > 1:
+            self._wide_values[name] = self.writer.let(self.name("v", type_of(layout), is_mutable=True))
+
+    def _from_slot(self, slot: Name, emit: Callable[[], Cpp]) -> Cpp:
+        """Emit code that returns the lazy value cached in the variable `slot`, evaluating it first if it is unset."""
+        layout = self._layouts.get(slot)
+        wide = self._wide_values.get(slot)
+        with self.writer.if_(call("is_unset", slot)):
+            cpp = emit()
+            if layout is None or wide is None:
+                self.writer.set(slot, _as_word(cpp, layout))
+            else:
+                self.writer.set(wide, encoded(layout, cpp))
+                self.writer.set(slot, TRUE_VALUE)
+
+        if layout is not None:
+            packed = call("code_of", slot) if wide is None else wide
+            return Cpp(packed, layout, simple=True)
+        if cpp.kind in ("int", "bool"):
+            return Cpp(call(f"{cpp.kind}_of", slot), cpp.kind, simple=True)
+        if isinstance(cpp.kind, Layout):  # the slot has no layout, so the value was boxed
+            return Cpp(slot, simple=True)
+        return Cpp(slot, cpp.kind, simple=True)
+
+    def is_held_as_word(self, key: object) -> bool:
+        return word_count(self._layout_of_shared(key)) == 1
+
+    def declare_thunk(self, deferred: Deferred, primed: bool, slot: Name | None) -> Name:
+        layout = self._layout_of_shared((deferred, primed))
+        name = self.thunk(self.thunk_body(deferred), deferred.context.primed_if(primed), layout)
+        if slot is not None:
+            self.writer.set(prim("{}->value", name), slot)
+        if layout is not None:
+            self._layouts[name] = layout
+        return name
+
+    def forced(self, name: Name) -> Cpp:
+        return Cpp(prim("{}->get()", name, op="get"))
+
+    def _from_thunk(self, thunk: Name) -> Cpp:
+        value = self.keep(self.forced(thunk), "v")
+        layout = self._layouts.get(thunk)
+        return value if layout is None else Cpp(call("code_of", value.expr), layout, simple=True)
+
+    def thunk(self, arg: ir.Expr, context: Context, layout: Layout | None = None) -> Name:
+        """Return a thunk that evaluates `arg` on demand. With a layout, the thunk holds the packed value."""
+        referent = arg.local if isinstance(arg, ir.LocalRef) else getattr(arg, "target", None)
+        binding = context.env.get(referent)
+        if isinstance(binding, ThunkParameter):
+            return binding.name
+
+        self.prepare_closure([arg], context, is_thunk=True)
+        # If `arg` only names a value that already has a thunk with a boxed result, pass that thunk on.
+        if isinstance(binding, Deferred) and layout is None and not self.holds_closure(binding):
+            holder = self.writer.find((binding, context.primed))
+            if has_role(holder, Role.THUNK) and holder not in self._layouts:
+                return holder
+
+        name = self.name("thunk", "Thunk*")
+        with self.writer.closure(name, "V", maker="thunk"):
+            self.writer.return_(_as_word(self.value(arg, context), layout))
+        return name
+
+    def share_long_values(self, node: ir.Expr, context: Context) -> None:
+        """Declare thunks for the large LET definitions that `node` uses, before `node` goes in a conditional block.
+
+        Later uses of such a definition then call the thunk, and do not repeat the definition's code.
+        """
+        for needed in reversed(list(self._lazy_values([node], context))):
+            is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
+            # Declare no thunk if the value is already cached, for example in a C++ local outside an enclosing loop. A
+            # new thunk inside that loop would evaluate the value again in each iteration.
+            if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
+                self._prepare_thunk(needed)
 
     # --- dispatch -----------------------------------------------------------------------------------------------------
 
@@ -82,6 +473,7 @@ class CppEmitter(LazyValueEmitter):
             return emit(self, node, context)
 
     def variable(self, index: int, *, primed: bool) -> Cpp:
+        """Return the current or next-state value of a variable."""
         # The runtime's readers with `given` in their names raise the error for a variable that has no value yet.
         layout = self.layout(index, primed=primed)
         is_checked = self.has_partial_states
@@ -210,6 +602,12 @@ class CppEmitter(LazyValueEmitter):
         after: Statement | None = None,
         prefilter: FieldPrefilter | None = None,
     ) -> Iterator[Context]:
+        r"""Open nested loops over a quantifier's `x \in S` clauses (`bounds`), and yield the context of the loop body.
+
+        `needed` lists the expressions that the body evaluates. The statement `after` is written after each inner loop.
+        `prefilter` removes elements before the loop starts, and is allowed only if there is a single clause.
+        `domains.element_of` gives the element of a clause. `loop_nest` explains which iterations are skipped.
+        """
         self.prepare_loop(needed, context)
         env = dict(context.env)
         levels: list[Level] = []
@@ -242,6 +640,7 @@ class CppEmitter(LazyValueEmitter):
             self.require(self.test(node, context), node, fail, action)
 
     def write_record(self, statement: Statement) -> None:
+        """Write the update of a coverage counter."""
         if self._nest is None:
             self.writer.add(statement)
         else:
@@ -249,6 +648,7 @@ class CppEmitter(LazyValueEmitter):
 
     @contextmanager
     def each(self, domain: LoopDomain, hint: str) -> Iterator[Cpp]:
+        """Open a loop over a domain, and yield the element."""
         self.innermost = None
         if isinstance(domain, Bits):
             with bit_loop(self, domain, hint) as element:
@@ -265,3 +665,11 @@ class CppEmitter(LazyValueEmitter):
             iterator = self.innermost = self.name("each", "Each")
             with self.writer.loop(prim("Each {0}({1}); {0}.next();", iterator, domain.source, op="next"), iterator):
                 yield self.operand(self.writer.let(name, prim("{}.value", iterator)))
+
+
+def _as_word(cpp: Cpp, layout: Layout | None) -> Expr:
+    """Convert a lazily evaluated value to the one machine word that caches it.
+
+    The value is packed into bits if `layout` is given. Otherwise it has the runtime's general value type, V.
+    """
+    return cpp.boxed if layout is None else component(layout, encoded(layout, cpp))

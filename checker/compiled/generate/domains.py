@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.structs import replace
@@ -18,13 +19,12 @@ from ...codegen.context import Context, Evaluated
 from ...codegen.tree import Const, Expr, Statement, call, prim
 from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets
-from ..optimise.field_prefilter import field_prefilter
+from ..optimise.field_prefilter import FieldPrefilter, field_prefilter
 from ..optimise.layouts import BitSet, Layout
 from ..optimise.quantifiers import has_elements
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_words
 from .cpp import Bits, Cpp, Elements, Integer, LoopDomain, Range, method
-from .emitter import Emitter, FieldPrefilter
 from .loop_nest import is_pure
 from .membership import is_interval
 from .memo import memoised_elements, memoised_search
@@ -32,9 +32,12 @@ from .packed import decoded, encoded
 from .printer import CONTINUE
 from .rounds import guard_round
 
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
+
 
 def loop_domain(
-    emitter: Emitter, node: ir.Expr, context: Context, prefilter: FieldPrefilter | None = None
+    emitter: CppEmitter, node: ir.Expr, context: Context, prefilter: FieldPrefilter | None = None
 ) -> LoopDomain:
     """Evaluate the set `node` as the domain of a loop, leaving out the elements that `prefilter` rejects."""
     whole = _whole_domain(emitter, node, context, may_memoise=prefilter is None)
@@ -49,7 +52,7 @@ def loop_domain(
     return Elements(method(name, "filter", whole.source, key, wanted, on_skip))
 
 
-def _skip_counter(emitter: Emitter, prefilter: FieldPrefilter) -> Expr:
+def _skip_counter(emitter: CppEmitter, prefilter: FieldPrefilter) -> Expr:
     """Return the coverage counter for FALSE of the conjunct that is not evaluated for a skipped element."""
     coverage = emitter.unit.coverage
     point = None if coverage is None else coverage.conjunct(prefilter.conjunct, prefilter.action)
@@ -59,7 +62,7 @@ def _skip_counter(emitter: Emitter, prefilter: FieldPrefilter) -> Expr:
     return Const(true_counter + 1)
 
 
-def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> LoopDomain:
+def _whole_domain(emitter: CppEmitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> LoopDomain:
     """Evaluate all of a loop's domain. With `may_memoise`, the result may be a cached list instead of a set."""
     if is_interval(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
@@ -101,7 +104,7 @@ def interval_bounds(value: Value | None) -> tuple[int, int] | None:
     return (low, high) if max(abs(low), abs(high)) < INTEGER_LIMIT else None
 
 
-def _bits_of(emitter: Emitter, node: ir.Expr, context: Context) -> Bits | None:
+def _bits_of(emitter: CppEmitter, node: ir.Expr, context: Context) -> Bits | None:
     """Emit a set as a bit set if its elements can be packed, else return None."""
     layout = layout_of(emitter, node, context)
     if isinstance(layout, BitSet):
@@ -117,7 +120,7 @@ def _bits_of(emitter: Emitter, node: ir.Expr, context: Context) -> Bits | None:
     return Bits(layout.element, emitter.keep(bit_set, "s").expr)
 
 
-def _bits_of_constant(emitter: Emitter, value: Value) -> Bits | None:
+def _bits_of_constant(emitter: CppEmitter, value: Value) -> Bits | None:
     """Express a constant set as bits of an existing enumeration, or else, outside Init, as all bits of a new one."""
     if not emitter.optimisations.bit_sets:
         return None
@@ -141,7 +144,7 @@ def _all_bits(element: Layout) -> int:
 
 
 @contextmanager
-def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
+def bit_loop(emitter: CppEmitter, domain: Bits, hint: str) -> Iterator[Cpp]:
     """Open a loop over the elements of a bit set, in ascending order, and yield the element."""
     writer = emitter.writer
     index = emitter.name(hint, "u64")
@@ -168,7 +171,7 @@ def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
 
 @contextmanager
 def loop_domains(
-    emitter: Emitter, bounds: Sequence[ir.Bound], context: Context, prefilter: FieldPrefilter | None
+    emitter: CppEmitter, bounds: Sequence[ir.Bound], context: Context, prefilter: FieldPrefilter | None
 ) -> Iterator[list[tuple[ir.Bound, LoopDomain]]]:
     """Evaluate the sets of nested loops. Yield a clause with one element, and its domain, for each; outermost first."""
     product = _product_of(emitter, bounds[0], context) if len(bounds) == 1 else None
@@ -195,7 +198,7 @@ def loop_domains(
         ]
 
 
-def _product_of(emitter: Emitter, bound: ir.Bound, context: Context) -> tuple[Sequence[ir.Expr], Context] | None:
+def _product_of(emitter: CppEmitter, bound: ir.Bound, context: Context) -> tuple[Sequence[ir.Expr], Context] | None:
     r"""Return S and T, with their context, if `<<a, b>> \in S \X T` can become one loop for each factor."""
     if not (bound.is_tuple and emitter.optimisations.early_guards):
         return None
@@ -213,7 +216,7 @@ def _product_of(emitter: Emitter, bound: ir.Bound, context: Context) -> tuple[Se
     return node.factors, context
 
 
-def _sort_factor(emitter: Emitter, domain: LoopDomain) -> LoopDomain:
+def _sort_factor(emitter: CppEmitter, domain: LoopDomain) -> LoopDomain:
     """Sort a factor as a product does. A parameter may hold a lazy set, whose own order can differ."""
     if not isinstance(domain, Elements):
         return domain
@@ -221,14 +224,14 @@ def _sort_factor(emitter: Emitter, domain: LoopDomain) -> LoopDomain:
 
 
 def element_loop(
-    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, after: Statement | None = None
+    emitter: CppEmitter, bound: ir.Bound, condition: ir.Expr, context: Context, after: Statement | None = None
 ) -> AbstractContextManager[Context]:
     """Open the loops over one `x \\in S`, which may skip elements for which `condition` is FALSE."""
     prefilter = field_prefilter(emitter, bound, condition, context, None)
     return emitter.loops([bound], context, [condition], after, prefilter)
 
 
-def element_of(emitter: Emitter, bound: ir.Bound, context: Context) -> Cpp:
+def element_of(emitter: CppEmitter, bound: ir.Bound, context: Context) -> Cpp:
     """Return the current element of a loop over `bound`, in the context of its body."""
     # For `<<a, b>> \in S`, `loops` binds the clause itself to the whole tuple, unless it has a loop for each factor.
     whole = context.env.get(bound)
@@ -239,14 +242,14 @@ def element_of(emitter: Emitter, bound: ir.Bound, context: Context) -> Cpp:
     return emitter.value(element, context)
 
 
-def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
+def explicit_filter(emitter: CppEmitter, node: ir.SetFilter, context: Context) -> Cpp:
     """Emit `{x \\in S : p}` as an explicit set, by testing every element of S at once instead of lazily."""
     return memoised_search(emitter, node, context, lambda: _collect_matches(emitter, node, context))._replace(
         kind="set"
     )
 
 
-def _collect_matches(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
+def _collect_matches(emitter: CppEmitter, node: ir.SetFilter, context: Context) -> Cpp:
     result = emitter.writer.let(emitter.name("l", "Collector", is_mutable=True))
     with element_loop(emitter, node.bound, node.predicate, context) as inner:
         guard_round(emitter, node, node.predicate, inner, CONTINUE)

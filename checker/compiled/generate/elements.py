@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ....model.semantics import ir
 from ....model.values.base import FALSE, TRUE, Bool, Value
@@ -25,14 +25,16 @@ from ..optimise.expression_layouts import Constructor, constructor_of, field_of
 from ..optimise.layout_facts import NO_INDEX
 from ..optimise.layouts import Enumeration, Layout, is_untyped
 from .cpp import Cpp, layout_name
-from .emitter import Emitter
 from .enumerations import table_entry
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 MAX_INTEGER_RANGE = 256
 """The widest range of integers for which a table maps a field's value to its position among the possible values."""
 
 
-def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -> Expr | None:
+def index_of(emitter: CppEmitter, constructor: Constructor, *, is_compared: bool) -> Expr | None:
     """Emit code that finds a record or tuple in a fixed list of values. Return the C++ variable for its index.
 
     At run time, the index is NO_INDEX if the value is not in the list. Return None if some field cannot be looked up in
@@ -66,7 +68,7 @@ def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -
 
 
 def _emit_digit(
-    emitter: Emitter, field: Cpp, choices: Sequence[Value], size: int, weight: int, *, is_compared: bool
+    emitter: CppEmitter, field: Cpp, choices: Sequence[Value], size: int, weight: int, *, is_compared: bool
 ) -> Expr | None:
     """Emit the contribution of one field to the number that identifies a record in a lookup table.
 
@@ -99,7 +101,9 @@ class _IndexedField(NamedTuple):
     position: Expr
 
 
-def _index_field(emitter: Emitter, field: Cpp, choices: Sequence[Value], *, is_compared: bool) -> _IndexedField | None:
+def _index_field(
+    emitter: CppEmitter, field: Cpp, choices: Sequence[Value], *, is_compared: bool
+) -> _IndexedField | None:
     """Express a field as a position in a list, so that it can select an entry of a table."""
     if isinstance(field.kind, Enumeration):
         return _IndexedField(field.kind.values, field.expr)
@@ -149,7 +153,7 @@ def _are_comparable(values: Sequence[Value]) -> bool:
     return len(kinds) <= 1 and kinds <= {str, int, Bool}
 
 
-def try_index_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Expr | None:
+def try_index_of(emitter: CppEmitter, node: ir.Argument, element: Layout, context: Context) -> Expr | None:
     """Emit code that finds a record or tuple in an enumeration, for a membership test. See `index_of`.
 
     Write nothing and return None if `node` is not a record or tuple, or if the lookup could hide an error that TLC

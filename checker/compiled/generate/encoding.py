@@ -11,6 +11,8 @@ packing.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ....model.semantics import ir
 from ...analysis.reachable import nodes_of
 from ...codegen.context import Context
@@ -21,15 +23,17 @@ from ..optimise.layouts import Array, BitSet, Layout
 from .bit_sets import as_bit_set, set_operation
 from .bits import bit_set_constant
 from .cpp import Cpp, atom, failure
-from .emitter import Emitter
 from .enumerations import converted
 from .packed import encoded, shift_of
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.Choose)
 """The IR nodes that are evaluated by a loop, and so are slow enough to make memoisation worthwhile."""
 
 
-def is_packed_directly(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> bool:
+def is_packed_directly(emitter: CppEmitter, node: ir.Expr, layout: Layout, context: Context) -> bool:
     """Return True if an expression can be computed cheaply in packed form, so that memoising it gains nothing."""
     if known_value(emitter, node, context) is not None or layout_of(emitter, node, context) is layout:
         return True
@@ -48,11 +52,11 @@ def is_packed_directly(emitter: Emitter, node: ir.Expr, layout: Layout, context:
             return False
 
 
-def _has_loops(emitter: Emitter, body: ir.Expr) -> bool:
+def _has_loops(emitter: CppEmitter, body: ir.Expr) -> bool:
     return any(isinstance(part, LOOPS) for part in nodes_of(emitter.program, body))
 
 
-def _has_domain_of(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
+def _has_domain_of(emitter: CppEmitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
     r"""Return True if `[x \in S |-> e]` can be built directly in the packed representation `layout`.
 
     `layout` must describe functions with domain S, and must pack all their entries in the same way.
@@ -64,7 +68,7 @@ def _has_domain_of(emitter: Emitter, node: ir.FunctionConstructor, layout: Layou
     return not bound.is_tuple and len(bound.locals) == 1 and value is not None and layout.is_over(value)
 
 
-def packed_value(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> Expr:
+def packed_value(emitter: CppEmitter, node: ir.Expr, layout: Layout, context: Context) -> Expr:
     """Emit the value of an expression, packed in the given layout."""
     value = known_value(emitter, node, context)
     if value is not None:
@@ -95,7 +99,7 @@ def packed_value(emitter: Emitter, node: ir.Expr, layout: Layout, context: Conte
             return _repack(emitter, emitter.value(node, context), layout)
 
 
-def _repack(emitter: Emitter, operand: Cpp, layout: Layout) -> Expr:
+def _repack(emitter: CppEmitter, operand: Cpp, layout: Layout) -> Expr:
     # A table converts between two enumerations without a range check, so the target must have all values.
     if operand.kind is not layout and is_covered(operand.kind, layout):
         by_table = converted(emitter, operand, layout)
@@ -110,7 +114,7 @@ def _constant(layout: Layout, packed: int) -> Expr:
     return call("u64", Const(packed, f"{packed:#x}"))
 
 
-def _packed_function(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> Expr:
+def _packed_function(emitter: CppEmitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> Expr:
     r"""Emit `[x \in S |-> e]` as a loop that shifts each packed entry to its place in one word."""
     assert isinstance(layout, Array)
     writer = emitter.writer
@@ -130,7 +134,7 @@ def _packed_function(emitter: Emitter, node: ir.FunctionConstructor, layout: Lay
     return result
 
 
-def _packed_record(emitter: Emitter, node: ir.Record, layout: Layout, context: Context) -> Expr:
+def _packed_record(emitter: CppEmitter, node: ir.Record, layout: Layout, context: Context) -> Expr:
     assert isinstance(layout, Array)
     fields: list[Expr] = []
     for name, field_value in node.fields:

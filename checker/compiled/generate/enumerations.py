@@ -21,6 +21,7 @@ An operand is a `Cpp`. If its `kind` is an `Enumeration` (see `optimise/layouts.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
 
 from ....model.values.base import TRUE, Bool, Value
 from ...codegen.tree import Const, Do, Expr, call, prim
@@ -29,20 +30,22 @@ from ..optimise.expression_layouts import layout_of_entries
 from ..optimise.layout_facts import NO_INDEX, entries_for
 from ..optimise.layouts import Array, Enumeration, Layout
 from .cpp import Cpp
-from .emitter import Emitter
 from .literals import bool_literal
 from .printer import Group
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 NO_NUMBER = Const(None, "NO_NUMBER")
 """Marks a missing entry in a table of integers."""
 
 
-def table_entry(emitter: Emitter, type_: str, entries: Iterable[Expr | int], index: Expr) -> Expr:
+def table_entry(emitter: CppEmitter, type_: str, entries: Iterable[Expr | int], index: Expr) -> Expr:
     """Return `entries[index]`, where the entries become a constant array of a C++ type."""
     return prim("{}[{}]", emitter.unit.table(type_, entries), index)
 
 
-def _look_up(emitter: Emitter, entries: Sequence[Value | None], index: Expr, fallback: Expr | None) -> Cpp | None:
+def _look_up(emitter: CppEmitter, entries: Sequence[Value | None], index: Expr, fallback: Expr | None) -> Cpp | None:
     """Emit a lookup `entries[index]` in a constant C++ array.
 
     The entries must be all Booleans, all integers, or all strings and model values. Return None if they are not.
@@ -97,13 +100,13 @@ def _index_entry(layout: Layout, value: Value | None) -> int:
     return NO_INDEX if packed is None else packed
 
 
-def _index_in(emitter: Emitter, layout: Layout, entries: Sequence[Value | None], index: Expr) -> Expr:
+def _index_in(emitter: CppEmitter, layout: Layout, entries: Sequence[Value | None], index: Expr) -> Expr:
     """Return `entries[index]` packed in `layout`. The result is NO_INDEX if the layout cannot hold the entry."""
     indices = [_index_entry(layout, entry) for entry in entries]
     return call("u64", table_entry(emitter, "u8", indices, index))
 
 
-def converted(emitter: Emitter, operand: Cpp, layout: Layout) -> Expr | None:
+def converted(emitter: CppEmitter, operand: Cpp, layout: Layout) -> Expr | None:
     """Emit a table lookup that converts an index in one enumeration to the same value's index in `layout`.
 
     The lookup gives NO_INDEX if `layout` lacks the value. Return None if the conversion cannot be done by a table.
@@ -115,7 +118,7 @@ def converted(emitter: Emitter, operand: Cpp, layout: Layout) -> Expr | None:
     return _index_in(emitter, layout, source.values, operand.expr)
 
 
-def unchecked_position(emitter: Emitter, layout: Array, key: Cpp) -> Expr | None:
+def unchecked_position(emitter: CppEmitter, layout: Array, key: Cpp) -> Expr | None:
     """Return the code for the position of `key` in the domain of a packed function, without a bounds check.
 
     Return None unless the key is known to be in the domain.
@@ -149,13 +152,13 @@ def unchecked_position(emitter: Emitter, layout: Array, key: Cpp) -> Expr | None
     return call("u64", table_entry(emitter, "u8", positions, key.expr))
 
 
-def apply_constant_function(emitter: Emitter, function: Value, key: Cpp) -> Cpp | None:
+def apply_constant_function(emitter: CppEmitter, function: Value, key: Cpp) -> Cpp | None:
     """Apply a constant function to a value of an enumeration. Return None if the results cannot be tabulated."""
     entries = entries_for(function, key.kind)
     return None if entries is None else _look_up(emitter, entries, key.expr, None)
 
 
-def apply_enumerated_function(emitter: Emitter, function: Cpp, key: Value) -> Cpp | None:
+def apply_enumerated_function(emitter: CppEmitter, function: Cpp, key: Value) -> Cpp | None:
     """Emit `function[key]` as a lookup in a constant table, or return None if the results cannot be tabulated.
 
     `key` is a constant. `function` is stored as an index into a fixed list of possible functions, so the table has one

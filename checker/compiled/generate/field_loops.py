@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.values.base import Value
@@ -21,14 +22,16 @@ from ..optimise.expression_layouts import known_value
 from ..optimise.layouts import Array, Layout
 from .cpp import Cpp, LoopDomain
 from .domains import interval_bounds, loop_domain
-from .emitter import Emitter
 from .packed import encoded
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 MAX_FIELD_LOOPS = 8
 """The maximum number of fields for which a set of records or functions is enumerated by nested loops."""
 
 
-def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> list[LoopDomain] | None:
+def field_domains(emitter: CppEmitter, node: ir.Expr, layout: Layout, context: Context) -> list[LoopDomain] | None:
     """Return the set of values of each field, for a set of records or functions such as `[a : S, b : T]`.
 
     Return None unless nested loops over these sets can enumerate the records or functions in packed form.
@@ -57,12 +60,12 @@ def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Cont
     return [loop_domain(emitter, field_set, context) for field_set in sets]  # type: ignore[arg-type]
 
 
-def _has_unboxed_elements(emitter: Emitter, value: Value) -> bool:
+def _has_unboxed_elements(emitter: CppEmitter, value: Value) -> bool:
     return emitter.unit.layouts.covering(value) is not None or interval_bounds(value) is not None
 
 
 @contextmanager
-def field_loops(emitter: Emitter, layout: Array, domains: Sequence[LoopDomain]) -> Iterator[Cpp]:
+def field_loops(emitter: CppEmitter, layout: Array, domains: Sequence[LoopDomain]) -> Iterator[Cpp]:
     """Open one loop for each field, with the last field innermost, and yield the packed record or function."""
     with ExitStack() as loops:
         fields: list[Expr] = []

@@ -8,6 +8,7 @@ so that it is evaluated once, and before the code that follows.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...codegen.context import Binding, Closure, Context
@@ -16,16 +17,19 @@ from ...codegen.tree import Const, Expr, Name, Prim, Role, StateWord, call, prim
 from ..optimise.expression_layouts import known_value, layout_of
 from ..optimise.layouts import Array, Enumeration
 from .cpp import CURRENT_STATE, Cpp, atom
-from .emitter import Emitter, emits_value
 from .enumerations import apply_constant_function, apply_enumerated_function
 from .memo_keys import MAX_SITE_WORDS
 from .packed import apply_packed_function
 from .rounds import value_of_round
 from .sets import value_array
+from .translations import emits_value
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 @emits_value(ir.FunctionConstructor)
-def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Cpp:
+def function_constructor(emitter: CppEmitter, node: ir.FunctionConstructor, context: Context) -> Cpp:
     """Emit `[x \\in S |-> e]` as a loop that fills the entries of a new function in the order of its keys."""
     sets = [bound.set for bound, _ in factors_of(node)]
     # A recursive function (`this` is its name in its own body), or one whose domain may be infinite, cannot be filled
@@ -56,7 +60,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
     return Cpp(call("value_of", prim("{}.object", builder)))
 
 
-def _enumeration_of_keys(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Enumeration | None:
+def _enumeration_of_keys(emitter: CppEmitter, node: ir.FunctionConstructor, context: Context) -> Enumeration | None:
     """Return the domain of a function constructor as a fixed list of values (`Enumeration`), if it is constant.
 
     The list has the keys in the order in which the function stores its entries.
@@ -68,14 +72,14 @@ def _enumeration_of_keys(emitter: Emitter, node: ir.FunctionConstructor, context
     return None if value is None else emitter.unit.layouts.of_set(value)
 
 
-def _domain(emitter: Emitter, sets: Sequence[ir.Expr], context: Context) -> Expr:
+def _domain(emitter: CppEmitter, sets: Sequence[ir.Expr], context: Context) -> Expr:
     """Emit the domain of a function, given the set that each of its arguments ranges over."""
     if len(sets) == 1:
         return emitter.value(sets[0], context).boxed
     return call("product", value_array(emitter, sets, context), len(sets))
 
 
-def _bind_key(emitter: Emitter, node: ir.FunctionConstructor, key: Name, env: dict[object, Binding]) -> None:
+def _bind_key(emitter: CppEmitter, node: ir.FunctionConstructor, key: Name, env: dict[object, Binding]) -> None:
     r"""Bind the variables of a function constructor to `key`, or to its components if there are several.
 
     The key of `[x \in S |-> e]` is x. That of `[x \in S, <<y, z>> \in T |-> e]` is `<<x, <<y, z>>>>`.
@@ -102,11 +106,11 @@ def _tuple_item(key: Name, position: int) -> Expr:
 
 
 @emits_value(Closure)
-def closure_(emitter: Emitter, node: Closure, context: Context) -> Cpp:
+def closure_(emitter: CppEmitter, node: Closure, context: Context) -> Cpp:
     return closure(emitter, node, context, lambda function: _lazy_function(emitter, function, "closure_of", context))
 
 
-def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, maker: str, context: Context) -> Cpp:
+def _lazy_function(emitter: CppEmitter, node: ir.FunctionConstructor, maker: str, context: Context) -> Cpp:
     """Emit a function's body as a lambda, from which the runtime's `maker` can compute each entry on demand."""
     domain = _domain(emitter, [bound.set for bound, _ in factors_of(node)], context)
     name = emitter.name("f")
@@ -124,7 +128,7 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, maker: str, c
 
 
 @emits_value(ir.Record)
-def record(emitter: Emitter, node: ir.Record, context: Context) -> Cpp:
+def record(emitter: CppEmitter, node: ir.Record, context: Context) -> Cpp:
     values = {name: emitter.keep(emitter.value(field, context)).boxed for name, field in node.fields}
     domain, names = emitter.unit.record_domain(values)
     array = emitter.writer.let_array(emitter.name("l", "V[]"), [values[name] for name in names])
@@ -132,11 +136,11 @@ def record(emitter: Emitter, node: ir.Record, context: Context) -> Cpp:
 
 
 @emits_value(ir.Tuple)
-def tuple_(emitter: Emitter, node: ir.Tuple, context: Context) -> Cpp:
+def tuple_(emitter: CppEmitter, node: ir.Tuple, context: Context) -> Cpp:
     return Cpp(call("make_sequence", value_array(emitter, node.elements, context), len(node.elements)), "seq")
 
 
-def searched_item(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp:
+def searched_item(emitter: CppEmitter, node: ir.Argument, context: Context) -> Cpp:
     r"""Emit the left operand of `\in`.
 
     If the operand is a short tuple, it is cached by its elements, so that equal tuples are the same object. The set can
@@ -154,14 +158,14 @@ def searched_item(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp:
     return Cpp(value, "seq", simple=True)
 
 
-def _is_memoised(emitter: Emitter, node: ir.Tuple, context: Context) -> bool:
+def _is_memoised(emitter: CppEmitter, node: ir.Tuple, context: Context) -> bool:
     if not 1 < len(node.elements) <= MAX_SITE_WORDS or emitter.unit.constant(node) is not None:
         return False
     return layout_of(emitter, node, context) is None
 
 
 @emits_value(ir.FunctionApplication)
-def function_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Cpp:
+def function_application(emitter: CppEmitter, node: ir.FunctionApplication, context: Context) -> Cpp:
     """Emit `f[x]`. Try the forms that need no boxed function first: one entry's body, a table, or a shift and mask."""
     entry = single_entry(emitter, node, context)
     if entry is not None:
@@ -191,7 +195,7 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
     return _apply_boxed(emitter, function.boxed, key_code)
 
 
-def _apply_boxed(emitter: Emitter, function: Expr, argument: Expr) -> Cpp:
+def _apply_boxed(emitter: CppEmitter, function: Expr, argument: Expr) -> Cpp:
     """Emit `function[argument]`. If neither operand can change, the result is stored, and reused where this recurs."""
     application = call("apply", function, argument)
     if not (emitter.optimisations.application_reuse and _is_stable(function) and _is_stable(argument)):

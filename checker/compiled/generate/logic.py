@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ....model.semantics import ir
 from ...analysis.conjuncts import variables_of
 from ...codegen.action_tests import composition_test, enabled_test
@@ -9,16 +11,19 @@ from ...codegen.context import Context
 from ...codegen.tree import Expr, join, prim
 from .actions import CppWalk
 from .cpp import FALSE, TRUE, Cpp, equality, failure
-from .emitter import Emitter, emits_test, emits_value
+from .translations import emits_test, emits_value
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 @emits_value(ir.Literal)
-def literal(emitter: Emitter, node: ir.Literal, _context: Context) -> Cpp:
+def literal(emitter: CppEmitter, node: ir.Literal, _context: Context) -> Cpp:
     return emitter.unit.embed_literal(node.value, node.span)
 
 
 @emits_test(ir.If)
-def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
+def if_test(emitter: CppEmitter, node: ir.If, context: Context) -> Expr:
     condition = emitter.branch(node.condition, context)
     emitter.prepare_branches([node.then, node.otherwise], context)
     chosen = emitter.select(
@@ -30,7 +35,7 @@ def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
 
 
 @emits_test(ir.Unchanged)
-def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> Expr:
+def unchanged(emitter: CppEmitter, node: ir.Unchanged, context: Context) -> Expr:
     variables = variables_of(emitter.program, node.expr)
     # For a tuple of variables, compare them one by one. A variable that the action has left UNCHANGED has the same code
     # in both states, and needs no comparison.
@@ -47,7 +52,7 @@ def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> Expr:
 
 
 @emits_test(ir.ActionSubscript)
-def action_subscript(emitter: Emitter, node: ir.ActionSubscript, context: Context) -> Expr:
+def action_subscript(emitter: CppEmitter, node: ir.ActionSubscript, context: Context) -> Expr:
     r"""Emit `[A]_v` as `A \/ UNCHANGED v`, and `<<A>>_v` as `A /\ ~UNCHANGED v`."""
 
     def subscript() -> Expr:
@@ -58,19 +63,19 @@ def action_subscript(emitter: Emitter, node: ir.ActionSubscript, context: Contex
 
 
 @emits_test(ir.Enabled)
-def enabled(emitter: Emitter, node: ir.Enabled, context: Context) -> Expr:
+def enabled(emitter: CppEmitter, node: ir.Enabled, context: Context) -> Expr:
     return enabled_test(CppWalk, emitter, node, context)
 
 
 @emits_test(ir.TemporalOperator)
-def composition(emitter: Emitter, node: ir.TemporalOperator, context: Context) -> Expr:
+def composition(emitter: CppEmitter, node: ir.TemporalOperator, context: Context) -> Expr:
     if node.kind == r"\cdot":
         return composition_test(CppWalk, emitter, node, context)
     return failure("unsupported", FALSE)
 
 
 @emits_value(ir.UnboundedQuantifier, ir.Box, ir.Diamond, ir.LeadsTo, ir.Fairness)
-def unsupported(_emitter: Emitter, _node: ir.Node, _context: Context) -> Cpp:
+def unsupported(_emitter: CppEmitter, _node: ir.Node, _context: Context) -> Cpp:
     """Emit code that fails at run time, for a node that no engine can evaluate.
 
     The error message is produced later, when the interpreter replays the failing step.

@@ -33,7 +33,7 @@ other statement in the body, and any guard with an effect, ends the guards.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ....model.semantics import ir
 from ...analysis.guards import has_loop
@@ -41,14 +41,16 @@ from ...codegen.context import Context, Named, OperatorParameter
 from ...codegen.scopes import free_names
 from ...codegen.tree import Do, Let, Loop, Name, Set, Statement, When, prim
 from .cpp import FALSE, TRUE, method
-from .emitter import Emitter
 from .printer import BREAK, CONTINUE, Group
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 INNERMOST = 0
 """The depth of the innermost loop."""
 
 
-def is_pure(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
+def is_pure(emitter: CppEmitter, node: ir.Expr, context: Context) -> bool:
     """Test whether an expression certainly has no effects, also through the arguments and operators that it names."""
     for part, within in emitter.parts([node], context):
         facts = emitter.analysis.facts(part)
@@ -94,7 +96,7 @@ class LoopNest:
     each may insert statements in and around the loops that are already open.
     """
 
-    def __init__(self, emitter: Emitter, levels: Sequence[Level]) -> None:
+    def __init__(self, emitter: CppEmitter, levels: Sequence[Level]) -> None:
         self._emitter = emitter
         self._levels = levels
         self._body = levels[0].loop.statements

@@ -7,7 +7,7 @@ The `candidate` is x, already translated. Its `kind` says whether it is an integ
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeGuard
+from typing import TYPE_CHECKING, TypeGuard
 
 from ....model.semantics import ir
 from ....model.values.base import BOOLEANS, Value
@@ -24,16 +24,20 @@ from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_constant, has_bit, is_empty, word_literal
 from .cpp import FALSE, TRUE, Cpp, layout_name
 from .elements import try_index_of
-from .emitter import Emitter
 from .enumerations import converted
 from .packed import encoded, field_at, packed_constant, source_word
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
     return isinstance(node, ir.Builtin) and (node.operator.module, node.operator.name) == ("Naturals", "..")
 
 
-def member_test(emitter: Emitter, candidate: Cpp, node: ir.Expr, context: Context, value: Value | None = None) -> Expr:
+def member_test(
+    emitter: CppEmitter, candidate: Cpp, node: ir.Expr, context: Context, value: Value | None = None
+) -> Expr:
     r"""Emit `candidate \in node`. `value` is the value of the candidate, if it is known at translation time.
 
     The forms are tried from the cheapest, a test of one bit, to the dearest, which builds the set and searches it.
@@ -68,7 +72,7 @@ def member_test(emitter: Emitter, candidate: Cpp, node: ir.Expr, context: Contex
 # --- bit sets ---------------------------------------------------------------------------------------------------------
 
 
-def _in_bit_set(emitter: Emitter, candidate: Cpp, value: Value | None, layout: BitSet, bit_set: Expr) -> Expr:
+def _in_bit_set(emitter: CppEmitter, candidate: Cpp, value: Value | None, layout: BitSet, bit_set: Expr) -> Expr:
     """Emit the test of the candidate's bit. Its index is a constant, the packed candidate, or read from a table."""
     element = layout.element
     kind = candidate.kind
@@ -87,7 +91,7 @@ def _in_bit_set(emitter: Emitter, candidate: Cpp, value: Value | None, layout: B
     return call("is_in_bit_set", layout_name(layout), bit_set, candidate.boxed)
 
 
-def try_constructor_member(emitter: Emitter, candidate: ir.Argument, node: ir.Expr, context: Context) -> Expr | None:
+def try_constructor_member(emitter: CppEmitter, candidate: ir.Argument, node: ir.Expr, context: Context) -> Expr | None:
     r"""Emit `candidate \in node`, where `candidate` is a record or tuple expression and `node` is stored as a bit set.
 
     Return None for other operands.
@@ -105,7 +109,7 @@ def try_constructor_member(emitter: Emitter, candidate: ir.Argument, node: ir.Ex
 # --- packed items and integers ----------------------------------------------------------------------------------------
 
 
-def _unboxed_member(emitter: Emitter, candidate: Cpp, node: ir.Expr, context: Context) -> Expr | None:
+def _unboxed_member(emitter: CppEmitter, candidate: Cpp, node: ir.Expr, context: Context) -> Expr | None:
     """Emit a membership test for an integer or packed value, without boxing it.
 
     The set must be constant, or be `{a, b, ...}` with elements in the candidate's layout. Return None for other sets.
@@ -126,7 +130,7 @@ def _unboxed_member(emitter: Emitter, candidate: Cpp, node: ir.Expr, context: Co
 
 
 def _equals_some_element(
-    emitter: Emitter, candidate: Cpp, layout: Enumeration, node: ir.SetEnumeration, context: Context
+    emitter: CppEmitter, candidate: Cpp, layout: Enumeration, node: ir.SetEnumeration, context: Context
 ) -> Expr | None:
     r"""Emit `x \in {a, b}` as `x == a || x == b`, on indices into `layout`."""
     indices: list[Expr] = []
@@ -206,7 +210,7 @@ def _integer_in_constant(number: Expr, values: Value) -> Expr | None:
 # --- set operators ----------------------------------------------------------------------------------------------------
 
 
-def _in_interval(emitter: Emitter, candidate: Cpp, node: ir.Builtin, context: Context) -> Expr | None:
+def _in_interval(emitter: CppEmitter, candidate: Cpp, node: ir.Builtin, context: Context) -> Expr | None:
     """Emit a membership test for `a..b` without building the set. Return None for any other operator."""
     if not is_interval(node):
         return None

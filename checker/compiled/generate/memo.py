@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...analysis.guards import LOOPS
@@ -26,9 +27,11 @@ from ...codegen.context import Context, Deferred, Evaluated, ThunkParameter
 from ...codegen.tree import Expr, Name, call
 from ...operators import Trait, has_trait
 from .cpp import Cpp
-from .emitter import Emitter
 from .memo_keys import INNER, MAX_SITE_WORDS, KeyBuilder, has_complete_facts, memo_key
-from .unit_base import UnitBase
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
+    from .unit import Unit
 
 COSTLY_NODES = (*LOOPS, ir.Except, ir.Record, ir.Tuple, ir.SetEnumeration)
 """The IR nodes that loop or allocate, and so are worth memoising.
@@ -39,14 +42,14 @@ EXPONENTIAL = ("FunctionSet", "SUBSET")
 """The operators whose results are exponentially larger than their operands."""
 
 
-def allocates(unit: UnitBase, node: ir.Expr) -> bool:
+def allocates(unit: Unit, node: ir.Expr) -> bool:
     """Test whether any part of an expression loops or allocates, so that a lookup would save work."""
     return any(
         isinstance(part, COSTLY_NODES) or has_trait(part, Trait.ALLOCATES) for part in nodes_of(unit.program, node)
     )
 
 
-def is_worth_memoising(unit: UnitBase, node: ir.Argument) -> bool:
+def is_worth_memoising(unit: Unit, node: ir.Argument) -> bool:
     """Test whether a node is costly by itself: it builds a value, or calls a recursive operator."""
     if isinstance(node, ir.Call) and isinstance(node.target, (ir.Definition, ir.Constant)):
         target = unit.program.resolve(node.target)
@@ -54,7 +57,7 @@ def is_worth_memoising(unit: UnitBase, node: ir.Argument) -> bool:
     return isinstance(node, COSTLY_NODES) and not isinstance(node, ir.Quantifier)
 
 
-def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
+def _is_stateless_loop(emitter: CppEmitter, node: ir.Expr) -> bool:
     """Test whether a loop builds a set or function without reading the state, like the neighbours of a grid cell.
 
     Such a loop has few distinct results, so it is worth memoising.
@@ -62,7 +65,7 @@ def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
     return isinstance(node, (ir.SetMap, ir.FunctionConstructor)) and _is_stateless(emitter, node)
 
 
-def _is_stateless(emitter: Emitter, node: ir.Expr) -> bool:
+def _is_stateless(emitter: CppEmitter, node: ir.Expr) -> bool:
     """Test whether an expression reads no state variable, yet is in code that runs for each state.
 
     Such an expression is a candidate for memoisation. The answer is False if memoisation is switched off.
@@ -71,7 +74,7 @@ def _is_stateless(emitter: Emitter, node: ir.Expr) -> bool:
     return emitter.optimisations.memoisation and is_per_state and not emitter.analysis.facts(node).reads
 
 
-def memoised(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[], Expr]) -> Name | None:
+def memoised(emitter: CppEmitter, node: ir.Expr, context: Context, emit: Callable[[], Expr]) -> Name | None:
     """Emit a memo table lookup for an expression.
 
     `emit` writes the code that computes the value on a miss. Return None if the expression is not memoised.
@@ -88,7 +91,7 @@ def memoised(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[
 
 
 def memoised_entry(
-    emitter: Emitter, item: Expr, updates: Sequence[ir.Update], step: int, context: Context, emit: Callable[[], Expr]
+    emitter: CppEmitter, item: Expr, updates: Sequence[ir.Update], step: int, context: Context, emit: Callable[[], Expr]
 ) -> Name | None:
     """Emit a memo table lookup for the new value that an EXCEPT gives to one entry of a function, or return None.
 
@@ -108,7 +111,7 @@ def memoised_entry(
     return _look_up(emitter, words, emit) if len(words) <= MAX_SITE_WORDS else None
 
 
-def memoised_elements(emitter: Emitter, node: ir.Expr, context: Context) -> Expr | None:
+def memoised_elements(emitter: CppEmitter, node: ir.Expr, context: Context) -> Expr | None:
     """Emit a cached list of the elements of a lazy set such as `[1..n -> Values]`, or return None.
 
     The set must depend only on bound names, like n. Without the cache, each loop over the set would build its elements
@@ -124,7 +127,9 @@ def memoised_elements(emitter: Emitter, node: ir.Expr, context: Context) -> Expr
     return call("memo_elements", cached)
 
 
-def memoised_search(emitter: Emitter, node: ir.Choose | ir.SetFilter, context: Context, emit: Callable[[], Cpp]) -> Cpp:
+def memoised_search(
+    emitter: CppEmitter, node: ir.Choose | ir.SetFilter, context: Context, emit: Callable[[], Cpp]
+) -> Cpp:
     """Emit a CHOOSE or a filter. If it runs through functions or subsets, memoise it by the values of its free names.
 
     Other keys hold addresses, so they never match a newly built value. This loop is long enough to pay for interning.
@@ -140,7 +145,7 @@ def memoised_search(emitter: Emitter, node: ir.Choose | ir.SetFilter, context: C
     return emitter.operand(_look_up(emitter, words, lambda: emit().boxed, "memo_store_found", site))
 
 
-def _is_long_search(emitter: Emitter, node: ir.Choose | ir.SetFilter) -> bool:
+def _is_long_search(emitter: CppEmitter, node: ir.Choose | ir.SetFilter) -> bool:
     """Test whether a loop runs through functions or subsets, and depends on nothing but a few bound names."""
     facts = emitter.analysis.facts(node)
     if not emitter.optimisations.memoisation or facts.reads or facts.primed or facts.impure:
@@ -150,7 +155,9 @@ def _is_long_search(emitter: Emitter, node: ir.Choose | ir.SetFilter) -> bool:
     return any(builtin_name(part) in EXPONENTIAL for part in nodes_of(emitter.program, node.bound.set))
 
 
-def _free_values(emitter: Emitter, node: ir.Choose | ir.SetFilter, context: Context) -> list[Callable[[], Cpp]] | None:
+def _free_values(
+    emitter: CppEmitter, node: ir.Choose | ir.SetFilter, context: Context
+) -> list[Callable[[], Cpp]] | None:
     """Return a function that emits the value of each free name, or None if one may not be evaluated before the loop."""
     free = emitter.analysis.facts(node).free
     values: list[Callable[[], Cpp]] = []
@@ -169,7 +176,7 @@ def _free_values(emitter: Emitter, node: ir.Choose | ir.SetFilter, context: Cont
 
 
 def _look_up(
-    emitter: Emitter,
+    emitter: CppEmitter,
     words: Sequence[Expr],
     emit: Callable[[], Expr],
     store: str = "memo_store",

@@ -16,6 +16,7 @@ A definition that reads no variable uses a *site*, the kind of table that `memo.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...analysis.guards import LOOPS, has_loop
@@ -23,8 +24,10 @@ from ...analysis.reachable import nodes_of
 from ...codegen.tree import Expr, Name, Return, call, join, prim
 from .cpp import CURRENT_STATE
 from .memo_keys import MAX_SITE_WORDS, has_complete_facts
-from .unit_base import UnitBase
 from .writer import Writer
+
+if TYPE_CHECKING:
+    from .unit import Unit
 
 MAX_WORDS = 6
 """The most variables and arguments that a memoised definition may read. A longer key seldom recurs."""
@@ -33,7 +36,7 @@ BOXING = {"bool": "boolean", "u64": "packed"}
 """By C++ result type, the runtime functions that convert from and to V, the only type that memo tables store."""
 
 
-def is_memoisable(unit: UnitBase, definition: ir.Definition) -> bool:
+def is_memoisable(unit: Unit, definition: ir.Definition) -> bool:
     """Test whether looking up the result of a definition is sound, and faster than computing it."""
     program = unit.program
     facts = unit.program.analysis.body(definition)
@@ -54,7 +57,7 @@ def is_memoisable(unit: UnitBase, definition: ir.Definition) -> bool:
 
 
 def write_memoised(
-    unit: UnitBase, name: Name, evaluated: Name, result: str, parameters: Sequence[Name], state_words: Sequence[Expr]
+    unit: Unit, name: Name, evaluated: Name, result: str, parameters: Sequence[Name], state_words: Sequence[Expr]
 ) -> None:
     """Write the C++ function `name`, a memoising wrapper with the same signature as the C++ function `evaluated`.
 

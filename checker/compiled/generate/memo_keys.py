@@ -7,7 +7,7 @@ so an expression has no key if any of its inputs cannot be accounted for. `memo.
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by
@@ -16,8 +16,10 @@ from ...codegen.bindings import stable_key
 from ...codegen.context import Context, Deferred, Evaluated, InlineOperator, ThunkParameter
 from ...codegen.tree import Expr, Name, call, prim
 from .cpp import UNSET, Cpp
-from .emitter import Emitter
-from .unit_base import UnitBase
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
+    from .unit import Unit
 
 MAX_SITE_WORDS = 4
 """The most words in the key of a memoised expression."""
@@ -25,7 +27,7 @@ INNER: Final = Evaluated(Cpp(UNSET))
 """The placeholder for a name that is bound inside the memoised expression. Such a name is not part of the memo key."""
 
 
-def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
+def has_complete_facts(unit: Unit, body: ir.Node) -> bool:
     """Test whether the static analysis of an expression (`Facts`) lists everything that its value depends on.
 
     The analysis is incomplete if the expression contains ENABLED. It may also be incomplete if the expression calls a
@@ -71,7 +73,7 @@ class KeyBuilder:
     must not be used.
     """
 
-    def __init__(self, emitter: Emitter) -> None:
+    def __init__(self, emitter: CppEmitter) -> None:
         self.emitter = emitter
         self.whole: dict[Expr, None] = {}
         """The parts of the memo key that hold a whole state variable (not just an entry `x[i]`) or a bound name."""
@@ -223,7 +225,7 @@ class KeyBuilder:
         return _Index(constant.boxed, is_constant=True)
 
 
-def memo_key(emitter: Emitter, node: ir.Expr, context: Context) -> list[Expr] | None:
+def memo_key(emitter: CppEmitter, node: ir.Expr, context: Context) -> list[Expr] | None:
     """Return the memo key of an expression: the machine words that determine its value.
 
     Return None if no such key exists, or if it is empty or too long.

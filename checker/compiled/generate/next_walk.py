@@ -21,10 +21,9 @@ from ....model.values.base import Value
 from ...codegen import bindings, tree
 from ...codegen.context import Context, Deferred
 from ...codegen.paths import Continuation
-from ..optimise.fair_actions import MOST_INSTANCES, FairActions
+from ..optimise.fair_actions import MOST_INSTANCES, NO_CONDITIONS, Conditions, FairActions
 from .actions import CppWalk, finish_state
-from .emitter import Emitter
-from .unit_base import NO_CONDITIONS, Conditions
+from .cpp_emitter import CppEmitter
 
 
 class _BoundVariable(Struct):
@@ -68,7 +67,7 @@ def _all_assignments(bound_variables: Sequence[_BoundVariable]) -> Iterator[Assi
 class NextWalk(CppWalk):
     """Writes the C++ for Next, and gives the steps of actions under WF or SF their own labels."""
 
-    def __init__(self, emitter: Emitter, fair: FairActions) -> None:
+    def __init__(self, emitter: CppEmitter, fair: FairActions) -> None:
         super().__init__(emitter, NextWalk._finish, is_step=True)
         self.fair = fair
         self._end_of_next = Continuation(self._finish, 1)

@@ -10,7 +10,7 @@ the runtime function in the operator's `Row` of that table (`checker/operators`)
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
@@ -23,14 +23,17 @@ from ..optimise.expression_layouts import SET_OPERATIONS, known_value
 from .bit_sets import try_cardinality, try_inclusion, try_set_operation
 from .callbacks import callback_value
 from .cpp import Cpp, equality, failure
-from .emitter import Emitter, emits_test, emits_value
 from .functions import searched_item
 from .membership import member_test, try_constructor_member
 from .packed import packed_equality
+from .translations import emits_test, emits_value
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 @emits_value(ir.Builtin)
-def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Cpp:
+def builtin(emitter: CppEmitter, node: ir.Builtin, context: Context) -> Cpp:
     if node.operator.module is None and node.operator.name in SET_OPERATIONS:
         on_bit_sets = try_set_operation(emitter, node, context)
         if on_bit_sets is not None:
@@ -39,14 +42,14 @@ def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Cpp:
 
 
 @emits_test(ir.Builtin)
-def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> Expr:
+def builtin_test(emitter: CppEmitter, node: ir.Builtin, context: Context) -> Expr:
     key = (node.operator.module, node.operator.name)
     if key in TESTS:
         return TESTS[key](emitter, node.args, context)
     return emitter.truth(operator_value(emitter, node.operator, node.args, context))
 
 
-def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
+def operator_value(emitter: CppEmitter, operator: Operator, args: Args, context: Context) -> Cpp:
     """Emit the value of a built-in operator. If it has no C++ implementation, emit a call back to Python."""
     key = (operator.module, operator.name)
     if key in TESTS:
@@ -61,7 +64,7 @@ def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     return callback_value(emitter, operator, args, context)
 
 
-def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], context: Context) -> Cpp:
+def native_call(emitter: CppEmitter, row: Row, args: Args, arities: Sequence[int], context: Context) -> Cpp:
     """Emit a call to the runtime function that an operator table row names.
 
     `arities` has the arity of each parameter, which is 0 for an ordinary value.
@@ -78,11 +81,11 @@ def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], 
 # --- tests ------------------------------------------------------------------------------------------------------------
 
 
-def _not(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _not(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     return prim("!({})", emitter.test(args[0], context))
 
 
-def _implies(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _implies(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     antecedent, consequent = args
     assert not isinstance(antecedent, (ir.Lambda, ir.OperatorRef))
     assert not isinstance(consequent, (ir.Lambda, ir.OperatorRef))
@@ -97,12 +100,12 @@ def _implies(emitter: Emitter, args: Args, context: Context) -> Expr:
     return emitter.chain([lambda: prim("!({})", emitter.branch(antecedent, context)), test_consequent], is_and=False)
 
 
-def _equivalent(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _equivalent(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     left = emitter.test(args[0], context)
     return prim("(({}) == ({}))", left, emitter.test(args[1], context))
 
 
-def _equal(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _equal(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     packed = packed_equality(emitter, (args[0], args[1]), context)
     if packed is not None:
         return packed
@@ -110,11 +113,11 @@ def _equal(emitter: Emitter, args: Args, context: Context) -> Expr:
     return equality(left, emitter.value(args[1], context))
 
 
-def _unequal(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _unequal(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     return prim("!{}", _equal(emitter, args, context))
 
 
-def _in(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _in(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     assert not isinstance(args[1], (ir.Lambda, ir.OperatorRef))
     in_bit_set = try_constructor_member(emitter, args[0], args[1], context)
     if in_bit_set is not None:
@@ -123,11 +126,11 @@ def _in(emitter: Emitter, args: Args, context: Context) -> Expr:
     return member_test(emitter, candidate, args[1], context, known_value(emitter, args[0], context))
 
 
-def _not_in(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _not_in(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     return prim("!({})", _in(emitter, args, context))
 
 
-def _subset(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _subset(emitter: CppEmitter, args: Args, context: Context) -> Expr:
     on_bit_sets = try_inclusion(emitter, args[0], args[1], context)
     if on_bit_sets is not None:
         return on_bit_sets
@@ -136,14 +139,14 @@ def _subset(emitter: Emitter, args: Args, context: Context) -> Expr:
     return call("is_subset", left.boxed, superset(emitter, args[1], context))
 
 
-def _ordering(symbol: str) -> Callable[[Emitter, Args, Context], Expr]:
-    def emit(emitter: Emitter, args: Args, context: Context) -> Expr:
+def _ordering(symbol: str) -> Callable[[CppEmitter, Args, Context], Expr]:
+    def emit(emitter: CppEmitter, args: Args, context: Context) -> Expr:
         return prim("({} " + symbol + " {})", emitter.number(args[0], context), emitter.number(args[1], context))
 
     return emit
 
 
-TESTS: Final[dict[Key, Callable[[Emitter, Args, Context], Expr]]] = {
+TESTS: Final[dict[Key, Callable[[CppEmitter, Args, Context], Expr]]] = {
     (None, r"\lnot"): _not,
     (None, "=>"): _implies,
     (None, r"\equiv"): _equivalent,
@@ -161,24 +164,24 @@ TESTS: Final[dict[Key, Callable[[Emitter, Args, Context], Expr]]] = {
 # --- values -----------------------------------------------------------------------------------------------------------
 
 
-def _arithmetic(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
-    def emit(emitter: Emitter, args: Args, context: Context) -> Cpp:
+def _arithmetic(function: str) -> Callable[[CppEmitter, Args, Context], Cpp]:
+    def emit(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
         return Cpp(call(function, *(emitter.number(arg, context) for arg in args)), "int")
 
     return emit
 
 
-def _interval(emitter: Emitter, args: Args, context: Context) -> Cpp:
+def _interval(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
     return Cpp(call("interval", emitter.number(args[0], context), emitter.number(args[1], context)), "set")
 
 
-def _filtering(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
+def _filtering(function: str) -> Callable[[CppEmitter, Args, Context], Cpp]:
     r"""Return a function that translates `S \cap T` or `S \ T` to a call of the runtime's `function`.
 
     Both operators only test membership in T, so T need not be built in full.
     """
 
-    def emit(emitter: Emitter, args: Args, context: Context) -> Cpp:
+    def emit(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
         left, right = args
         assert not isinstance(left, (ir.Lambda, ir.OperatorRef)) and not isinstance(right, (ir.Lambda, ir.OperatorRef))
         elements = emitter.value(left, context).boxed
@@ -187,30 +190,30 @@ def _filtering(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
     return emit
 
 
-def _constant_set(function: str, *constants: str) -> Callable[[Emitter, Args, Context], Cpp]:
+def _constant_set(function: str, *constants: str) -> Callable[[CppEmitter, Args, Context], Cpp]:
     value = Cpp(call(function, *(Const(None, name) for name in constants)), "set")
     return lambda _emitter, _args, _context: value
 
 
-def _assert(emitter: Emitter, args: Args, context: Context) -> Cpp:
+def _assert(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
     """Emit Assert without its message. If it fails, the replay in the interpreter reports the message."""
     condition = emitter.value(args[0], context)
     return Cpp(call("require", condition.boxed), "bool")
 
 
-def _assert_error(emitter: Emitter, args: Args, context: Context) -> Cpp:
+def _assert_error(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
     """Emit AssertError. The expression becomes a thunk, so that the runtime can catch its failure."""
     expression = args[1]
     assert not isinstance(expression, (ir.Lambda, ir.OperatorRef))
     return Cpp(call("fails", emitter.thunk(expression, context)), "bool")
 
 
-def _defer(emitter: Emitter, args: Args, context: Context) -> Cpp:
+def _defer(emitter: CppEmitter, args: Args, context: Context) -> Cpp:
     assert isinstance(args[0], ir.Expr)
     return Cpp(call("defer", emitter.thunk(args[0], context)), "bool")
 
 
-VALUES: Final[dict[Key, Callable[[Emitter, Args, Context], Cpp]]] = {
+VALUES: Final[dict[Key, Callable[[CppEmitter, Args, Context], Cpp]]] = {
     (None, "BOOLEAN"): _constant_set("booleans"),
     (None, r"\cap"): _filtering("set_intersection"),
     (None, "\\"): _filtering("set_difference"),

@@ -7,13 +7,16 @@ huge function than for its parts, and the parts can be compiled in parallel.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ...codegen.scopes import free_names
 from ...codegen.tree import Expr, Name, Prim, Statement, call
 from ..optimise.layouts import MAX_BIT_SET_WORDS
 from .printer import expressions_in, line_count
-from .unit_base import UnitBase
 from .writer import Writer
+
+if TYPE_CHECKING:
+    from .unit import Unit
 
 SHORTEST_LINES = 25
 """The minimum number of C++ lines for which a disjunct is moved into its own function."""
@@ -32,7 +35,7 @@ Code that calls one of them is not moved out of Init.
 """
 
 
-def outline(unit: UnitBase, hint: str, path: Statement, *, is_init: bool) -> Expr | None:
+def outline(unit: Unit, hint: str, path: Statement, *, is_init: bool) -> Expr | None:
     """Move the code of a disjunct into a new function, and return a call to it. Return None if it is not moved."""
     if not unit.optimisations.outlining or (is_init and _enumerates_initial_states(path)):
         return None

@@ -10,6 +10,8 @@ value also has a tag. The runtime's `packed` adds it, and `code_of` removes it.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ....model.semantics import ir
 from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, Name, Prim, StateWord, call, prim
@@ -18,8 +20,10 @@ from ..optimise.layout_facts import NO_INDEX, is_comparable_with, is_covered
 from ..optimise.layouts import Array, BitSet, Booleans, Enumeration, Integers, Layout
 from .bits import bit_set_constant, word_count, word_literal
 from .cpp import CURRENT_STATE, Cpp, layout_name
-from .emitter import Emitter
 from .enumerations import converted, unchecked_position
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 def decoded(layout: Layout, packed: Expr, *, simple: bool = False) -> Cpp:
@@ -80,7 +84,7 @@ def packed_constant(layout: Layout, packed: int) -> Expr:
 # --- fields -----------------------------------------------------------------------------------------------------------
 
 
-def apply_packed_function(emitter: Emitter, function: Cpp, key: ir.Expr, context: Context) -> Cpp | None:
+def apply_packed_function(emitter: CppEmitter, function: Cpp, key: ir.Expr, context: Context) -> Cpp | None:
     """Read a field of a packed function. Return None if the key is not constant and the fields differ in layout."""
     layout = function.kind
     assert isinstance(layout, Array)
@@ -97,7 +101,7 @@ def apply_packed_function(emitter: Emitter, function: Cpp, key: ir.Expr, context
     return decoded(layout.common, field_bits(layout.common, function.expr, shift_of(layout, index)))
 
 
-def known_position(emitter: Emitter, layout: Array, key: ir.Expr, context: Context) -> int | None:
+def known_position(emitter: CppEmitter, layout: Array, key: ir.Expr, context: Context) -> int | None:
     """Return the position of a key if it is a constant in the domain, else None."""
     value = known_value(emitter, key, context)
     return None if value is None else layout.position(value)
@@ -136,7 +140,7 @@ def field_bits(part: Layout, function: Expr, shift: Expr) -> Expr:
 # --- equality ---------------------------------------------------------------------------------------------------------
 
 
-def packed_equality(emitter: Emitter, args: tuple[ir.Argument, ir.Argument], context: Context) -> Expr | None:
+def packed_equality(emitter: CppEmitter, args: tuple[ir.Argument, ir.Argument], context: Context) -> Expr | None:
     """Return `a = b` as a comparison of packed values, or None if the operands have no common layout."""
     layouts = [layout_of(emitter, arg, context) for arg in args]
     left, right = layouts
@@ -161,12 +165,12 @@ def packed_equality(emitter: Emitter, args: tuple[ir.Argument, ir.Argument], con
     return prim("({} == {})", *operands)
 
 
-def _encode_if_constant(emitter: Emitter, node: ir.Argument, layout: Layout, context: Context) -> int | None:
+def _encode_if_constant(emitter: CppEmitter, node: ir.Argument, layout: Layout, context: Context) -> int | None:
     value = known_value(emitter, node, context)
     return None if value is None else layout.encode(value)
 
 
-def _convert_for_equality(emitter: Emitter, value: Cpp, layout: Layout) -> Expr:
+def _convert_for_equality(emitter: CppEmitter, value: Cpp, layout: Layout) -> Expr:
     if value.kind is not layout:
         # A conversion table maps a value that the layout lacks to NO_INDEX, which equals no packed value.
         by_table = converted(emitter, value, layout)

@@ -8,7 +8,7 @@ cache.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ....model.problem import NamedExpr
 from ....model.semantics import ir
@@ -33,8 +33,10 @@ from .cpp import CURRENT_STATE, FALSE, NEXT_STATE, TRUE, atom
 from .cpp_emitter import CppEmitter
 from .printer import expressions_in, line_count
 from .refinement import emit_mapped_test, mapping_of
-from .unit_base import UnitBase
 from .writer import Writer
+
+if TYPE_CHECKING:
+    from .unit import Unit
 
 SKIPPED = Name("skipped", "const u8*")
 """The C++ parameter that has one flag for each predicate (an invariant, say). A flagged predicate is not checked."""
@@ -64,7 +66,7 @@ def state_parameters(*, is_action: bool) -> list[Name]:
     return [CURRENT_STATE, NEXT_STATE] if is_action else [CURRENT_STATE]
 
 
-def emit_predicates(unit: UnitBase, name: Name, predicates: Sequence[NamedExpr], *, is_action: bool = False) -> None:
+def emit_predicates(unit: Unit, name: Name, predicates: Sequence[NamedExpr], *, is_action: bool = False) -> None:
     """Write a function that returns the index of the first predicate that is FALSE and not skipped, or -1."""
     tests = _write_conjuncts(unit, predicates, is_action=is_action)
     writer = Writer()
@@ -78,7 +80,7 @@ def emit_predicates(unit: UnitBase, name: Name, predicates: Sequence[NamedExpr],
     unit.add_function(writer)
 
 
-def _write_conjuncts(unit: UnitBase, predicates: Sequence[NamedExpr], *, is_action: bool) -> list[_ConjunctTest]:
+def _write_conjuncts(unit: Unit, predicates: Sequence[NamedExpr], *, is_action: bool) -> list[_ConjunctTest]:
     tests: list[_ConjunctTest] = []
     seen: dict[ir.Expr, _ConjunctTest] = {}
     for index, predicate in enumerate(predicates):
@@ -99,11 +101,11 @@ def _write_conjuncts(unit: UnitBase, predicates: Sequence[NamedExpr], *, is_acti
     return tests
 
 
-def _may_cache(unit: UnitBase, conjunct: ir.Expr) -> bool:
+def _may_cache(unit: Unit, conjunct: ir.Expr) -> bool:
     return unit.optimisations.invariant_cache and not unit.program.analysis.facts(conjunct).impure
 
 
-def _unless_unchanged(unit: UnitBase, conjunct: ir.Expr, test: Expr) -> Expr:
+def _unless_unchanged(unit: Unit, conjunct: ir.Expr, test: Expr) -> Expr:
     """Wrap the test of a conjunct, so that it is skipped if the step changed no variable that the conjunct reads.
 
     The conjunct held in the previous state, so it still holds.
@@ -116,7 +118,7 @@ def _unless_unchanged(unit: UnitBase, conjunct: ir.Expr, test: Expr) -> Expr:
     return prim("(~unchanged_words & {}) == 0 || {}", Const(mask, f"{mask:#x}u"), test)
 
 
-def _write_conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action: bool) -> Expr | None:
+def _write_conjunct(unit: Unit, conjunct: ir.Expr, title: str, *, is_action: bool) -> Expr | None:
     """Return a call that tests a conjunct, or None if the packed representation of states guarantees that it holds."""
     states = state_parameters(is_action=is_action)
     mapping = None
@@ -145,7 +147,7 @@ def _write_conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action:
     return _call_through_cache(unit, name, reads, states)
 
 
-def _write_action_or_unchanged(unit: UnitBase, conjunct: ir.ActionSubscript, title: str, *, is_action: bool) -> Expr:
+def _write_action_or_unchanged(unit: Unit, conjunct: ir.ActionSubscript, title: str, *, is_action: bool) -> Expr:
     """Return a test of `[A]_v` that caches only the result of A. A reads few variables, while v often lists all."""
     states = state_parameters(is_action=is_action)
     reads = _cache_key(unit, conjunct.action)
@@ -158,7 +160,7 @@ def _write_action_or_unchanged(unit: UnitBase, conjunct: ir.ActionSubscript, tit
     return prim("({})", join(" || ", [action_holds, call(unchanged, *states)]))
 
 
-def _call_through_cache(unit: UnitBase, function: Name, variables: list[int], states: list[Name]) -> Expr:
+def _call_through_cache(unit: Unit, function: Name, variables: list[int], states: list[Name]) -> Expr:
     """Return a call that looks up a result by the values of `variables`, and calls `function` on a miss."""
     words = unit.words(variables)
     cache = unit.memo()
@@ -166,7 +168,7 @@ def _call_through_cache(unit: UnitBase, function: Name, variables: list[int], st
     return call("holds", cache, key_table, function, *states)
 
 
-def _cache_key(unit: UnitBase, conjunct: ir.Expr) -> list[int] | None:
+def _cache_key(unit: Unit, conjunct: ir.Expr) -> list[int] | None:
     """Return the variables that a conjunct reads, or None if its result is not worth caching."""
     facts = unit.program.analysis.facts(conjunct)
     reads = sorted(facts.reads)
@@ -199,14 +201,14 @@ def _is_costly(node: Expr) -> bool:
     return isinstance(node, Prim) and node.op.isidentifier() and node.op not in CHEAP
 
 
-def emit_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Name:
+def emit_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Name:
     """Write a function that tests a formula whose bound variables have the given values, and return its name."""
     writer = _draft_test(unit, node, title, is_action=is_action, values=values)
     unit.add_function(writer)
     return writer.finished().name
 
 
-def emit_general_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, names: Sequence[ir.Local]) -> Name:
+def emit_general_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, names: Sequence[ir.Local]) -> Name:
     """Write a function that tests a formula and takes the bound variables `names` as its last parameters."""
     unit.program.verify(node, names)
     emitter = _new_emitter(unit, is_action=is_action)
@@ -220,7 +222,7 @@ def emit_general_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: b
     return name
 
 
-def _draft_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Writer:
+def _draft_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Writer:
     """Write a C++ function that tests a formula, without adding it to the translation unit."""
     unit.program.verify(node, values)
     emitter = _new_emitter(unit, is_action=is_action)
@@ -235,5 +237,5 @@ def _draft_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, v
     return emitter.writer
 
 
-def _new_emitter(unit: UnitBase, *, is_action: bool) -> CppEmitter:
+def _new_emitter(unit: Unit, *, is_action: bool) -> CppEmitter:
     return CppEmitter(unit, current_state=CURRENT_STATE, next_state=NEXT_STATE if is_action else None)

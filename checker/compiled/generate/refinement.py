@@ -9,6 +9,7 @@ once for all those steps.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.structs import Struct
@@ -27,8 +28,10 @@ from .cpp import CURRENT_STATE, NEXT_STATE
 from .cpp_emitter import CppEmitter
 from .memo_keys import has_complete_facts
 from .packed import component
-from .unit_base import UnitBase
 from .writer import Writer
+
+if TYPE_CHECKING:
+    from .unit import Unit
 
 MAX_MAPPED = 16
 """The most machine words that the values of a refinement mapping may take. The runtime has the same limit."""
@@ -45,7 +48,7 @@ class RefinementMapping(Struct):
     variables: set[int]
 
 
-def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping | None:
+def mapping_of(unit: Unit, square: ir.ActionSubscript) -> RefinementMapping | None:
     """Return the inputs of the action property `[A]_v`: the state functions in v, and the variables read outside them.
 
     Return None if caching the property's result by these inputs would be unsound or useless.
@@ -100,7 +103,7 @@ def _find_inputs(program: Program, action: ir.Expr, functions: list[ir.Expr]) ->
     return mapping
 
 
-def emit_mapped_test(unit: UnitBase, mapping: RefinementMapping, test: Name) -> Name:
+def emit_mapped_test(unit: Unit, mapping: RefinementMapping, test: Name) -> Name:
     """Write a function that caches the results of the step predicate `test`, and return its name.
 
     The cache key is the value of the refinement mapping in both states of the step.

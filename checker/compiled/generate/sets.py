@@ -8,6 +8,7 @@ memory of each iteration (see `rounds`). A `Collector` is the runtime's growing 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...codegen.context import Binding, Context
@@ -20,19 +21,22 @@ from .bit_sets import new_bit_set
 from .bits import bit
 from .cpp import FALSE, NULLPTR, TRUE, UNSET, Cpp, atom, method, type_of
 from .domains import element_loop, element_of, explicit_filter
-from .emitter import Emitter, emits_test, emits_value
 from .loop_nest import is_pure
 from .memo import memoised_search
 from .packed import encoded
 from .printer import BREAK, CONTINUE, Group
 from .rounds import frees_rounds, guard_round, value_of_round
+from .translations import emits_test, emits_value
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 NOT_CHOSEN = prim("~{}", call("u64", 0))
 """Marks that a CHOOSE over packed values has not found an element yet. No packed value equals this marker."""
 
 
 @emits_test(ir.Quantifier)
-def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
+def quantifier(emitter: CppEmitter, node: ir.Quantifier, context: Context) -> Expr:
     r"""Emit `\A` or `\E` as loops that stop at the first element that decides the result."""
     rewritten = merged(emitter.analysis, node) if emitter.optimisations.early_guards else None
     if rewritten is not None and is_pure(emitter, node, context):
@@ -72,7 +76,7 @@ def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
     return result
 
 
-def _write_antecedents(emitter: Emitter, node: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
+def _write_antecedents(emitter: CppEmitter, node: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
     r"""Write the guards of the body of an `\A`, such as p in `p => q` or `~p \/ q`, and return the rest, q."""
     if emitter.constant(node) is not None:
         return node, context
@@ -109,14 +113,14 @@ def _antecedent(node: ir.Expr) -> ir.Expr | None:
 
 
 @emits_value(ir.Choose)
-def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Cpp:
+def choose(emitter: CppEmitter, node: ir.Choose, context: Context) -> Cpp:
     layout = layout_of(emitter, node, context)
     if layout is None:
         return memoised_search(emitter, node, context, lambda: _first_match(emitter, node, None, context))
     return _first_match(emitter, node, layout, context)
 
 
-def _first_match(emitter: Emitter, node: ir.Choose, layout: Layout | None, context: Context) -> Cpp:
+def _first_match(emitter: CppEmitter, node: ir.Choose, layout: Layout | None, context: Context) -> Cpp:
     """Emit CHOOSE as a loop that stops at the first match. The result is packed in `layout`, or else boxed."""
     writer = emitter.writer
     result = emitter.name("c", type_of(layout), is_mutable=True)
@@ -138,7 +142,7 @@ def _first_match(emitter: Emitter, node: ir.Choose, layout: Layout | None, conte
 
 
 @emits_value(ir.SetFilter)
-def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
+def set_filter(emitter: CppEmitter, node: ir.SetFilter, context: Context) -> Cpp:
     if emitter.is_lazy_set(node.bound.set, context):
         return _lazy_filter(emitter, node, context)
     layout = layout_of(emitter, node, context)
@@ -147,7 +151,7 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
     return explicit_filter(emitter, node, context)
 
 
-def _bit_set_filter(emitter: Emitter, node: ir.SetFilter, layout: BitSet, context: Context) -> Cpp:
+def _bit_set_filter(emitter: CppEmitter, node: ir.SetFilter, layout: BitSet, context: Context) -> Cpp:
     """Emit `{x \\in S : p}` as a bit set. S must be a bit set too."""
     result = new_bit_set(emitter, layout.element)
     with element_loop(emitter, node.bound, node.predicate, context) as inner:
@@ -157,7 +161,7 @@ def _bit_set_filter(emitter: Emitter, node: ir.SetFilter, layout: BitSet, contex
     return Cpp(result, layout, simple=True)
 
 
-def _lazy_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
+def _lazy_filter(emitter: CppEmitter, node: ir.SetFilter, context: Context) -> Cpp:
     """Emit `{x \\in S : p}` as a lazy set: a closure tests membership, and a second one may build the whole set."""
     writer = emitter.writer
     source = emitter.keep(emitter.value(node.bound.set, context), "s")
@@ -186,14 +190,14 @@ def _lazy_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
 
 
 @emits_value(ir.SetMap)
-def set_map(emitter: Emitter, node: ir.SetMap, context: Context) -> Cpp:
+def set_map(emitter: CppEmitter, node: ir.SetMap, context: Context) -> Cpp:
     result = emitter.writer.let(emitter.name("l", "Collector", is_mutable=True))
     with emitter.loops(node.bounds, context, [node.element]) as inner:
         emitter.writer.do(method(result, "add", value_of_round(emitter, node, node.element, inner)))
     return Cpp(method(result, "set"), "set")
 
 
-def value_array(emitter: Emitter, items: Sequence[ir.Expr], context: Context) -> Name:
+def value_array(emitter: CppEmitter, items: Sequence[ir.Expr], context: Context) -> Name:
     """Declare an array of the boxed values of `items`, and return its name."""
     values = [emitter.value(element, context).boxed for element in items]
     if not values:  # C++ has no empty arrays
@@ -202,14 +206,14 @@ def value_array(emitter: Emitter, items: Sequence[ir.Expr], context: Context) ->
 
 
 @emits_value(ir.SetEnumeration)
-def set_enumeration(emitter: Emitter, node: ir.SetEnumeration, context: Context) -> Cpp:
+def set_enumeration(emitter: CppEmitter, node: ir.SetEnumeration, context: Context) -> Cpp:
     if len(node.elements) == 1:
         return Cpp(call("singleton", emitter.keep(emitter.value(node.elements[0], context)).boxed), "set")
     return Cpp(call("make_set", value_array(emitter, node.elements, context), len(node.elements)), "set")
 
 
 @emits_value(ir.RecordSet)
-def record_set(emitter: Emitter, node: ir.RecordSet, context: Context) -> Cpp:
+def record_set(emitter: CppEmitter, node: ir.RecordSet, context: Context) -> Cpp:
     values = {name: emitter.keep(emitter.value(field_set, context)).boxed for name, field_set in node.fields}
     keys, names = emitter.unit.field_names(values)
     array = emitter.writer.let_array(emitter.name("l", "V[]"), [values[name] for name in names])
@@ -217,5 +221,5 @@ def record_set(emitter: Emitter, node: ir.RecordSet, context: Context) -> Cpp:
 
 
 @emits_value(ir.Times)
-def times(emitter: Emitter, node: ir.Times, context: Context) -> Cpp:
+def times(emitter: CppEmitter, node: ir.Times, context: Context) -> Cpp:
     return Cpp(call("product", value_array(emitter, node.factors, context), len(node.factors)), "set")

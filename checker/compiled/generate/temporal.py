@@ -11,6 +11,7 @@ with a value of p is a *question*, and gets one entry in a table of tests.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.structs import Struct
@@ -23,8 +24,10 @@ from ..notation import NotEncodable
 from ..optimise.effects import callback_uses
 from .cpp import NULLPTR
 from .predicates import emit_general_test, emit_test, state_parameters
-from .unit_base import UnitBase
 from .writer import Writer, parameter_list
+
+if TYPE_CHECKING:
+    from .unit import Unit
 
 SHARED_FROM = 3
 """The threshold for sharing one C++ function among the instances of a subformula.
@@ -53,7 +56,7 @@ class _Question(Struct):
     title: str
 
 
-def emit_questions(unit: UnitBase, atoms: Iterable[Atom]) -> dict[Key, int]:
+def emit_questions(unit: Unit, atoms: Iterable[Atom]) -> dict[Key, int]:
     """Write a C++ function for each subformula of the given predicates, and the tables of these functions.
 
     The tables are `state_tests` and `step_tests`. Return the index of each subformula in its table.
@@ -74,13 +77,13 @@ def emit_questions(unit: UnitBase, atoms: Iterable[Atom]) -> dict[Key, int]:
     return numbers
 
 
-def _define_table(unit: UnitBase, name: str, tests: list[Name], *, on_steps: bool) -> None:
+def _define_table(unit: Unit, name: str, tests: list[Name], *, on_steps: bool) -> None:
     states = printed(parameter_list(state_parameters(is_action=on_steps)))
     functions = printed(join(", ", [*tests, NULLPTR]))
     unit.define(f"static bool (*const {name}[])({states}, u32) = {{{functions}}};")
 
 
-def _group_by_formula(unit: UnitBase, atoms: Iterable[Atom]) -> list[list[_Question]]:
+def _group_by_formula(unit: Unit, atoms: Iterable[Atom]) -> list[list[_Question]]:
     """Group the questions that differ only in the values of their bound variables. Leave out those that need Python."""
     groups: dict[object, dict[Key, _Question]] = {}
     for atom in atoms:
@@ -95,7 +98,7 @@ def _group_by_formula(unit: UnitBase, atoms: Iterable[Atom]) -> list[list[_Quest
     return [list(group.values()) for group in groups.values() if group]
 
 
-def _write_tests(unit: UnitBase, questions: list[_Question], start: int) -> list[Name]:
+def _write_tests(unit: Unit, questions: list[_Question], start: int) -> list[Name]:
     """Write the C++ functions for subformulas that differ only in the values of their bound variables.
 
     Return one function name for each subformula. The names go into a table of tests, from index `start` on. If there
@@ -131,7 +134,7 @@ def _write_tests(unit: UnitBase, questions: list[_Question], start: int) -> list
     return [function] * len(questions)
 
 
-def _questions_of(unit: UnitBase, atom: Atom) -> Iterator[_Question]:
+def _questions_of(unit: Unit, atom: Atom) -> Iterator[_Question]:
     on_steps = atom.kind is not Kind.STATE
     # For the atom "v changes", `expr` is v. The compiled test is the opposite, `UNCHANGED v`.
     expr = ir.Unchanged(atom.expr.span, atom.expr) if atom.kind is Kind.CHANGE else atom.expr

@@ -11,27 +11,31 @@ by side in one word, as its `Array` layout describes, and an update replaces som
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, call, prim
 from ..optimise.layouts import Array, Layout
 from .cpp import Cpp, atom, layout_name
-from .emitter import Emitter, emits_value
 from .encoding import packed_value
 from .enumerations import unchecked_position
 from .memo import memoised_entry
 from .packed import decoded, encoded, field_bits, field_mask, known_position, shift_of
+from .translations import emits_value
+
+if TYPE_CHECKING:
+    from .cpp_emitter import CppEmitter
 
 
 @emits_value(ir.Except)
-def except_(emitter: Emitter, node: ir.Except, context: Context) -> Cpp:
+def except_(emitter: CppEmitter, node: ir.Except, context: Context) -> Cpp:
     function = emitter.value(node.function, context)
     emitter.prepare_branches(node.updates, context)
     return _apply_updates(emitter, function, node.updates, 0, context)
 
 
-def _apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
+def _apply_updates(emitter: CppEmitter, value: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
     """Apply the updates of an EXCEPT in turn to `value`, and return the result.
 
     The first `step` keys of each update have been followed already: for `[f EXCEPT ![p].a = 1]` and step 1, `value` is
@@ -73,7 +77,7 @@ def _is_same_key(first: ir.Expr, second: ir.Expr) -> bool:
     return False
 
 
-def _update_boxed(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
+def _update_boxed(emitter: CppEmitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
     """Apply EXCEPT updates to a function that is not packed. All updates have the same key at position `step`."""
     writer = emitter.writer
     coverage = emitter.unit.coverage
@@ -113,7 +117,7 @@ def _update_boxed(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update],
     return Cpp(result, simple=True)
 
 
-def _update_packed(emitter: Emitter, function: Cpp, update: ir.Update, step: int, context: Context) -> Cpp | None:
+def _update_packed(emitter: CppEmitter, function: Cpp, update: ir.Update, step: int, context: Context) -> Cpp | None:
     """Apply an update to a packed function.
 
     Return None if the function is not packed, or if the key is not constant and the fields differ in layout.

@@ -11,16 +11,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from math import prod
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.structs import Struct
 from ....model.values.base import ModelValue, Value
 from ....model.values.core import domain_of
 from ...codegen.context import Context, Deferred, Evaluated
-from ..generate.emitter import Emitter
 from ..generate.memo_keys import INNER
 from .layout_facts import NO_INDEX, entries_for, is_comparable_with
 from .layouts import Array, BitSet, Enumeration, Layout
+
+if TYPE_CHECKING:
+    from ..generate.cpp_emitter import CppEmitter
 
 UNION = r"\cup"
 INTERSECTION = r"\cap"
@@ -50,7 +53,7 @@ def deferred_of(node: ir.Argument, context: Context) -> Deferred | None:
     return Deferred(binding.expr, binding.context.primed_if(context.primed))
 
 
-def known_value(emitter: Emitter, node: ir.Argument, context: Context) -> Value | None:
+def known_value(emitter: CppEmitter, node: ir.Argument, context: Context) -> Value | None:
     """Return the value of an expression if it is known at translation time, else None."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
@@ -60,7 +63,7 @@ def known_value(emitter: Emitter, node: ir.Argument, context: Context) -> Value 
     return emitter.constant_value(node) if emitter.optimisations.constant_folding else None
 
 
-def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout | None:
+def layout_of(emitter: CppEmitter, node: ir.Argument, context: Context) -> Layout | None:
     """Return the layout that an expression will be emitted with, or None if its syntax does not determine one."""
     deferred = deferred_of(node, context)
     if deferred is not None:
@@ -97,7 +100,7 @@ def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout |
             return None
 
 
-def _layout_of_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Layout | None:
+def _layout_of_application(emitter: CppEmitter, node: ir.FunctionApplication, context: Context) -> Layout | None:
     """Return the layout of `f[x]`, where f is one of a list of functions, a packed function, or a constant.
 
     These are the cases of `generate.functions.function_application`, with which the result must agree.
@@ -116,7 +119,7 @@ def _layout_of_application(emitter: Emitter, node: ir.FunctionApplication, conte
     return None if entries is None else layout_of_entries(emitter, entries)
 
 
-def _layout_of_state_function(emitter: Emitter, node: ir.Call, context: Context) -> Layout | None:
+def _layout_of_state_function(emitter: CppEmitter, node: ir.Call, context: Context) -> Layout | None:
     """Return the packed layout of the result of a top-level definition without parameters, or None."""
     if node.args or node.target in context.env:
         return None
@@ -124,7 +127,7 @@ def _layout_of_state_function(emitter: Emitter, node: ir.Call, context: Context)
     return emitter.unit.layout_of_definition(target) if isinstance(target, ir.Definition) else None
 
 
-def layout_of_entries(emitter: Emitter, entries: Sequence[Value | None]) -> Enumeration | None:
+def layout_of_entries(emitter: CppEmitter, entries: Sequence[Value | None]) -> Enumeration | None:
     """Return a layout that stores each of `entries` as an index into a fixed list.
 
     Return None unless all entries are strings or model values.
@@ -139,7 +142,7 @@ def layout_of_entries(emitter: Emitter, entries: Sequence[Value | None]) -> Enum
 # --- bit sets ---------------------------------------------------------------------------------------------------------
 
 
-def layout_of_set_operation(emitter: Emitter, node: ir.Builtin, context: Context) -> BitSet | None:
+def layout_of_set_operation(emitter: CppEmitter, node: ir.Builtin, context: Context) -> BitSet | None:
     """Return the layout of a union, intersection or difference, or None if it cannot be computed on bit sets."""
     left, right = (layout_of(emitter, arg, context) for arg in node.args)
     common = left if isinstance(left, BitSet) else right
@@ -158,7 +161,7 @@ def layout_of_set_operation(emitter: Emitter, node: ir.Builtin, context: Context
     return common
 
 
-def _layout_of_constant_difference(emitter: Emitter, node: ir.Builtin, context: Context) -> BitSet | None:
+def _layout_of_constant_difference(emitter: CppEmitter, node: ir.Builtin, context: Context) -> BitSet | None:
     """Return the layout of `S \\ {x, ...}` for a constant set S."""
     if node.operator.name != DIFFERENCE:
         return None
@@ -172,7 +175,7 @@ def _layout_of_constant_difference(emitter: Emitter, node: ir.Builtin, context: 
     return _bit_set_of(emitter, element)
 
 
-def layout_of_enumerated_sets(emitter: Emitter, layout: Layout | None) -> BitSet | None:
+def layout_of_enumerated_sets(emitter: CppEmitter, layout: Layout | None) -> BitSet | None:
     """Given a `layout` that is a fixed list of sets, return a bit set layout that can hold each of them, or None."""
     if not isinstance(layout, Enumeration) or not all(type(value) is frozenset for value in layout.values):
         return None
@@ -180,11 +183,11 @@ def layout_of_enumerated_sets(emitter: Emitter, layout: Layout | None) -> BitSet
     return None if element is None or not element.is_comparable else _bit_set_of(emitter, element)
 
 
-def _bit_set_of(emitter: Emitter, element: Enumeration) -> BitSet | None:
+def _bit_set_of(emitter: CppEmitter, element: Enumeration) -> BitSet | None:
     return emitter.unit.layouts.bit_set_of(element) if emitter.optimisations.bit_sets else None
 
 
-def is_set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context: Context) -> bool:
+def is_set_operation(emitter: CppEmitter, node: ir.Builtin, layout: BitSet, context: Context) -> bool:
     """Return True if `node` is a union, intersection or difference that can be computed in the given layout."""
     name = node.operator.name
     if not layout.is_comparable or name not in SET_OPERATIONS:
@@ -195,7 +198,7 @@ def is_set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context
     return is_bit_set(emitter, right, layout, context, is_whole=name == UNION)
 
 
-def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
+def is_bit_set(emitter: CppEmitter, node: ir.Argument, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
     """Return True if the set `node` can be emitted in the given layout.
 
     With `is_whole`, the layout must have a bit for every element of the set. Otherwise, elements without a bit may be
@@ -215,7 +218,7 @@ def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Con
     return all(is_bit(emitter, element, layout, context, is_whole=is_whole) for element in node.elements)
 
 
-def is_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
+def is_bit(emitter: CppEmitter, node: ir.Expr, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
     """Return True if the singleton set `{node}` can be emitted as a bit set of this layout.
 
     With `is_whole`, the layout must have a bit for the element. Otherwise an element without a bit may be dropped.
@@ -270,7 +273,7 @@ def field_of(record: Value, key: Value) -> Value:
     return record[position_of[key]]
 
 
-def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Constructor | None:
+def constructor_of(emitter: CppEmitter, node: ir.Argument, element: Layout, context: Context) -> Constructor | None:
     """Prepare to look up a record or tuple expression in the enumeration `element`.
 
     `node` may also be a name for such an expression. Return None if the lookup is not possible.
@@ -297,7 +300,7 @@ def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context
 
 
 def _match_fields(
-    emitter: Emitter, fields: tuple[tuple[Value, ir.Expr], ...], element: Enumeration, context: Context
+    emitter: CppEmitter, fields: tuple[tuple[Value, ir.Expr], ...], element: Enumeration, context: Context
 ) -> Constructor | None:
     """Find the enumerated values that agree with the constant fields. Return None if no small table can list them."""
     values = ((key, known_value(emitter, field, context)) for key, field in fields)

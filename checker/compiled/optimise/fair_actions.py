@@ -21,6 +21,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
+from typing import TYPE_CHECKING
 
 from ....model.diagnostics import EvaluationError
 from ....model.semantics import ir
@@ -31,9 +32,11 @@ from ....model.values.order import ordered
 from ...analysis.conjuncts import is_next, variables_of
 from ...interpreted.program import Values
 from ...liveness.formula import Atom, Kind
-from ..generate.unit_base import NO_CONDITIONS, Conditions, UnitBase
 from ..interface import Labelled
 from ..notation import NotEncodable, encode
+
+if TYPE_CHECKING:
+    from ..generate.unit import Unit
 
 MOST_CONDITIONS = 128
 """The maximum number of fairness conditions (WF or SF) that are checked through labels on the recorded steps.
@@ -49,6 +52,9 @@ one call in Next.
 
 Instance = tuple[ir.Definition, tuple[Value, ...]]
 """One call of an operator, such as `Send(p)` for a particular p: the definition and the values of its arguments."""
+Conditions = frozenset[Atom]
+"""A set of fairness conditions. WF_v(A) or SF_v(A) is identified by its predicate `ENABLED <<A>>_v`."""
+NO_CONDITIONS: Conditions = frozenset()
 
 
 def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iterator[Atom]:
@@ -106,7 +112,7 @@ UNKNOWN = _Disjunct(None, None)
 class FairActions:
     """Matches the actions of fairness conditions against the calls that Next enumerates."""
 
-    def __init__(self, unit: UnitBase, atoms: Iterable[Atom]) -> None:
+    def __init__(self, unit: Unit, atoms: Iterable[Atom]) -> None:
         self.unit = unit
         self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
         """For each call, such as `Send(p)`, the conditions WF_v(A) or SF_v(A) whose A has that call as a disjunct.

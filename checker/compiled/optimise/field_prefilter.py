@@ -7,14 +7,29 @@ the loop reports the same errors as it would without this optimisation.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from ....model.semantics import ir
+from ....model.structs import Struct
 from ...codegen.context import Context, Evaluated
-from ..generate.emitter import Emitter, FieldPrefilter
 from .expression_layouts import deferred_of
+
+if TYPE_CHECKING:
+    from ..generate.cpp_emitter import CppEmitter
+
+
+class FieldPrefilter(Struct):
+    """Lets a loop skip each element for which the conjunct `element[key] = wanted` is FALSE."""
+
+    conjunct: ir.Expr
+    key: ir.Literal
+    wanted: ir.Expr
+    action: str | None
+    """The action of Next that the loop belongs to, if any. Coverage is counted under that name."""
 
 
 def field_prefilter(
-    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, action: str | None
+    emitter: CppEmitter, bound: ir.Bound, condition: ir.Expr, context: Context, action: str | None
 ) -> FieldPrefilter | None:
     """Find a comparison such as `m.type = "1b"` at the start of `condition`, so that a loop can skip other records.
 
@@ -46,7 +61,7 @@ def _key_of_field(node: ir.Expr, element: ir.Local) -> ir.Literal | None:
             return None
 
 
-def _exists_before_loop(emitter: Emitter, node: ir.Expr, element: ir.Local, context: Context) -> bool:
+def _exists_before_loop(emitter: CppEmitter, node: ir.Expr, element: ir.Local, context: Context) -> bool:
     """Return True if the value of `node` is already computed before the loop, so that reading it cannot fail."""
     if isinstance(node, ir.LocalRef) and node.local is element:
         return False

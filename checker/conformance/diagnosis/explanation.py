@@ -28,15 +28,12 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from ....model.diagnostics import EvaluationError, SpecError
-from ....model.semantics import ir
 from ...explain.evaluator import BudgetExhausted, Evaluator, Scope
 from ...interpreted.program import State
-from ...results.plain_values import Converter
 from ..binding.bound import BoundEvent, Observation, Step
-from ..binding.values import look_up
+from ..protocols.raft_effects import raft_breach
 from ..replay.candidates import Taken
 from ..replay.search import Search, StepLimitReached
-from . import raft_effects
 from .breach import Breach, Location
 from .false_guards import FalseGuard, nearest_member, operand_distance, shown_values
 from .probing import StepProbe
@@ -111,7 +108,7 @@ class Explainer:
         if refusal.kind in (Kind.GUARD, Kind.CHOICE) and refusal.unmatched is None:
             breach = finder.explain_step(step.action.name, formulas, partial(self._formulas.contains, refusal.place))
         elif refusal.kind is Kind.EFFECT:
-            breach = self._raft_breach(step.action, step, refusal)
+            breach = raft_breach(step.action, step, refusal, self.search.subject.variables)
 
         # A rule knows which parts of the state it reads. Without one, list all that the step reads.
         if breach is None or not breach.is_rule:
@@ -123,24 +120,6 @@ class Explainer:
         if breach is None or not (breach.is_rule or breach.is_empty_choice):
             return refusal
         return _with_formula_of(breach, refusal)
-
-    def _raft_breach(self, action: ir.Definition, step: Step, refusal: Refusal) -> Breach | None:
-        """Name the rule behind a wrong effect, if the action is one of the bundled Raft with all its arguments."""
-        path = action.body.span.source.path
-        if path is None or path.resolve() not in raft_effects.MODULES or len(step.values) != len(action.params):
-            return None
-        arguments = {parameter.name: value for parameter, value in zip(action.params, step.values, strict=True)}
-        variables = self.search.subject.variables
-        plain = Converter().plain
-        if "i" not in arguments or not variables.keys() >= set(raft_effects.VARIABLES):
-            return None
-
-        server = ((arguments["i"],),)
-        before = {name: plain(look_up(refusal.current[variables[name]], server)) for name in raft_effects.VARIABLES}
-        wrong = {mismatch.path.partition("[")[0]: plain(mismatch.got) for mismatch in refusal.mismatches}
-        message = plain(arguments["m"]) if "m" in arguments else {}
-        rule = raft_effects.broken_rule(action.name, message, before, wrong)
-        return None if rule is None else Breach(rule, raft_effects.SENTENCES[rule], is_rule=False, values=())
 
     def _states(self) -> Iterator[tuple[State, Taken | None]]:
         """Yield the states from which to retry the refused event, each with the silent steps that lead to it.

@@ -13,7 +13,7 @@ files. The data passes through these stages:
   order      The predecessors of each line: by time (`merging.py`), or by nodes, clocks and messages (`causality.py`).
   Event      Gets its arguments and observations from its fields (`mapped.py`, `placeholders.py`).
 
-`raft_states.py` and the other `raft_` files derive events from the logged states of Raft nodes, and
-`pbft_lines.py` checks the lines of PBFT. `itf.py` reads traces of states, `foreign.py` tells a log from a trace, and
+`../protocols/` derives events from the logged states of Raft nodes, and checks the lines of PBFT.
+`itf.py` reads traces of states, `foreign.py` tells a log from a trace, and
 `json_places.py` locates errors. Comitia's own trace format is parsed in `conformance/trace.py`.
 """

@@ -13,6 +13,9 @@ from ....model.diagnostics import TraceError, did_you_mean
 from ....model.source import Source
 from ..account import Account
 from ..mapping import OPEN, Mapping
+from ..protocols.pbft_lines import PbftLines
+from ..protocols.raft_lines import STATE, misspelt
+from ..protocols.raft_states import MISTAKES, RaftStates
 from ..trace import Event, Header, Trace
 from .defaults import Defaults
 from .docker import DOCKER
@@ -22,10 +25,7 @@ from .ignored import EXCLUDED, FAULTY, NO_EVENT, IgnoredLines
 from .json_lines import check_characters
 from .logfmt_damage import is_torn
 from .merging import Line
-from .pbft_lines import PbftLines
 from .placement import LogState, Placement
-from .raft_lines import STATE, misspelt
-from .raft_states import MISTAKES, RaftStates
 from .recognition import EventRecogniser
 from .rotation import uncompressed
 from .table import FILE, FOLDER

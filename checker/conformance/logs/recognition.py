@@ -11,12 +11,12 @@ from typing import Any
 from ....model.diagnostics import TraceError
 from ....model.source import Source
 from ..mapping import Mapping
+from ..protocols.raft_lines import STATE
 from .files import uncoloured
 from .formats import ABSENT, field_at, groups
 from .ignored import line_place, unanchored
 from .json_lines import DuplicateKey
 from .logfmt_damage import joined_logfmt
-from .raft_lines import STATE
 from .table import Log
 
 SEPARATOR = " "

@@ -23,10 +23,10 @@ from ...results.escaping import printable
 from ..binding.bound import Step
 from ..diagnosis.breach import Breach, Location
 from ..diagnosis.hints import Hint
-from ..diagnosis.pbft_notes import pbft_notes
-from ..diagnosis.raft_notes import raft_notes
 from ..diagnosis.refusal import Kind, Refusal
 from ..diagnosis.shrinking import Part
+from ..protocols.pbft_notes import pbft_notes
+from ..protocols.raft_notes import raft_notes
 from ..replay.findings import Violation
 from ..result import Result, Verdict
 from ..trace import DERIVED

@@ -5,8 +5,8 @@ name in scope stands for. It returns a `Py`, the code for a TLA+ value, or an `E
 Whatever needs a statement is written to `emitter.writer` first. Code is a tree (`codegen/tree.py`): `call("f", a)` is
 `f(a)`, and `prim("{} + {}", a, b)` fills a template. Most functions that it calls are in `../runtime.py`.
 
-  namespace                     the globals of generated code
-  expressions, emitter          the emitter: variables, calls, lazy values and loops
+  namespace                     the records of generated functions, actions and constants
+  emitter                       variables, calls, lazy values and loops
   nodes, builtins, membership   the translation of each kind of expression
   actions                       Init and Next
   field_prefilter, prefixes     loops that skip elements during trace validation

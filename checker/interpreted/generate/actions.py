@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ...codegen.bindings import CURRENT
@@ -17,9 +18,12 @@ from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Const, Expr, Name, NextValue, call, prim
 from ...codegen.walk import Walk
 from . import builtins, membership
-from .expressions import MAX_LOOPS, Emitter, Exit
 from .field_prefilter import filtered_bound
 from .operands import FOUND, Py, literal, tuple_of
+from .printer import MAX_LOOPS
+
+if TYPE_CHECKING:
+    from .emitter import Exit, PythonEmitter
 
 UNUSED = Name("_")
 ONCE = prim("ONCE")
@@ -33,12 +37,12 @@ The time that Python needs to compile a function grows with the product of its l
 class PythonWalk(Walk[Py]):
     """Writes the Python code that enumerates the states which satisfy Init or an action.
 
-    Most methods implement hooks, whose contracts are in `codegen/paths.py` and `codegen/walk.py`. `assigned` maps the
+    Most methods implement hooks, whose contracts are in `codegen/walk.py`. `assigned` maps the
     index of each variable to the code for its next value. `is_test` is set if the code only asks whether the action can
     hold, as for ENABLED. Inside `with self.path()`, assignments last only until the end of the block.
     """
 
-    emitter: Emitter
+    emitter: PythonEmitter
     POWERSET = "Subset"
 
     @property

@@ -12,7 +12,7 @@ error.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
@@ -24,15 +24,17 @@ from ...codegen.tree import Expr, Name, Role, call, join, prim
 from ...operators import Key, Row, row_of
 from ..library import check_assert, fails, function_of
 from . import membership
-from .expressions import Emitter
 from .field_prefilter import indexed_filter
 from .operands import TRUE_VALUE, Py, with_temporaries
 
-EmitTest = Callable[[Emitter, Arguments, Context], Expr]
-EmitValue = Callable[[Emitter, Arguments, Context], Py]
+if TYPE_CHECKING:
+    from .emitter import PythonEmitter
+
+EmitTest = Callable[["PythonEmitter", Arguments, Context], Expr]
+EmitValue = Callable[["PythonEmitter", Arguments, Context], Py]
 
 
-def builtin_value(emitter: Emitter, operator: Operator, args: Arguments, context: Context) -> Py:
+def builtin_value(emitter: PythonEmitter, operator: Operator, args: Arguments, context: Context) -> Py:
     """Return the Python code that computes the value of a built-in operator applied to `args`."""
     key = (operator.module, operator.name)
     if key in TESTS:
@@ -49,7 +51,7 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Arguments, context
     return emitter.keep(result) if row.effect or operator_traits(key) else result
 
 
-def builtin_test(emitter: Emitter, operator: Operator, args: Arguments, context: Context) -> Expr:
+def builtin_test(emitter: PythonEmitter, operator: Operator, args: Arguments, context: Context) -> Expr:
     """Return an application of a built-in operator as a Python condition."""
     key = (operator.module, operator.name)
     if key in TESTS:
@@ -57,7 +59,7 @@ def builtin_test(emitter: Emitter, operator: Operator, args: Arguments, context:
     return emitter.truth(builtin_value(emitter, operator, args, context))
 
 
-def replaced_call(emitter: Emitter, definition: ir.Definition, row: Row, args: Arguments, context: Context) -> Py:
+def replaced_call(emitter: PythonEmitter, definition: ir.Definition, row: Row, args: Arguments, context: Context) -> Py:
     """Return the call of the Python function that overrides a TLA+ definition.
 
     The function needs all its arguments evaluated. If TLC does not override the definition, it evaluates arguments
@@ -87,7 +89,7 @@ def replaced_call(emitter: Emitter, definition: ir.Definition, row: Row, args: A
     return Py(call("where_needed", function, values, whole), row.kind)
 
 
-def _library_call(emitter: Emitter, row: Row, args: Arguments, arities: Sequence[int], context: Context) -> Py:
+def _library_call(emitter: PythonEmitter, row: Row, args: Arguments, arities: Sequence[int], context: Context) -> Py:
     """Return the call of the Python function that a row of the operator table names."""
     arguments = emitter.native_arguments(args, arities, context)
     if row.home in ("runtime", "registers"):  # generated code has both among its globals
@@ -95,11 +97,11 @@ def _library_call(emitter: Emitter, row: Row, args: Arguments, arities: Sequence
     return Py(call(emitter.program.name_of(function_of(row, emitter.program.registers)), *arguments), row.kind)
 
 
-def _operands(emitter: Emitter, args: Arguments, context: Context) -> tuple[Py, Py]:
+def _operands(emitter: PythonEmitter, args: Arguments, context: Context) -> tuple[Py, Py]:
     return emitter.value(args[0], context), emitter.value(args[1], context)
 
 
-def _if_both(emitter: Emitter, class_: str, fast: str, slow: str, left: Py, right: Py) -> Expr:
+def _if_both(emitter: PythonEmitter, class_: str, fast: str, slow: str, left: Py, right: Py) -> Expr:
     """Return code that applies the Python operator `fast` if both operands have the class `class_`.
 
     Otherwise the code evaluates `slow`. That is a format string, with `{1}` for the left operand and `{3}` for the
@@ -116,11 +118,11 @@ def _negated(emit: EmitTest) -> EmitTest:
     return lambda emitter, args, context: prim("(not {})", emit(emitter, args, context))
 
 
-def _not(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+def _not(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
     return prim("(not {})", emitter.test(args[0], context))
 
 
-def _implies(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+def _implies(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
     antecedent, consequent = args
     assert not isinstance(antecedent, (ir.Lambda, ir.OperatorRef))
     assert not isinstance(consequent, (ir.Lambda, ir.OperatorRef))
@@ -134,14 +136,14 @@ def _implies(emitter: Emitter, args: Arguments, context: Context) -> Expr:
     return emitter.chain([lambda: prim("(not {})", emitter.branch(antecedent, context)), emit_consequent], is_and=False)
 
 
-def _equivalent(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+def _equivalent(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
     return prim("(bool({}) is bool({}))", emitter.test(args[0], context), emitter.test(args[1], context))
 
 
 _CLASSES: Final = {"int": "int", "str": "str", "bool": "Bool"}
 
 
-def equality(emitter: Emitter, left: Py, right: Py) -> Expr:
+def equality(emitter: PythonEmitter, left: Py, right: Py) -> Expr:
     """Return the code for `left = right`. If the values differ, it also checks that TLC could compare them."""
     if emitter.checked:
         return call("equal", left.code, right.code)
@@ -159,25 +161,25 @@ def equality(emitter: Emitter, left: Py, right: Py) -> Expr:
     return with_temporaries(form, *emitter.inline(left), *emitter.inline(right))
 
 
-def _equal(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+def _equal(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
     return equality(emitter, *_operands(emitter, args, context))
 
 
-def _in(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+def _in(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
     element = emitter.value(args[0], context)
     if indexed := indexed_filter(emitter, args[1], context):
         return call("in_filter", element.code, *indexed)
     return membership.member_test(emitter, element, args[1], context)
 
 
-def _subset(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+def _subset(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
     return call("is_subset", emitter.value(args[0], context).code, superset(emitter, args[1], context))
 
 
 def _ordering(symbol: str, function: str, *, swapped: bool = False) -> EmitTest:
     """Return the translation of a comparison. With `swapped`, the runtime's `function` tests `a > b` as `b < a`."""
 
-    def emit(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+    def emit(emitter: PythonEmitter, args: Arguments, context: Context) -> Expr:
         left, right = _operands(emitter, args, context)
         if emitter.checked:
             return call(function, right.code, left.code) if swapped else call(function, left.code, right.code)
@@ -209,7 +211,7 @@ TESTS: Final[dict[Key, EmitTest]] = {
 
 
 def _arithmetic(symbol: str, function: str) -> EmitValue:
-    def emit(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    def emit(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
         left, right = _operands(emitter, args, context)
         if emitter.checked:
             return Py(call(function, left.code, right.code), "int")
@@ -222,7 +224,7 @@ def _arithmetic(symbol: str, function: str) -> EmitValue:
     return emit
 
 
-def _union(emitter: Emitter, args: Arguments, context: Context) -> Py:
+def _union(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
     left, right = _operands(emitter, args, context)
     kind = "set" if right.kind == "set" else None
     if emitter.checked:
@@ -233,7 +235,7 @@ def _union(emitter: Emitter, args: Arguments, context: Context) -> Py:
 
 
 def _filtering(function: str) -> EmitValue:
-    def emit(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    def emit(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
         left = emitter.value(args[0], context)
         return Py(call(function, left.code, superset(emitter, args[1], context)), "set")
 
@@ -244,7 +246,7 @@ def _constant_set(identifier: str) -> EmitValue:
     return lambda _emitter, _args, _context: Py(Name(identifier, role=Role.GLOBAL), "set", True)
 
 
-def _assert(emitter: Emitter, args: Arguments, context: Context) -> Py:
+def _assert(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
     """Translate `Assert`. Its message is evaluated only if the assertion fails."""
     condition = emitter.keep(emitter.value(args[0], context)).code
     check = emitter.program.name_of(check_assert)
@@ -255,7 +257,7 @@ def _assert(emitter: Emitter, args: Arguments, context: Context) -> Py:
     return emitter.select(prim("{} is TRUE", condition), lambda: TRUE_VALUE, failed)
 
 
-def _length(emitter: Emitter, args: Arguments, context: Context) -> Py:
+def _length(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
     value = emitter.value(args[0], context)
     if emitter.checked:
         return Py(call("length", value.code), "int")
@@ -263,19 +265,19 @@ def _length(emitter: Emitter, args: Arguments, context: Context) -> Py:
     return Py(with_temporaries(form, *emitter.inline(value)), "int")
 
 
-def _assert_error(emitter: Emitter, args: Arguments, context: Context) -> Py:
+def _assert_error(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
     """Translate `AssertError`. Its expression is passed unevaluated, so that the library can catch its failure."""
     expression = args[1]
     assert not isinstance(expression, (ir.Lambda, ir.OperatorRef))
     return Py(prim("{}({}.compute)", emitter.program.name_of(fails), emitter.thunk(expression, context)), "bool")
 
 
-def _defer(emitter: Emitter, args: Arguments, context: Context) -> Py:
+def _defer(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
     assert isinstance(args[0], ir.Expr)
     return Py(prim("registers.defer(detached({}.compute))", emitter.thunk(args[0], context)), "bool")
 
 
-def _tlc_get(emitter: Emitter, args: Arguments, context: Context) -> Py:
+def _tlc_get(emitter: PythonEmitter, args: Arguments, context: Context) -> Py:
     getter = "registers.get_primed" if context.primed else "registers.get"
     return Py(call(getter, emitter.value(args[0], context).code))
 

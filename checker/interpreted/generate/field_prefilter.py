@@ -12,7 +12,7 @@ skipping an element must not hide an error in an earlier conjunct. The functions
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ....model.semantics import ir
 from ....model.semantics.operators import LANGUAGE_OPERATORS
@@ -20,10 +20,12 @@ from ....model.structs import replace
 from ...codegen.bindings import is_lazy
 from ...codegen.context import Context, Deferred, Evaluated
 from ...codegen.tree import Expr, call, prim
-from .expressions import Emitter
 from .membership import loop_domain
 from .operands import literal, tuple_of
 from .prefixes import conjuncts_of, prefix_inputs
+
+if TYPE_CHECKING:
+    from .emitter import PythonEmitter
 
 NEGATIONS = {"#": "=", r"\notin": r"\in", r"\geq": "<", r"\leq": ">", ">": r"\leq", "<": r"\geq"}
 """Maps a relation, such as `#`, to its negation, `=`.
@@ -41,7 +43,7 @@ class _Condition(NamedTuple):
     value: ir.Argument
 
 
-def filter_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
+def filter_tests(emitter: PythonEmitter, node: ir.SetFilter, context: Context) -> list[Expr]:
     """Return the comparisons of record fields with which a set filter's predicate starts.
 
     The loop can skip the elements that fail them.
@@ -50,7 +52,7 @@ def filter_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list
     return _filter_tests(emitter, node, conditions, context)
 
 
-def removal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
+def removal_tests(emitter: PythonEmitter, node: ir.SetFilter, context: Context) -> list[Expr]:
     """Return the equalities on record fields that hold for every element that a set filter removes.
 
     For `{e \\in log : e.id # id}` this is `e.id = id`.
@@ -60,12 +62,12 @@ def removal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> lis
 
 
 def _filter_tests(
-    emitter: Emitter, node: ir.SetFilter, conditions: Sequence[_Condition], context: Context
+    emitter: PythonEmitter, node: ir.SetFilter, conditions: Sequence[_Condition], context: Context
 ) -> list[Expr]:
     return [] if node.bound.is_tuple else _tests(emitter, conditions, node.bound.locals[0], None, context)
 
 
-def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
+def quantifier_domain(emitter: PythonEmitter, node: ir.Quantifier, context: Context) -> Expr:
     """Return the code for an iterable of the values that could decide a quantifier with one variable, in any order.
 
     Values are left out if a comparison of a record field shows that they cannot affect the result. The variable is
@@ -93,7 +95,7 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
     return call("places", domain, *places) if places else domain
 
 
-def indexed_filter(emitter: Emitter, node: ir.Argument, context: Context) -> tuple[Expr, Expr, Expr] | None:
+def indexed_filter(emitter: PythonEmitter, node: ir.Argument, context: Context) -> tuple[Expr, Expr, Expr] | None:
     """Match a filter of a variable whose predicate only compares fields, so that an index may stand in for it.
 
     Return the code for the variable, for the field tests, and for a thunk that builds the set.
@@ -115,7 +117,7 @@ def indexed_filter(emitter: Emitter, node: ir.Argument, context: Context) -> tup
     return source, tuple_of(tests), emitter.thunk(node, context)
 
 
-def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
+def filtered_bound(emitter: PythonEmitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
     r"""For `\E o \in S : o.id = id /\ ...` in an action, return the clause `o \in S` with S filtered by `o.id = id`.
 
     All comparisons of record fields at the start of the body are used. They keep their order, because an earlier one
@@ -181,7 +183,7 @@ def _guarded(elements: ir.Expr, guards: Sequence[ir.Expr]) -> ir.Expr:
     return ir.Let(span, (named,), ir.If(span, condition, value, empty))
 
 
-def _conditions(emitter: Emitter, node: ir.Expr, local: ir.Local, *, is_negated: bool) -> list[_Condition]:
+def _conditions(emitter: PythonEmitter, node: ir.Expr, local: ir.Local, *, is_negated: bool) -> list[_Condition]:
     """Return the leading conjuncts of an expression, or of its negation, that compare a field."""
     if not emitter.optimisations.field_prefilter:
         return []
@@ -217,7 +219,7 @@ def _conjuncts(node: ir.Argument, is_negated: bool) -> Iterator[tuple[ir.Argumen
 
 
 def _tests(
-    emitter: Emitter, conditions: Sequence[_Condition], local: ir.Local, sequence: Expr | None, context: Context
+    emitter: PythonEmitter, conditions: Sequence[_Condition], local: ir.Local, sequence: Expr | None, context: Context
 ) -> list[Expr]:
     """Return the code for the leading `conditions` that compare a field of a record with a loop-invariant value.
 
@@ -239,7 +241,7 @@ def _tests(
     return tests
 
 
-def _sequence(emitter: Emitter, record: ir.Expr, local: ir.Local, context: Context) -> Expr | None:
+def _sequence(emitter: PythonEmitter, record: ir.Expr, local: ir.Local, context: Context) -> Expr | None:
     """If `record` is `f[local]` and the generated code has already computed `f`, return the code for `f`."""
     match record:
         case ir.FunctionApplication(arg=ir.LocalRef(local=index)) if index is local:
@@ -247,7 +249,7 @@ def _sequence(emitter: Emitter, record: ir.Expr, local: ir.Local, context: Conte
     return None
 
 
-def _available_value(emitter: Emitter, node: ir.Argument, context: Context) -> Expr | None:
+def _available_value(emitter: PythonEmitter, node: ir.Argument, context: Context) -> Expr | None:
     """Return the code for the value of `node` if it can be read without an evaluation that may fail; or else None."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
@@ -269,7 +271,7 @@ def _available_value(emitter: Emitter, node: ir.Argument, context: Context) -> E
     return _available_value(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
 
 
-def _on_demand(emitter: Emitter, node: ir.Argument, local: ir.Local, context: Context) -> Expr | None:
+def _on_demand(emitter: PythonEmitter, node: ir.Argument, local: ir.Local, context: Context) -> Expr | None:
     """Return a thunk for `node` if its value is the same in every iteration of the loop over `local`; or else None."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.values import sets
@@ -19,8 +20,10 @@ from ...codegen.context import Context
 from ...codegen.membership import member_by_parts
 from ...codegen.tree import Expr, Name, call, prim
 from ..runtime import EVALUATION_FAILURES
-from .expressions import Emitter
 from .operands import FALSE, Py, tuple_of, with_temporaries
+
+if TYPE_CHECKING:
+    from .emitter import PythonEmitter
 
 MAX_PRESORTED = 100_000
 """A constant set with at most this many elements is sorted once, at translation time."""
@@ -33,7 +36,7 @@ None means that the loop needs all elements, in TLC's order.
 
 
 def loop_domain(
-    emitter: Emitter,
+    emitter: PythonEmitter,
     node: ir.Expr,
     context: Context,
     tests: FieldTests = None,
@@ -58,7 +61,7 @@ def loop_domain(
 
 
 def _loop_domain(
-    emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool, is_inner: bool
+    emitter: PythonEmitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool, is_inner: bool
 ) -> Expr:
     def value(operand: ir.Argument) -> Py:
         py = emitter.value(operand, context)
@@ -87,7 +90,7 @@ def _loop_domain(
     return call("iterate", values, tuple_of(tests), allows_hash_order)
 
 
-def _is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
+def _is_part_of_state(emitter: PythonEmitter, node: ir.Expr, context: Context) -> bool:
     """Test whether a set is a subset of a variable's current value, so that its elements are known to be comparable."""
     match node:
         case ir.VariableRef():
@@ -101,7 +104,7 @@ def _is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool
             return False
 
 
-def domain_name(emitter: Emitter, elements: Value) -> Name | None:
+def domain_name(emitter: PythonEmitter, elements: Value) -> Name | None:
     """Return the global name of the `Domain` object (the keys of a function) for a constant set.
 
     Return None if building it fails, so that the error is raised at run time.
@@ -112,7 +115,7 @@ def domain_name(emitter: Emitter, elements: Value) -> Name | None:
         return None
 
 
-def member_test(emitter: Emitter, candidate: Py, node: ir.Argument, context: Context) -> Expr:
+def member_test(emitter: PythonEmitter, candidate: Py, node: ir.Argument, context: Context) -> Expr:
     """Return the condition `candidate \\in node`."""
     constant = emitter.program.constant_value(node)
     if constant is not None:
@@ -128,7 +131,7 @@ def member_test(emitter: Emitter, candidate: Py, node: ir.Argument, context: Con
     return with_temporaries(form, emitter.keep(candidate).code, *emitter.inline(values))
 
 
-def _in_builtin(emitter: Emitter, candidate: Py, node: ir.Builtin, context: Context) -> Expr | None:
+def _in_builtin(emitter: PythonEmitter, candidate: Py, node: ir.Builtin, context: Context) -> Expr | None:
     """Return a membership test for `SUBSET S` or `a..b` that does not build the set, or None for another operator."""
     match node.operator.name:
         case "SUBSET":
@@ -142,7 +145,7 @@ def _in_builtin(emitter: Emitter, candidate: Py, node: ir.Builtin, context: Cont
             return None
 
 
-def _in_constant(emitter: Emitter, candidate: Py, values: Value) -> Expr:
+def _in_constant(emitter: PythonEmitter, candidate: Py, values: Value) -> Expr:
     """Test membership in a constant set, with a fast path that follows the structure of the set."""
     name = emitter.embed(values).code
     if emitter.checked or not sets.is_set(values):
@@ -154,7 +157,7 @@ def _in_constant(emitter: Emitter, candidate: Py, values: Value) -> Expr:
     return prim("{}.contains({})", name, x) if fast is None else prim("({} or {}.contains({}))", fast, name, x)
 
 
-def _fast_test(emitter: Emitter, x: Expr, values: Value) -> Expr | None:
+def _fast_test(emitter: PythonEmitter, x: Expr, values: Value) -> Expr | None:
     """Return a cheap Python condition that implies that `x` is in the constant set `values`, or None.
 
     If the condition is false, the full membership test is still needed.
@@ -192,12 +195,12 @@ def _has_domain(x: Expr, domain: Name) -> Expr:
     return prim("{0}.__class__ is tuple and {0}[0] is {1}", x, domain)
 
 
-def _part_test(emitter: Emitter, x: Expr, values: Value) -> Expr:
+def _part_test(emitter: PythonEmitter, x: Expr, values: Value) -> Expr:
     """Return the membership test for one field or entry `x` of a value: the cheap one if there is one."""
     return _fast_test(emitter, x, values) or prim("{}.contains({})", emitter.embed(values).code, x)
 
 
-def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...]) -> Expr:
+def _each_field(emitter: PythonEmitter, x: Expr, domain: Name, parts: tuple[Value, ...]) -> Expr:
     r"""Return the condition that `x` is in a set like `[a : S, b : T]` or `S \X T`.
 
     `x` must have the keys `domain`, and each of its fields must be in the corresponding set in `parts`.
@@ -210,7 +213,7 @@ def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...
     return emitter.chain([lambda: _has_domain(x, domain), *fields], is_and=True)
 
 
-def _each_entry(emitter: Emitter, x: Expr, shape: Expr, values: Value) -> Expr:
+def _each_entry(emitter: PythonEmitter, x: Expr, shape: Expr, values: Value) -> Expr:
     """Return the condition that `x` is a function or sequence whose entries are all in the set `values`.
 
     `shape` is the condition that is tested first: that `x` has the right domain, or is a sequence.

@@ -11,6 +11,7 @@ position of its entry, so `f[x]` becomes `f[f[0][x]]`.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.values import sets
@@ -24,10 +25,12 @@ from ...codegen.single_entry import closure, factors_of, single_entry
 from ...codegen.tree import Do, Expr, Name, call, join, prim
 from . import builtins, membership
 from .actions import PythonWalk
-from .expressions import Emitter
 from .field_prefilter import filter_tests, removal_tests
 from .operands import FALSE, TRUE, Py, literal, tuple_of, with_temporaries
 from .writer import BREAK
+
+if TYPE_CHECKING:
+    from .emitter import PythonEmitter
 
 TRANSLATIONS = Translations[Py]()
 emits_value = TRANSLATIONS.emits_value
@@ -40,12 +43,12 @@ def _binding(code: Expr) -> Evaluated:
 
 
 @emits_value(ir.Literal)
-def literal_value(emitter: Emitter, node: ir.Literal, _context: Context) -> Py:
+def literal_value(emitter: PythonEmitter, node: ir.Literal, _context: Context) -> Py:
     return emitter.embed(boolean(node.value) if isinstance(node.value, bool) else node.value)
 
 
 @emits_value(ir.Builtin)
-def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Py:
+def builtin(emitter: PythonEmitter, node: ir.Builtin, context: Context) -> Py:
     # In `UNION {e : x \in S}`, lazy sets e are united directly, since putting them into a set would expand them.
     match node.operator.name, node.args:
         case "UNION", (ir.SetMap(bounds=(ir.Bound(locals=(local,)),)) as parts,) if not emitter.checked:
@@ -57,12 +60,12 @@ def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Py:
 
 
 @emits_test(ir.Builtin)
-def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> Expr:
+def builtin_test(emitter: PythonEmitter, node: ir.Builtin, context: Context) -> Expr:
     return builtins.builtin_test(emitter, node.operator, node.args, context)
 
 
 @emits_test(ir.Quantifier)
-def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
+def quantifier(emitter: PythonEmitter, node: ir.Quantifier, context: Context) -> Expr:
     writer = emitter.writer
     result = writer.let(emitter.name("q"), TRUE if node.is_forall else FALSE)
 
@@ -83,7 +86,7 @@ def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
 
 
 @emits_value(ir.Choose)
-def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Py:
+def choose(emitter: PythonEmitter, node: ir.Choose, context: Context) -> Py:
     writer = emitter.writer
     # `result` is also the loop variable. The loop stops at the chosen element, which `result` then holds.
     result = writer.let(emitter.name("c"))
@@ -97,12 +100,12 @@ def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Py:
 
 
 @emits_value(ir.SetEnumeration)
-def set_enumeration(emitter: Emitter, node: ir.SetEnumeration, context: Context) -> Py:
+def set_enumeration(emitter: PythonEmitter, node: ir.SetEnumeration, context: Context) -> Py:
     return Py(call("frozenset", tuple_of(emitter.codes(node.elements, context))), "set")
 
 
 @emits_value(ir.SetFilter)
-def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
+def set_filter(emitter: PythonEmitter, node: ir.SetFilter, context: Context) -> Py:
     if emitter.is_lazy_set(node.bound.set, context):
         source = emitter.value(node.bound.set, context)
         return Py(call("filtered", source.code, call("detached", _predicate(emitter, node, context))), "set")
@@ -130,7 +133,7 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
     return Py(call("frozenset", result), "set")
 
 
-def _predicate(emitter: Emitter, node: ir.SetFilter, context: Context) -> Name:
+def _predicate(emitter: PythonEmitter, node: ir.SetFilter, context: Context) -> Name:
     """Write the predicate of a filter as a function of the element, and return its name."""
     name = emitter.name("f")
     element = emitter.name("e")
@@ -140,7 +143,7 @@ def _predicate(emitter: Emitter, node: ir.SetFilter, context: Context) -> Name:
     return name
 
 
-def _bind_element(emitter: Emitter, bound: ir.Bound, element: Name, context: Context) -> Context:
+def _bind_element(emitter: PythonEmitter, bound: ir.Bound, element: Name, context: Context) -> Context:
     r"""Return a context in which the variable of `x \in S`, or the tuple of variables, is bound to `element`."""
     env = dict(context.env)
     if bound.is_tuple:
@@ -150,7 +153,7 @@ def _bind_element(emitter: Emitter, bound: ir.Bound, element: Name, context: Con
     return context.with_env(env)
 
 
-def _mapped(emitter: Emitter, node: ir.SetMap, context: Context) -> Name:
+def _mapped(emitter: PythonEmitter, node: ir.SetMap, context: Context) -> Name:
     """Write the loops of a set map, and return the list of its elements."""
     result = emitter.writer.let(emitter.name("l"), prim("[]"))
     with emitter.loops(node.bounds, context, [node.element], filling=result, in_order=False) as inner:
@@ -159,14 +162,14 @@ def _mapped(emitter: Emitter, node: ir.SetMap, context: Context) -> Name:
 
 
 @emits_value(ir.SetMap)
-def set_map(emitter: Emitter, node: ir.SetMap, context: Context) -> Py:
+def set_map(emitter: PythonEmitter, node: ir.SetMap, context: Context) -> Py:
     result = _mapped(emitter, node, context)
     is_single = sum(len(bound.locals) for bound in node.bounds) == 1
     return Py(call("frozenset", result if is_single else call("few_enough", result)), "set")
 
 
 @emits_value(ir.FunctionConstructor)
-def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Py:
+def function_constructor(emitter: PythonEmitter, node: ir.FunctionConstructor, context: Context) -> Py:
     factors = [bound.set for bound, _ in factors_of(node)]
     # A recursive function (`this` is its name in its own body), or one whose domain may be infinite, cannot be filled
     # in advance.
@@ -186,7 +189,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
     return Py(call("tuple", result))
 
 
-def _domain(emitter: Emitter, factors: Sequence[ir.Expr], context: Context) -> Name:
+def _domain(emitter: PythonEmitter, factors: Sequence[ir.Expr], context: Context) -> Name:
     """Return the Python variable that holds the `Domain` (the keys) of a function that is built eagerly."""
     constant = emitter.program.constant_value(factors[0]) if len(factors) == 1 else None
     if constant is not None and sets.is_set(constant) and not emitter.program.is_infinite(constant):
@@ -197,13 +200,13 @@ def _domain(emitter: Emitter, factors: Sequence[ir.Expr], context: Context) -> N
     return emitter.writer.let(emitter.name("d"), prim("domain_of(as_frozenset({}))", values))
 
 
-def _product(emitter: Emitter, factors: Sequence[ir.Expr], context: Context) -> Expr:
+def _product(emitter: PythonEmitter, factors: Sequence[ir.Expr], context: Context) -> Expr:
     """Return the code for a function's domain: one set, or the product of the sets of several parameters."""
     codes = emitter.codes(factors, context)
     return codes[0] if len(codes) == 1 else prim("product_domain(({}))", join(", ", codes))
 
 
-def _bind_key(emitter: Emitter, node: ir.FunctionConstructor, key: Name, context: Context) -> Context:
+def _bind_key(emitter: PythonEmitter, node: ir.FunctionConstructor, key: Name, context: Context) -> Context:
     """Return a context in which a function constructor's variable is bound to `key`.
 
     If there are several variables, each is bound to its component of `key`.
@@ -221,11 +224,11 @@ def _bind_key(emitter: Emitter, node: ir.FunctionConstructor, key: Name, context
 
 
 @emits_value(Closure)
-def closure_(emitter: Emitter, node: Closure, context: Context) -> Py:
+def closure_(emitter: PythonEmitter, node: Closure, context: Context) -> Py:
     return closure(emitter, node, context, lambda function: _lazy_function(emitter, function, "closure_of", context))
 
 
-def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, maker: str, context: Context) -> Py:
+def _lazy_function(emitter: PythonEmitter, node: ir.FunctionConstructor, maker: str, context: Context) -> Py:
     """Emit a function's body as a nested function, from which the runtime's `maker` can compute each entry."""
     domain = _product(emitter, [bound.set for bound, _ in factors_of(node)], context)
     name = emitter.name("f")
@@ -239,7 +242,7 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, maker: str, c
 
 
 @emits_value(ir.Record)
-def record(emitter: Emitter, node: ir.Record, context: Context) -> Py:
+def record(emitter: PythonEmitter, node: ir.Record, context: Context) -> Py:
     fields = {name: emitter.value(value, context).code for name, value in node.fields}
     domain = domain_of(frozenset(fields))
     entries = [fields[name] for name in domain.keys_in_order]
@@ -247,24 +250,24 @@ def record(emitter: Emitter, node: ir.Record, context: Context) -> Py:
 
 
 @emits_value(ir.RecordSet)
-def record_set(emitter: Emitter, node: ir.RecordSet, context: Context) -> Py:
+def record_set(emitter: PythonEmitter, node: ir.RecordSet, context: Context) -> Py:
     fields = [prim("{}: {}", literal(name), emitter.value(values, context).code) for name, values in node.fields]
     return Py(prim("RecordSet({{{}}})", join(", ", fields)), "set")
 
 
 @emits_value(ir.Tuple)
-def tuple_(emitter: Emitter, node: ir.Tuple, context: Context) -> Py:
+def tuple_(emitter: PythonEmitter, node: ir.Tuple, context: Context) -> Py:
     components = emitter.codes(node.elements, context)
     return Py(tuple_of([emitter.program.name_of(sequence_domain(len(components))), *components]), "seq")
 
 
 @emits_value(ir.Times)
-def times(emitter: Emitter, node: ir.Times, context: Context) -> Py:
+def times(emitter: PythonEmitter, node: ir.Times, context: Context) -> Py:
     return Py(prim("Product(({}))", join(", ", emitter.codes(node.factors, context))), "set")
 
 
 @emits_value(ir.FunctionApplication)
-def function_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Py:
+def function_application(emitter: PythonEmitter, node: ir.FunctionApplication, context: Context) -> Py:
     if (entry := single_entry(emitter, node, context)) is not None:
         return entry
     function = emitter.value(node.function, context)
@@ -275,7 +278,7 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
 
 
 @emits_value(ir.Except)
-def except_(emitter: Emitter, node: ir.Except, context: Context) -> Py:
+def except_(emitter: PythonEmitter, node: ir.Except, context: Context) -> Py:
     result = emitter.value(node.function, context)
     emitter.prepare_branches(node.updates, context)
     span = emitter.writer.span
@@ -286,7 +289,7 @@ def except_(emitter: Emitter, node: ir.Except, context: Context) -> Py:
     return result
 
 
-def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, context: Context) -> Py:
+def _update(emitter: PythonEmitter, function: Py, update: ir.Update, step: int, context: Context) -> Py:
     """Write the code for one update `![a][b]… = e` of an EXCEPT.
 
     The first `step` keys of the path have been followed already: for step 1, `function` is `f[a]`. As in TLC, a key
@@ -327,7 +330,7 @@ def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, contex
 
 
 @emits_test(ir.If)
-def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
+def if_test(emitter: PythonEmitter, node: ir.If, context: Context) -> Expr:
     condition = emitter.branch(node.condition, context)
     emitter.prepare_branches([node.then, node.otherwise], context)
     selected = emitter.select(
@@ -337,13 +340,13 @@ def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
 
 
 @emits_test(ir.Unchanged)
-def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> Expr:
+def unchanged(emitter: PythonEmitter, node: ir.Unchanged, context: Context) -> Expr:
     before = emitter.keep(emitter.value(node.expr, context))
     return builtins.equality(emitter, before, emitter.value(node.expr, context.under_prime()))
 
 
 @emits_test(ir.ActionSubscript)
-def action_subscript(emitter: Emitter, node: ir.ActionSubscript, context: Context) -> Expr:
+def action_subscript(emitter: PythonEmitter, node: ir.ActionSubscript, context: Context) -> Expr:
     def subscript() -> Expr:
         same = emitter.test(ir.Unchanged(node.subscript.span, node.subscript), context)
         return prim("not {}", same) if node.is_angle else same
@@ -352,12 +355,12 @@ def action_subscript(emitter: Emitter, node: ir.ActionSubscript, context: Contex
 
 
 @emits_test(ir.Enabled)
-def enabled(emitter: Emitter, node: ir.Enabled, context: Context) -> Expr:
+def enabled(emitter: PythonEmitter, node: ir.Enabled, context: Context) -> Expr:
     return enabled_test(PythonWalk, emitter, node, context)
 
 
 @emits_value(ir.UnboundedQuantifier)
-def unbounded(emitter: Emitter, node: ir.UnboundedQuantifier, _context: Context) -> Py:
+def unbounded(emitter: PythonEmitter, node: ir.UnboundedQuantifier, _context: Context) -> Py:
     construct = "CHOOSE" if node.kind == "CHOOSE" else f"the quantifier `{node.kind}`"
     return emitter.program.refusal(
         node.span,
@@ -367,7 +370,7 @@ def unbounded(emitter: Emitter, node: ir.UnboundedQuantifier, _context: Context)
 
 
 @emits_test(ir.TemporalOperator)
-def temporal_operator(emitter: Emitter, node: ir.TemporalOperator, context: Context) -> Expr:
+def temporal_operator(emitter: PythonEmitter, node: ir.TemporalOperator, context: Context) -> Expr:
 
     if node.kind == r"\cdot":
         return composition_test(PythonWalk, emitter, node, context)
@@ -375,7 +378,7 @@ def temporal_operator(emitter: Emitter, node: ir.TemporalOperator, context: Cont
 
 
 @emits_value(ir.Box, ir.Diamond, ir.LeadsTo, ir.Fairness)
-def temporal(emitter: Emitter, node: ir.Node, _context: Context) -> Py:
+def temporal(emitter: PythonEmitter, node: ir.Node, _context: Context) -> Py:
     if isinstance(node, ir.TemporalOperator) and not node.args:
         return emitter.program.refusal(node.span, f"{node.kind} is not supported", "numbers are integers")
     return emitter.program.refusal(node.span, "a temporal formula has no value in a state", None)

@@ -7,20 +7,23 @@ for k therefore stays the same while `a` grows. `conformance.binding.prefix_cach
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by
 from ....model.semantics.substitute import unfold
 from ...analysis.reachable import definition_of
 from ...operators import native_of
-from .namespace import Namespace
+
+if TYPE_CHECKING:
+    from ..program import Program
 
 MAX_SIZE = 2_000
 """The largest body that is analysed, in IR nodes."""
 OPAQUE = (ir.Prime, ir.Unchanged, ir.Enabled, ir.ActionSubscript, ir.TemporalOperator, ir.OperatorRef)
 
 
-def unfolded(program: Namespace, node: ir.Node) -> ir.Expr | None:
+def unfolded(program: Program, node: ir.Node) -> ir.Expr | None:
     """Inline a call of a top-level definition. Return None for other nodes, and for recursive or native operators."""
     target = definition_of(program, node)
     if not isinstance(node, ir.Call) or target is None or program.analysis.is_let_bound(target):
@@ -28,7 +31,7 @@ def unfolded(program: Namespace, node: ir.Node) -> ir.Expr | None:
     return None if target.is_recursive or native_of(target) is not None else unfold(node, target)
 
 
-def conjuncts_of(program: Namespace, node: ir.Expr) -> Iterator[ir.Expr]:
+def conjuncts_of(program: Program, node: ir.Expr) -> Iterator[ir.Expr]:
     """Yield the conjuncts of a formula in order, looking into the operators that it calls."""
     if isinstance(node, ir.Junction) and node.is_and:
         for conjunct in node.items:
@@ -39,7 +42,7 @@ def conjuncts_of(program: Namespace, node: ir.Expr) -> Iterator[ir.Expr]:
         yield node
 
 
-def prefix_inputs(program: Namespace, node: ir.Quantifier) -> ir.Expr | None:
+def prefix_inputs(program: Program, node: ir.Quantifier) -> ir.Expr | None:
     """Return `<<sequences, others>>`: all that the body reads, apart from its bound variable k.
 
     The body reads the sequences only up to index k. Return None if there are none, or if the analysis gives up.
@@ -55,7 +58,7 @@ def prefix_inputs(program: Namespace, node: ir.Quantifier) -> ir.Expr | None:
 class _Inputs:
     """Sorts what a body reads into `sequences`, which it reads only up to index k, and `others`, read as a whole."""
 
-    def __init__(self, program: Namespace, index: ir.Local) -> None:
+    def __init__(self, program: Program, index: ir.Local) -> None:
         self.program = program
         self.inner: set[object] = {index}
         """The names that are bound inside the quantifier."""

@@ -13,6 +13,8 @@ from ...codegen.tree import Block, Do, Expr, Func, If, Let, Loop, Return, Set, S
 INDENT = " "
 STEP = "if next(DUE): poll()"
 """The first line of each loop and function, which counts a step (see `model.values.steps`)."""
+MAX_LOOPS = 14
+"""Beyond this many nested `for` blocks, a new function is started. CPython allows twenty in one function."""
 MAX_BRACKETS = 60
 """An expression with more opening brackets than this is assigned to a variable.
 

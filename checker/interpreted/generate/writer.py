@@ -69,7 +69,7 @@ class Writer(BaseWriter):
     def block_function(self, name: Name) -> AbstractContextManager[None]:
         """Start a nested function that is called at once. Unlike others, it can fill the enclosing code's slots.
 
-        A slot is a variable that caches a lazy value from its first use on (see `codegen/lazy_values.py`).
+        A slot is a variable that caches a lazy value from its first use on (see `codegen/emitter.py`).
         """
         visible = (self.find(key) for scope in self.scopes for key in scope)
         slots = [name for name in visible if has_role(name, Role.SLOT)]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ....model.diagnostics import UnsupportedError
 from ....model.semantics import ir
@@ -22,9 +22,11 @@ from .constants import Constants
 from .context import Argument, Context, State
 from .hiding import hidden_value
 from .inlining import meaning_of
-from .interface import Translation
 from .terms import TRUE
 from .values import Value
+
+if TYPE_CHECKING:
+    from .translate import Translator
 
 
 class _MemoEntry(NamedTuple):
@@ -38,7 +40,7 @@ class _MemoEntry(NamedTuple):
 class Calls:
     """Translates the calls of one proof."""
 
-    def __init__(self, translator: Translation, constants: Constants, unknowns: UnknownFunctions) -> None:
+    def __init__(self, translator: Translator, constants: Constants, unknowns: UnknownFunctions) -> None:
         self._translator = translator
         self._constants = constants
         self._unknowns = unknowns

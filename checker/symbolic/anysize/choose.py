@@ -7,17 +7,20 @@ element. An axiom says that the result is a candidate if there is one. That ther
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.semantics.names import free_names
 from . import sets, values
 from .context import Argument, Context
-from .interface import Translation
 from .terms import TRUE, Term, and_, implies
 from .values import Set, Unknown, Value, for_some, unknown
 
+if TYPE_CHECKING:
+    from .translate import Translator
 
-def translate_choose(translator: Translation, expr: ir.Choose, context: Context) -> Value:
+
+def translate_choose(translator: Translator, expr: ir.Choose, context: Context) -> Value:
     """Translate CHOOSE as an unknown function of the set of candidates, which is one of them if there is one."""
     base = translator.set(expr.bound.set, context)
     candidates = translator.filter(base, expr.bound, expr.body, context)
@@ -46,7 +49,7 @@ def translate_choose(translator: Translation, expr: ir.Choose, context: Context)
     return element
 
 
-def _best_elements(translator: Translation, expr: ir.Choose, base: Set, context: Context) -> Set | None:
+def _best_elements(translator: Translator, expr: ir.Choose, base: Set, context: Context) -> Set | None:
     r"""Return the candidates of `CHOOSE x \in S : \A y \in S : R(x, y)` if R is total and transitive, else None."""
     body = expr.body
     if not (isinstance(body, ir.Quantifier) and body.is_forall and len(body.bounds) == 1):

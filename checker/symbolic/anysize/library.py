@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ....model.problem import Problem
 from ....model.semantics import ir
@@ -12,10 +13,12 @@ from ...operators import Key, effective_definition, native_of
 from . import sequences, sets, terms, values
 from .constants import mentioned
 from .context import Argument, Context
-from .interface import Translation
 from .sums import ONE, addend
 from .terms import INT, Term, and_, arithmetic, eq, forall, implies, le, not_
 from .values import Set, Value, contains
+
+if TYPE_CHECKING:
+    from .translate import Translator
 
 
 def exact_definition(problem: Problem, definition: ir.Definition) -> ir.Definition | None:
@@ -32,7 +35,7 @@ def exact_definition(problem: Problem, definition: ir.Definition) -> ir.Definiti
 class Call:
     """A call whose arguments are not yet translated."""
 
-    translator: Translation
+    translator: Translator
     node: ir.Call | ir.Builtin
     context: Context
 

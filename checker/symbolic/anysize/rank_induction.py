@@ -7,12 +7,15 @@ state. Each axiom says "the claim holds, or has a least counterexample", which i
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from ....model.semantics.names import Name
 from . import terms
-from .interface import Translation
 from .sums import ONE, ZERO
 from .terms import BOOL, INT, Term, and_, arithmetic, eq, exists, forall, implies, le, not_, or_
+
+if TYPE_CHECKING:
+    from .translate import Translator
 
 
 @dataclass(frozen=True)
@@ -31,7 +34,7 @@ class RankedFunction:
 class InductionAxioms:
     """Adds the axioms of induction to one proof."""
 
-    def __init__(self, translator: Translation) -> None:
+    def __init__(self, translator: Translator) -> None:
         self._translator = translator
         self._functions: dict[Name, dict[Term, RankedFunction]] = {}
         """The functions that each definition has become so far, such as those before and after a step."""

@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ....model.semantics.names import Name
 from . import sequences, terms, values
-from .interface import Translation
 from .rank_induction import InductionAxioms, RankedFunction
 from .recursive_body import (
     ENDLESS,
@@ -30,6 +30,9 @@ from .shapes import Shape, any_value
 from .sums import ONE, ZERO
 from .terms import FALSE, INT, TRUE, Term, and_, arithmetic, eq, forall, implies, ite, le, not_, or_
 from .values import Branch, Set, Unknown, Value, equal, tuple_of, unknown
+
+if TYPE_CHECKING:
+    from .translate import Translator
 
 
 @dataclass(frozen=True)
@@ -125,7 +128,7 @@ class _WellFounded:
 class RankRecursion:
     """Translates the recursions on integers and sequences of one proof."""
 
-    def __init__(self, translator: Translation, bodies: BodyTranslator) -> None:
+    def __init__(self, translator: Translator, bodies: BodyTranslator) -> None:
         self._translator = translator
         self._bodies = bodies
         self._inductions = InductionAxioms(translator)

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.semantics.names import referent
@@ -24,7 +25,6 @@ from ....model.source import Span
 from . import terms, values
 from .constants import mentioned
 from .context import Argument, Context
-from .interface import Translation
 from .rank_recursion import RankRecursion, rankings_of
 from .recursive_body import (
     Arguments,
@@ -36,11 +36,14 @@ from .shapes import Untranslatable
 from .terms import TRUE, Term, and_
 from .values import Set, Value, contains
 
+if TYPE_CHECKING:
+    from .translate import Translator
+
 
 class Recursion:
     """Translates the recursive calls of one proof. The methods raise Untranslatable for any other kind of descent."""
 
-    def __init__(self, translator: Translation) -> None:
+    def __init__(self, translator: Translator) -> None:
         self._translator = translator
         self._bodies = BodyTranslator(translator)
         self._on_ranks = RankRecursion(translator, self._bodies)
@@ -109,7 +112,7 @@ class _OperatorParameters:
     A parameter that every recursive call just passes on is a constant of the recursion, and may be of any kind.
     """
 
-    def __init__(self, translator: Translation, definition: ir.Definition, call: ir.Call, context: Context) -> None:
+    def __init__(self, translator: Translator, definition: ir.Definition, call: ir.Call, context: Context) -> None:
         self._translator = translator
         self._params = definition.params
         self._outer_context = context
@@ -141,7 +144,7 @@ class _OperatorParameters:
 class _FunctionParameters:
     r"""The bound variables of a recursive function `f[x \in S, y \in T]`, with their sets."""
 
-    def __init__(self, translator: Translation, function: ir.FunctionConstructor, context: Context) -> None:
+    def __init__(self, translator: Translator, function: ir.FunctionConstructor, context: Context) -> None:
         if any(bound.is_tuple for bound in function.bounds):
             raise Untranslatable
         self._translator = translator

@@ -11,16 +11,19 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.semantics.names import Name
 from ....model.source import Span
 from . import terms
 from .context import Context, Hook, Requirement
-from .interface import Translation
 from .shapes import Shape, Untranslatable, any_value, joined, shape_of
 from .terms import BOOL, INT, TRUE, Term, and_, implies, not_, or_
 from .values import Value, unknown
+
+if TYPE_CHECKING:
+    from .translate import Translator
 
 MAX_WIDENINGS = 4
 """The most times that the shape of a result may grow."""
@@ -93,7 +96,7 @@ class Recursive:
 class BodyTranslator:
     """Translates bodies. `depth` counts those that are being translated at present."""
 
-    def __init__(self, translator: Translation) -> None:
+    def __init__(self, translator: Translator) -> None:
         self._translator = translator
         self.depth = 0
 

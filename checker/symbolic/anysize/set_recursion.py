@@ -10,10 +10,10 @@ A `Branch` is a comprehension `{element : variables | guard}`. Here it describes
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 from ....model.source import Span
 from . import sets, terms, values
-from .interface import Translation
 from .recursive_body import (
     ENDLESS,
     Arguments,
@@ -29,6 +29,9 @@ from .sums import ZERO, addend
 from .terms import FALSE, INT, TRUE, Term, and_, arithmetic, eq, implies, ite, le, not_
 from .values import Branch, Set, Unknown, Value, contains, equal, for_all, for_some, tuple_of, unknown
 
+if TYPE_CHECKING:
+    from .translate import Translator
+
 
 @dataclass(frozen=True)
 class _Fold:
@@ -43,7 +46,7 @@ class _Fold:
 class SetRecursion:
     """Translates the recursions on sets of one proof."""
 
-    def __init__(self, translator: Translation, bodies: BodyTranslator) -> None:
+    def __init__(self, translator: Translator, bodies: BodyTranslator) -> None:
         self._translator = translator
         self._bodies = bodies
 

@@ -18,10 +18,10 @@ of inventing a value. Two calls on the `Space`, which every operation receives, 
 A value without unknowns is a *constant*, in the interpreter's own form: a set is a frozenset, and a function, record or
 sequence is the tuple `(domain, result, …)`. The *kind* of a value is that Python type, so `tuple` means "function".
 
-`encoder` is the interface. Below it lie two chains of classes, in which each extends the one before:
+`encoder` is the interface. Below it lie two classes:
 
-- `faults.Faults`, `space.Space` and `sets.SetSpace` hold the circuit, and operate on the values of `values`.
-- `calls.Calls`, `expressions.Expressions` and `actions.Evaluator` walk the IR, with the names of `scopes`.
+- `space.Space` holds the circuit and the `faults`, and operates on the values of `values`.
+- `evaluator.Evaluator` walks the IR, with the names of `scopes`.
 
 `operators` maps each TLA+ operator to its code in `integers`, `sets`, `functions`, `ordering` or `comparison`, and
 `natives` leaves the rest to the interpreter. `outlines` lets comparisons skip most tests for errors. `recursion`

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
 
 from ....model.diagnostics import EvaluationError
 from ....model.values.base import ModelValue, Value, comparison_class
@@ -23,8 +24,8 @@ from ...interpreted import runtime
 from ..circuit import NO, YES, Lit
 from . import integers
 from .outlines import element_outline, is_mixed, outline_of
-from .space import MAX_ELEMENTS, Space
 from .values import (
+    MAX_ELEMENTS,
     Choice,
     Guarded,
     LazyFunction,
@@ -37,6 +38,9 @@ from .values import (
     kind_of,
     make_set,
 )
+
+if TYPE_CHECKING:
+    from .space import Space
 
 Classes = dict[object, Lit]
 """For each class of mutually comparable values, the condition that some value belongs to it.

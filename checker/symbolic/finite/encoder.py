@@ -23,12 +23,11 @@ from ...interpreted.open_model import OpenModel
 from ...interpreted.program import Program
 from ..circuit import NO, YES, Assignment, Lit
 from ..parts import conjuncts_of
-from .actions import Evaluator, Way
 from .comparison import member
-from .expressions import UNASSIGNED
+from .evaluator import UNASSIGNED, Evaluator, Way
 from .faults import Fault, Outcome
 from .scopes import Scope
-from .sets import SetSpace, Subsets, within_defaults
+from .sets import Subsets, within_defaults
 from .space import Space
 from .values import Bounds, Guarded, State
 
@@ -86,7 +85,7 @@ class Encoder:
         self.program = program
         self._bounds = bounds or Bounds()
         # `max_integer` limits only the first state of an induction step. `satisfying` and `covers` switch it on.
-        self.space = SetSpace(replace(self._bounds, max_integer=None), poll)
+        self.space = Space(replace(self._bounds, max_integer=None), poll)
         self.circuit = self.space.circuit
         self._evaluator = Evaluator(program, self.space)
         self._blank: State = (None,) * program.variable_count

@@ -11,14 +11,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from itertools import pairwise
+from typing import TYPE_CHECKING
 
 from ....model.values.base import Value
 from ....model.values.core import EMPTY_SEQUENCE
 from ...interpreted import runtime
 from ..circuit import NO, YES, Lit
 from . import comparison, integers
-from .space import MAX_SPREAD, Space
 from .values import (
+    MAX_SPREAD,
     Choice,
     Entry,
     Guarded,
@@ -33,6 +34,9 @@ from .values import (
     make_tuple,
     width_of,
 )
+
+if TYPE_CHECKING:
+    from .space import Space
 
 OUTSIDE = "a function is applied outside of its domain"
 

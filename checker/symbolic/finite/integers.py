@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from ....model.values.base import Value
 from ...interpreted import runtime
 from ..circuit import NO, YES, Lit, Range
-from .space import Space
 from .values import Integer, choice, width_of
+
+if TYPE_CHECKING:
+    from .space import Space
 
 MAX_PAIRS = 4096
 """The most pairs of possible operands for which the result of an operation is tabulated."""

@@ -11,10 +11,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import lru_cache
+from typing import TYPE_CHECKING
 
 from ....model.values.base import Value, comparison_class
-from .space import Space
 from .values import Choice, Integer, LazyFunction, LazySet, Mixed, Outline, Symbolic, alternatives
+
+if TYPE_CHECKING:
+    from .space import Space
 
 ELEMENT = ("element",)
 """The path step to a set's elements."""

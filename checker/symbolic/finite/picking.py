@@ -7,13 +7,13 @@ For `{"a", "b"}`, that is "a" if a new unknown of the circuit is true, and "b" o
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....model.values.base import FALSE, Value
 from ....model.values.core import is_sequence
 from ....model.values.order import display_order
 from ...interpreted.runtime import pairs_of
 from ..circuit import NO, YES
-from .space import Space
 from .values import (
     Guarded,
     LazySet,
@@ -21,6 +21,9 @@ from .values import (
     make_set,
     make_table,
 )
+
+if TYPE_CHECKING:
+    from .space import Space
 
 MAX_SELECTED = 8
 """An unknown element of a set with at most this many elements has a selector for each."""

@@ -15,13 +15,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from ....model.values.base import ModelValue, Value
 from ..circuit import NO, YES, Lit
 from . import functions, integers, outlines
 from .comparison import classes_of, domain, member, subset
 from .picking import pick, pick_among
-from .space import Space
 from .values import (
     DEFAULT_LENGTH,
     DEFAULT_SIZE,
@@ -36,6 +36,9 @@ from .values import (
     make_table,
 )
 
+if TYPE_CHECKING:
+    from .space import Space
+
 MAX_INTERVAL = 64
 """An interval with more elements than this is lazy, and an unknown element of it is left to the solver's arithmetic."""
 MAX_OPEN_INTERVAL = 32
@@ -44,13 +47,6 @@ MAX_BITS = 20_000
 """An unknown subset of a set with at most this many elements has a bit for each. Otherwise its size is bounded."""
 MAX_SIZE_EXPONENT = 300
 """The size of a power set is capped at 2 to this power, so that it fits a float."""
-
-
-class SetSpace(Space):
-    """A `Space` that can merge lazy sets."""
-
-    def lazy_union(self, parts: Sequence[Guarded]) -> Value:
-        return Union(self, parts)
 
 
 def size(values: Value) -> float:

@@ -8,15 +8,23 @@ from __future__ import annotations
 import itertools
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any
+from typing import Any, NoReturn, TypeVar
 
-from ....model.diagnostics import EvaluationError
+from ....model.diagnostics import EvaluationError, UnsupportedError
+from ....model.source import Span
 from ....model.values.base import TRUE, Bool, Value
-from ....model.values.core import function
+from ....model.values.core import function, written_out
 from ....model.values.order import display_order, ordered
-from ..circuit import NO, YES, Assignment, Lit, Term
-from .faults import Faults, NotEnumerable
+from ....model.values.sets import TooManyElements
+from ...interpreted.runtime import FAILURES
+from ..circuit import NO, YES, Assignment, Circuit, Lit, Term
+from .faults import ALL, NO_FAULT, SOME, Fault, NotEnumerable, Outcome, Undefined
+from .sets import (
+    Union,
+)
 from .values import (
+    MAX_ELEMENTS,
+    MAX_SPREAD,
     Bounds,
     Choice,
     Entry,
@@ -39,22 +47,26 @@ from .values import (
     width_of,
 )
 
-MAX_SPREAD = 48
-"""A symbolic element of a set with at most this many cases is spread over the bits of those constants."""
 MAX_CASES = 20_000
 """The most combinations of constants that an operation without a symbolic implementation is tried on."""
-MAX_ELEMENTS = 200_000
-"""The most elements of a lazy set that are listed."""
 NO_VALUE = "no branch of the expression has a value"
 """A safeguard: the faults of the branches come first, and normally cover this case."""
 KIND_NAMES = {int: "an integer", Bool: "TRUE or FALSE", frozenset: "a set", tuple: "a function"}
 
+T = TypeVar("T")
 
-class Space(Faults):
-    """Operates on the symbolic values of one circuit."""
+
+class Space:
+    """Operates on the symbolic values of one circuit, and collects the faults of the evaluation in progress.
+
+    `span` is the expression that is being evaluated. `faults.py` explains faults.
+    """
 
     def __init__(self, bounds: Bounds, poll: Callable[[], None] = lambda: None) -> None:
-        super().__init__()
+        self.circuit = Circuit()
+        self.span: Span | None = None
+        self.faults: list[Fault] = []
+        """A stack. A construct notes its length, evaluates a part, and then replaces the faults above that by one."""
         self.bounds = bounds
         self.poll = poll
         """Is called for each formula, and may raise an exception to abandon the encoding."""
@@ -67,6 +79,119 @@ class Space(Faults):
         self.unsortable: dict[Value, Lit] = {}
         """A cache for `comparison._unsortable`."""
         self._constant_sets: dict[Value, Set] = {}
+
+    # --- faults -------------------------------------------------------------------------------------------------------
+
+    def fail(self, lit: Lit, message: str, *, is_limit: bool = False) -> None:
+        """Record that the current operation fails if `lit` holds."""
+        if lit != NO:
+            self.faults.append(Fault(lit, message, self.span, is_limit))
+            if lit == YES:
+                raise Undefined
+
+    def undefined(self, message: str, *, is_limit: bool = False) -> NoReturn:
+        """Record that the current operation always fails, and abandon it."""
+        self.faults.append(Fault(YES, message, self.span, is_limit))
+        raise Undefined
+
+    def refuse(self, construct: str, hint: str | None = None) -> NoReturn:
+        """Abandon the whole encoding. Unlike a fault, this does not depend on whether the construct is reached."""
+        raise UnsupportedError(f"the symbolic evaluator does not support {construct}", self.span, hint=hint)
+
+    def native(self, function: Callable[..., Value], *constants: Value) -> Any:
+        """Call a function of the interpreter on constants, and turn its error into a fault."""
+        try:
+            result = function(*constants)
+            return result if result is None or type(result) is bool else written_out(result)
+        except TooManyElements as error:
+            raise NotEnumerable(error.message, self.span) from error
+        except EvaluationError as error:
+            self.undefined(error.message)
+        except FAILURES:
+            self.undefined("an operator is applied to a value of the wrong kind")
+
+    def _pop_group(self, start: int, guard: Lit) -> Fault:
+        """Remove the faults from position `start` on, and return them as one that applies only where `guard` holds."""
+        parts = self.faults[start:]
+        del self.faults[start:]
+        if len(parts) == 1 and guard == YES:
+            return parts[0]
+        return Fault(self.circuit.both(guard, self.circuit.any(part.lit for part in parts)), parts=parts)
+
+    def _restrict(self, start: int, guard: Lit) -> None:
+        if (fault := self._pop_group(start, guard)).lit != NO:
+            self.faults.append(fault)
+
+    def under(self, guard: Lit, compute: Callable[..., T], *args: Any) -> T | None:
+        """Evaluate something that is reached only if `guard` holds. Return None if it never yields a value."""
+        if guard == NO:
+            return None
+        start = len(self.faults)
+        span = self.span
+        try:
+            result = compute(*args)
+        except Undefined:
+            result = None
+        self.span = span
+        if len(self.faults) > start:
+            self._restrict(start, guard)
+        return result
+
+    def capture(self, compute: Callable[..., Any], *args: Any) -> Outcome:
+        """Evaluate something and set its faults aside. They take effect at each `release`."""
+        start = len(self.faults)
+        try:
+            value = self.under(YES, compute, *args)
+            if len(self.faults) == start:
+                return Outcome(value, NO_FAULT)
+            return Outcome(value, self._pop_group(start, YES))
+        finally:
+            del self.faults[start:]
+
+    def release(self, outcome: Outcome) -> Any:
+        """Record the fault of a captured evaluation, and return its value."""
+        if outcome.fault.lit != NO:
+            self.faults.append(outcome.fault)
+        if outcome.value is None:
+            raise Undefined
+        return outcome.value
+
+    def every(self, items: Iterable[tuple[Lit, T]], test: Callable[[T], Lit], sign: int = ALL) -> Lit:
+        """Test that all present items pass, from left to right: an item is not evaluated after one that fails the test.
+
+        With the sign SOME, test that some item passes instead, and stop at the first that does.
+        """
+        circuit = self.circuit
+        faults = self.faults
+        lits: list[Lit] = []
+        # `reached` is the conjunction of the first `counted` literals. It is updated only when a fault needs it.
+        reached = YES
+        counted = 0
+        for guard, item in items:
+            if guard == NO:
+                continue
+            start = len(faults)
+            # A negative literal is a negation, so the sign turns "some item passes" into "not all fail".
+            try:
+                lit = sign * test(item)
+            except Undefined:
+                lit = NO
+            if len(faults) > start:
+                reached = circuit.all([reached, *lits[counted:]])
+                counted = len(lits)
+                self._restrict(start, circuit.both(reached, guard))
+
+            if lit == YES:
+                continue
+            if lit == NO and guard == YES:
+                return sign * NO
+            lits.append(circuit.implies(guard, lit))
+        return sign * circuit.all(lits)
+
+    def some(self, items: Iterable[tuple[Lit, T]], test: Callable[[T], Lit]) -> Lit:
+        return self.every(items, test, SOME)
+
+    # --- values -------------------------------------------------------------------------------------------------------
 
     def use_bound(self, phrase: str, missing_option: str | None = None) -> None:
         """Note that a bound has excluded values. For a default bound, `missing_option` is the option that sets it."""
@@ -327,7 +452,7 @@ class Space(Faults):
 
     def _merge_sets(self, guards: list[Lit], sets: list[Value]) -> Value:
         if any(isinstance(values, LazySet) for values in sets):
-            return self.lazy_union(list(zip(guards, sets, strict=True)))
+            return Union(self, list(zip(guards, sets, strict=True)))
         tables = [self.as_set(values).bits for values in sets]
         if all(type(values) is frozenset for values in sets):
             holders: dict[Value, list[Lit]] = {}
@@ -342,13 +467,6 @@ class Space(Faults):
         bits = {key: self.circuit.select(guards, [table.get(key, NO) for table in tables]) for key in keys}
         lists = [self.as_set(values).symbolic for values in sets]
         return make_set(bits, self._merge_lists(guards, lists))
-
-    def lazy_union(self, parts: Sequence[Guarded]) -> Value:
-        """Return the union of the sets whose guards hold, without listing their elements.
-
-        `sets.SetSpace` implements this, because the lazy sets are defined on top of this module.
-        """
-        raise NotImplementedError
 
     def _merge_lists(self, guards: list[Lit], lists: list[Sequence[Guarded]]) -> list[Guarded]:
         """Merge the symbolic elements of sets.

@@ -33,6 +33,11 @@ DEFAULT_SIZE = 4
 MAX_COUNTED_BITS = 60
 """A set with more undetermined elements than this has an infinite `width`."""
 
+MAX_SPREAD = 48
+"""A symbolic element of a set with at most this many cases is spread over the bits of those constants."""
+MAX_ELEMENTS = 200_000
+"""The most elements of a lazy set that are listed."""
+
 
 @dataclass(frozen=True)
 class Bounds:

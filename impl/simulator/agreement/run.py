@@ -1,6 +1,6 @@
 """The part of a run under attack that Tendermint and HotStuff share.
 
-`AttackSimulation` runs the phases, and `ProtocolHooks` describes the overridden methods. `before` and `after` are the
+`AttackSimulation` runs the phases, and describes the overridden methods. `before` and `after` are the
 core's `position` around a step: a frozen record of its round or view, its locks and its votes.
 
 A *fork* is a pair of different decisions at one height. Runs of the theme SPLIT provoke one with *twins*: each faulty

@@ -2,7 +2,7 @@
 
 Each protocol supplies its nodes, oracles, attacks and trace events by subclassing `AttackSimulation`.
 
-- `run` has that class and its phases, and `hooks` the methods to implement. `scenarios` has the parameters and themes.
+- `run` has that class, its phases and the methods to implement. `scenarios` has the parameters and themes.
 - `delivery` routes the messages between the members of a `cluster`.
 - `behaviours` has the deviations of faulty replicas, `attacker` applies them, and `mutations` alters messages for them.
 - `node`, `clients` and `service` are the simulated replicas, clients and application.

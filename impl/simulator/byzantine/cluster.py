@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...signing import Authentication
 from ..randomness import Randomness
@@ -11,8 +11,10 @@ from ..twins import twin_of
 from .attacker import Attacker
 from .behaviours import Behaviour
 from .clients import Client, LoadClient
-from .hooks import ProtocolHooks
 from .scenarios import AttackScenario
+
+if TYPE_CHECKING:
+    from .run import AttackSimulation
 
 
 class _Unobserved:
@@ -28,7 +30,7 @@ class _Unobserved:
 class Cluster:
     """Holds the members by name. A *node* runs a replica's core on a simulated disk and network."""
 
-    def __init__(self, protocol: ProtocolHooks, scenario: AttackScenario, faulty: tuple[str, ...]) -> None:
+    def __init__(self, protocol: AttackSimulation, scenario: AttackScenario, faulty: tuple[str, ...]) -> None:
         self._protocol = protocol
         self._scenario = scenario
         self.faulty = faulty

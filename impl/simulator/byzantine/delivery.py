@@ -13,14 +13,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 from random import Random
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..network import Envelope
 from ..randomness import Randomness
 from .cluster import Cluster
-from .hooks import ProtocolHooks
 from .mutations import kind_of
 from .scenarios import FAULTY_CLIENT, AttackScenario
+
+if TYPE_CHECKING:
+    from .run import AttackSimulation
 
 _MESSAGES_PER_MEMORY_CHECK = 32
 """A replica's memory is checked after this many messages from faulty replicas, and at the end of each phase."""
@@ -31,7 +33,7 @@ class Router:
 
     def __init__(
         self,
-        protocol: ProtocolHooks,
+        protocol: AttackSimulation,
         scenario: AttackScenario,
         cluster: Cluster,
         randomness: Randomness,

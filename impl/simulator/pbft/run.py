@@ -1,6 +1,6 @@
 """One simulated run of a PBFT cluster under attack.
 
-`AttackSimulation` runs the phases, and `ProtocolHooks` describes the overridden members. `before` and
+`AttackSimulation` runs the phases, and describes the overridden members. `before` and
 `after` are frozen copies of a replica's state around one step.
 """
 

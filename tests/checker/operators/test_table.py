@@ -7,7 +7,7 @@ import pytest
 from comitia.checker.compiled.generate import operators as cpp
 from comitia.checker.compiled.generate import unit  # noqa: F401  # registers the node emitters
 from comitia.checker.compiled.generate.callbacks import GET_AND_SET
-from comitia.checker.compiled.generate.emitter import TRANSLATIONS as CPP_NODES
+from comitia.checker.compiled.generate.translations import TRANSLATIONS as CPP_NODES
 from comitia.checker.compiled.toolchain.cache_keys import RUNTIME
 from comitia.checker.interpreted import (
     program,  # noqa: F401

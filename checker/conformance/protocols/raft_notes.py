@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...interpreted.runtime import iterate
+from ..diagnosis.breach import Breach
+from ..diagnosis.refusal import Refusal
 from ..trace import DERIVED, Event
-from .breach import Breach
-from .refusal import Refusal
 
 EARLY_SEND = (
     "If a later line of the sender shows this request, it has logged its state too late. A thread that sends must "
@@ -40,7 +40,7 @@ def raft_notes(event: Event | None, refusals: Sequence[Refusal]) -> list[str]:
         return []
 
     notes = [HALF_QUORUM] if _is_half_quorum(breach) else []
-    # An event that was derived from a `state` line carries the suspicions of `logs/raft_suspicions.py`. Show the
+    # An event that was derived from a `state` line carries the suspicions of `raft_suspicions.py`. Show the
     # first one that explains this rule, and those that apply to every report.
     suspicions = event.fields.get(DERIVED)
     if isinstance(suspicions, tuple):

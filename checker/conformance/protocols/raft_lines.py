@@ -13,10 +13,10 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from ....model.diagnostics import TraceError
+from ..logs.ignored import TYPO_SIMILARITY, squeezed
+from ..logs.json_places import Path
+from ..logs.merging import Line
 from ..trace import place_in
-from .ignored import TYPO_SIMILARITY, squeezed
-from .json_places import Path
-from .merging import Line
 
 STATE = "state"
 FOLLOWER, CANDIDATE, LEADER = ROLES = ("follower", "candidate", "leader")

@@ -1,6 +1,6 @@
 """Records the states of Raft nodes in Python, as the `state` lines that docs/reference/raft-logs.md describes.
 
-The watcher only writes down what changed. The module `logs.raft_states` derives the events, as for any other language.
+The watcher only writes down what changed. The module `raft_states` derives the events, as for any other language.
 """
 
 from __future__ import annotations

@@ -11,6 +11,12 @@ from pathlib import Path
 from typing import Any
 
 from .... import specs
+from ....model.semantics import ir
+from ...results.plain_values import Converter
+from ..binding.bound import Step
+from ..binding.values import look_up
+from ..diagnosis.breach import Breach
+from ..diagnosis.refusal import Refusal
 
 MODULES = [Path(specs.__path__[0], "raft", name).resolve() for name in ("Raft.tla", "RaftExtended.tla")]
 SENTENCES = {
@@ -48,6 +54,24 @@ _BY_EFFECT = {
 }
 VARIABLES = "currentTerm", "log", "commitIndex"
 """The variables that `broken_rule` needs."""
+
+
+def raft_breach(action: ir.Definition, step: Step, refusal: Refusal, variables: Mapping[str, int]) -> Breach | None:
+    """Name the rule behind a wrong effect, if the action is one of the bundled Raft with all its arguments."""
+    path = action.body.span.source.path
+    if path is None or path.resolve() not in MODULES or len(step.values) != len(action.params):
+        return None
+    arguments = {parameter.name: value for parameter, value in zip(action.params, step.values, strict=True)}
+    plain = Converter().plain
+    if "i" not in arguments or not variables.keys() >= set(VARIABLES):
+        return None
+
+    server = ((arguments["i"],),)
+    before = {name: plain(look_up(refusal.current[variables[name]], server)) for name in VARIABLES}
+    wrong = {mismatch.path.partition("[")[0]: plain(mismatch.got) for mismatch in refusal.mismatches}
+    message = plain(arguments["m"]) if "m" in arguments else {}
+    rule = broken_rule(action.name, message, before, wrong)
+    return None if rule is None else Breach(rule, SENTENCES[rule], is_rule=False, values=())
 
 
 def broken_rule(

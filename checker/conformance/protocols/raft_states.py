@@ -20,8 +20,8 @@ from collections.abc import Callable, Iterator
 
 from ....model.diagnostics import TraceError
 from ..account import Account
+from ..logs.merging import Line
 from ..trace import DERIVED
-from .merging import Line
 from .raft_elections import Elections
 from .raft_lines import FOLLOWER, KINDS, LEADER, NO_SNAPSHOT, Entry, Fields, State
 from .raft_node import Node

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...model.semantics.resolved import ResolvedModule
-from .mapping import Mapping
+from ....model.semantics.resolved import ResolvedModule
+from ..mapping import Mapping
 
 
 def migrate_copied_mapping(module: ResolvedModule, mapping: Mapping) -> Mapping:

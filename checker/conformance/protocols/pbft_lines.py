@@ -9,10 +9,10 @@ import json
 from typing import Any, NamedTuple
 
 from ....model.diagnostics import TraceError, did_you_mean
+from ..logs.ignored import squeezed
+from ..logs.json_places import Path
+from ..logs.merging import Line
 from ..trace import place_in
-from .ignored import squeezed
-from .json_places import Path
-from .merging import Line
 
 BALLOT = ("view", "seq", "digest")
 FIELDS = {

@@ -1,0 +1,16 @@
+"""The parts of trace validation that are specific to Raft and PBFT.
+
+For reading logs:
+
+  raft_states.py      derives events from the logged states of nodes, with `raft_elections.py` and `raft_replication.py`
+  raft_lines.py       parses one such state, and `raft_node.py` holds what is known about its node
+  raft_suspicions.py  notices likely mistakes in the logging itself
+  watcher.py          writes the states of a user's Raft nodes
+  pbft_lines.py       checks the lines of PBFT
+  copied_mapping.py   updates users' copies of an old mapping of Raft
+
+For explaining a refusal:
+
+  raft_effects.py     names the rule behind a wrong effect
+  raft_notes.py       adds advice to the report, as does `pbft_notes.py`
+"""
