@@ -1,0 +1,62 @@
+"""Compares the public signatures, rule methods and options with the snapshot in testdata/api."""
+
+import pytest
+
+from .tools import public_api
+from .tools.public_api import RELEASED, UNRELEASED, broken_promises, read_lines, write_lines
+
+
+@pytest.fixture(scope="module")
+def current():
+    return public_api.public_interface()
+
+
+@pytest.mark.slow
+def test_all_that_was_released_is_still_there(current):
+    assert broken_promises(read_lines(RELEASED), current) == []
+
+
+@pytest.mark.slow
+def test_additions_are_recorded(current, regenerate):
+    additions = sorted(set(current) - set(read_lines(RELEASED)))
+    if regenerate:
+        write_lines(UNRELEASED, additions)
+    assert additions == read_lines(UNRELEASED), "run `pytest tests/test_public_api.py --regenerate`"
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("f(a)", "g(a)"),
+        ("f(a)", "f(b)"),
+        ("f(a, b)", "f(b, a)"),
+        ("f(a)", "f(a, *, b)"),
+        ("f(a=1)", "f(a)"),
+        ("f(a)", "f(*, a)"),
+        ("f(a)", "f(a, /)"),
+        ("f(*, a=1)", "f(**options)"),
+        ("f(**options)", "f()"),
+        ("f(*rest)", "f(a=1, *rest)"),
+        ("f()", "f() async"),
+        ("C.size", "C.size()"),
+        ("C._rule(a)", "C._rule(a, b=1)"),
+        ("comitia check --quick", "comitia check --quick VALUE"),
+    ],
+)
+def test_an_incompatible_change_is_reported(old, new):
+    assert len(broken_promises([old], [new])) == 1
+
+
+@pytest.mark.parametrize("new", ["f(a, c=1, *, b)", "f(a=1, b=2)", "f(a, *, c=None, b, **options)"])
+def test_a_signature_may_accept_more(new):
+    assert broken_promises(["f(a, *, b)"], [new, "g()"]) == []
+
+
+def test_a_release_cannot_record_a_removal(tmp_path, monkeypatch):
+    released = tmp_path / "released.txt"
+    write_lines(released, ["f", "g"])
+    monkeypatch.setattr(public_api, "RELEASED", released)
+    monkeypatch.setattr(public_api, "public_interface", lambda: ["f"])
+    with pytest.raises(SystemExit, match="g is gone"):
+        public_api.record_release()
+    assert read_lines(released) == ["f", "g"]
