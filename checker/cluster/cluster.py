@@ -24,6 +24,7 @@ from .service import Call, Commands, machine_of
 
 if TYPE_CHECKING:
     from ..results.api_result import Validation
+    from ..targets.protocol_folders import ProtocolFolder
 
 Names: TypeAlias = str | Iterable[str]
 """One name, a string of one-letter names, or a collection of names."""
@@ -55,6 +56,8 @@ class NoProgress(Exception):
 class Cluster:
     """The members of a bundled protocol, in memory. Nothing happens between calls, and one `seed` gives one run.
 
+    `protocol` may be the folder of a copy that `comitia new --from` has written, which `validate` then uses.
+
     `names` is a list, or a string of one-letter names. `machine` creates a state machine as for a service; the default
     is a list of the applied commands. `core` is a subclass of the protocol's core. `config` is the protocol's `Config`,
     or a dict of the settings to change.
@@ -71,7 +74,7 @@ class Cluster:
 
     def __init__(
         self,
-        protocol: str,
+        protocol: str | os.PathLike[str],
         names: Iterable[str],
         machine: Callable[[], Any] = Commands,
         *,
@@ -79,8 +82,10 @@ class Cluster:
         config: Any = None,
         seed: int = 0,
     ) -> None:
-        if protocol not in PROTOCOLS:
-            raise ValueError(f"there is no protocol {protocol!r}; choose one of {', '.join(PROTOCOLS)}")
+        self._folder: ProtocolFolder | None = None
+        if not (isinstance(protocol, str) and protocol in PROTOCOLS):
+            self._folder = _find_copy(protocol)
+            protocol = self._folder.protocol
         if not callable(machine):
             raise TypeError("each member needs its own state machine, so pass its class and not an instance")
         self.protocol = protocol
@@ -491,7 +496,9 @@ class Cluster:
     def _validate(self, draw: bool) -> Validation:
         from ..api import validate  # Running a cluster does not need the checker.
 
-        return validate(self._trace(), self.protocol, draw=draw)
+        trace = self._trace()
+        spec = self.protocol if self._folder is None else self._folder.module(trace.header.spec)
+        return validate(trace, spec, draw=draw)
 
     # Arguments -------------------------------------------------------------------------------------------------------
 
@@ -530,6 +537,19 @@ class Cluster:
 
     def _group(self, names: Names) -> list[str]:
         return [name if name in self._driver.clients else self._member(name) for name in self._split(names)]
+
+
+def _find_copy(name: object) -> ProtocolFolder:
+    from ..targets.protocol_folders import find_protocol_folder
+
+    folder = (
+        find_protocol_folder(os.path.join(os.curdir, name)) if name and isinstance(name, str | os.PathLike) else None
+    )
+    if folder is None:
+        raise ValueError(
+            f"there is no protocol {name!r}; choose one of {', '.join(PROTOCOLS)}, or the folder of a copy"
+        )
+    return folder
 
 
 def _checked_names(names: Iterable[str]) -> tuple[str, ...]:

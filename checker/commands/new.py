@@ -105,10 +105,8 @@ def _create(ctx: click.Context, folder: Path, protocol: str | None) -> None:
     write_files(folder, texts, is_edit=True)
 
     ctx.meta["report"] = {"files": [str(folder / name) for name in texts]}
-    command = f"comitia test {shlex.quote(str(folder))}"
-    if protocol is not None:
-        command += " --quick"
-    click.echo(f"Wrote {len(texts)} files to {folder}. Next: {command}")
+    step = f"comitia test {shlex.quote(str(folder))}" if protocol is None else f"read {folder / 'README.md'}"
+    click.echo(f"Wrote {len(texts)} files to {folder}. Next: {step}")
 
 
 def _project_files(protocol: str | None) -> dict[str, str]:
@@ -119,7 +117,14 @@ def _project_files(protocol: str | None) -> dict[str, str]:
     if protocol is None:
         return {**template, WORKFLOW: workflow}
 
-    # code.toml describes searches of the bundled implementation, which would not test the copy.
+    from ..suite.copy_readme import copy_readme
+
+    # code.toml describes the installed core, so `verify` always reads the installed file.
     paths = sorted(path for path in (specs_folder() / protocol).glob("[!.]*.*") if path.name != "code.toml")
     copies = {path.name: path.read_text(encoding="utf-8") for path in paths}
-    return {**copies, AGENTS: template[AGENTS], WORKFLOW: workflow.replace(PYTEST_STEP, "")}
+    return {
+        **copies,
+        "README.md": copy_readme(protocol),
+        AGENTS: template[AGENTS],
+        WORKFLOW: workflow.replace(PYTEST_STEP, ""),
+    }

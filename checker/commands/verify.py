@@ -56,7 +56,8 @@ def verify(
     """Search all states of TARGET: MODULE:NAME or FILE.py:NAME of a comitia.System, or a model such as `raft/small`.
 
     A protocol such as `raft` gets all stages, in a minute or two: its small models, validated simulations and a hunt.
-    With --search, --max-states or --max-depth it gets one search.
+    With --search, --max-states or --max-depth it gets one search. A folder that `comitia new --from` has written
+    stands for its protocol, with the specifications in that folder.
 
     The exit code is 0 for a pass, 12 for a false invariant, 13 for a step that the spec refuses, 14 for an exception,
     10 for a "sometimes" property that is never true, 11 for a system that seems stuck, 3 at a limit or after a hunt

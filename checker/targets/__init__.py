@@ -9,7 +9,7 @@ engines take.
 - `settings` applies options such as `--constant` to a configuration.
 - `toolbox` generates the files for a `.launch` model, and `java_classes` refuses a model that needs Java.
 - `installed` describes bundled files and entries for checkpoints.
-- `code_models` lists the bundled models of `comitia verify`.
+- `code_models` lists the bundled models of `comitia verify`, and `protocol_folders` finds their specifications.
 - `other_commands` suggests a command for a target of the wrong kind.
 
 TLA+ and .cfg files are parsed in `model/`. Suites are run by `checker/suite/`.

@@ -16,7 +16,7 @@ __all__ = ["Byzantine", "Context", "Spec", "System", "verify"]
 
 
 def verify(
-    target: System | str,
+    target: System | str | os.PathLike[str],
     *,
     replay: str | os.PathLike[str] | None = None,
     max_states: int | None = None,
@@ -28,11 +28,14 @@ def verify(
     """Search all states of a system, as `comitia verify` does. With `replay`, take the steps in that file instead.
 
     The name of a bundled protocol, without `search` or a limit, runs all stages: its models, validated simulations and
-    a hunt. `core` is a subclass of that protocol's core to check instead, or its name as `FILE.py:CLASS`.
+    a hunt. `core` is a subclass of that protocol's core to check instead, or its name as `FILE.py:CLASS`. The folder
+    of a copy that `comitia new --from` has written runs the same stages against that copy.
 
     `search="hunt"` takes the random walks of `seed` instead, for a minute or for `max_states` states. The result is
     truthy only for a pass. Raise SpecError if the target is unknown, or its code cannot be searched.
     """
+    if isinstance(target, os.PathLike):
+        target = os.path.join(os.curdir, target)  # A missing folder `raft` must not select the bundled protocol.
     if not isinstance(target, System | str):
         raise TypeError(f"the target must be a comitia.System or the name of one, not {target!r}")
     if not isinstance(core, type | str | None):

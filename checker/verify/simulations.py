@@ -21,7 +21,7 @@ from ..conformance.reports.text import text_report
 from ..conformance.trace import parse_trace
 from ..page.run import ShownRun
 from ..results.check_result import Stats, Verdict
-from ..targets.catalog import specs_folder
+from ..targets.protocol_folders import ProtocolFolder
 from .errors import CodeError, failure_span, failure_text, reportable
 from .report import Report, refusal_text
 from .saved_runs import SIMULATION_FORMAT
@@ -34,9 +34,10 @@ STALLS = "liveness", "progress"
 class Simulations(Report):
     """Simulated runs, each given by a mix of faults and a seed. They end at the first finding."""
 
-    def __init__(self, protocol: str, subclass: Subclass | None) -> None:
-        super().__init__(protocol)
-        self._protocol = protocol
+    def __init__(self, folder: ProtocolFolder, subclass: Subclass | None) -> None:
+        super().__init__(folder.name)
+        self._folder = folder
+        self._protocol = folder.protocol
         self._subclass = subclass
         self._validator_of = cache(self._load_validator)
         self._validated: tuple[validation.Result, Search] | None = None
@@ -53,7 +54,7 @@ class Simulations(Report):
             stats.depth = max(stats.depth, events)
             stats.seconds = time.perf_counter() - started
             if self.result.verdict is not Verdict.INCOMPLETE:
-                self.name = f"{self._protocol}, simulation of `{mix}` with seed {seed}"
+                self.name = f"{self._folder.name}, simulation of `{mix}` with seed {seed}"
                 self.steps = {"format": SIMULATION_FORMAT, "protocol": self._protocol, "mix": mix, "seed": seed}
                 return
             progress(stats)
@@ -103,7 +104,7 @@ class Simulations(Report):
         return simulator.simulate(seed, scenario, **options).trace_lines
 
     def _load_validator(self, module: str) -> validation.Validator:
-        return validation.load_validator(specs_folder() / self._protocol / f"{module}.tla")
+        return validation.load_validator(self._folder.module(module))
 
     def _validate(self, lines: list[str]) -> None:
         trace = parse_trace(Source("events", "".join(f"{line}\n" for line in lines)))

@@ -20,10 +20,12 @@ from ..control.interface import Limits
 from ..report.progress import ProgressLine
 from ..results.check_result import Stats, Verdict
 from ..targets.code_models import CodeModel, code_models, stage_sizes
+from ..targets.protocol_folders import ProtocolFolder
 from .report import Report, Stage, Verified
 from .run import PrefixError
 from .simulations import Simulations
 from .subclasses import Subclass
+from .targets import CoreTarget
 from .verification import Verification
 
 MAX_MODEL_STATES = 50_000
@@ -45,13 +47,14 @@ class _Outcome(NamedTuple):
 class Stages(Report):
     """The stages of a protocol. As a report, it describes those that have ended without a finding."""
 
-    def __init__(self, protocol: str, subclass: Subclass | None, progress: ProgressLine | None) -> None:
-        super().__init__(protocol)
-        self._protocol = protocol
+    def __init__(self, folder: ProtocolFolder, subclass: Subclass | None, progress: ProgressLine | None) -> None:
+        super().__init__(folder.name)
+        self._folder = folder
+        self._protocol = folder.protocol
         self._subclass = subclass
         self._progress = progress
-        self._sizes = stage_sizes(protocol)
-        models = [model for model in code_models() if model.protocol == protocol]
+        self._sizes = stage_sizes(folder.protocol)
+        models = [model for model in code_models() if model.protocol == folder.protocol]
         self._models = sorted(models, key=lambda model: model.distinct)
         self._default_search: Verification | None = None
 
@@ -84,14 +87,14 @@ class Stages(Report):
     def _plan(self) -> Iterator[tuple[str, Callable[[], _Outcome]]]:
         for model in self._models:
             if model.distinct <= MAX_MODEL_STATES:
-                yield model.name, partial(self._search, model)
+                yield self._folder.model_name(model.name), partial(self._search, model)
         simulator = SIMULATORS[self._protocol]
         sizes = self._sizes
         mixes = list(simulator.scenarios)
         title = f"{len(mixes)} mixes of faults" + (" and attacks" if simulator.attacks else "")
         yield title, partial(self._simulate, [(mix, seed) for seed in range(sizes.seeds_per_mix) for mix in mixes])
         yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in range(sizes.random_seeds)])
-        yield f"hunt in {self._protocol}/wide", self._hunt
+        yield f"hunt in {self._folder.name}/wide", self._hunt
 
     def _show_progress(self, stats: Stats) -> None:
         if self._progress is not None:
@@ -99,7 +102,7 @@ class Stages(Report):
 
     def _search(self, model: CodeModel) -> _Outcome:
         """Search a model. If it does not fit a changed core, go on: a later stage may show what is wrong."""
-        search = Verification(model.name, subclass=self._subclass)
+        search = Verification(CoreTarget(self._folder, model.name), subclass=self._subclass)
         try:
             search.run(Limits(max(MAX_GROWTH * model.distinct, MIN_STATE_LIMIT), None), self._show_progress)
         except PrefixError as error:
@@ -115,13 +118,13 @@ class Stages(Report):
         return _Outcome(search, True, f"all {states}")
 
     def _simulate(self, runs: list[tuple[str, int]]) -> _Outcome:
-        simulations = Simulations(self._protocol, self._subclass)
+        simulations = Simulations(self._folder, self._subclass)
         simulations.run(runs, self._show_progress)
         events = simulations.result.stats.generated
         return _Outcome(simulations, True, f"{quantity(len(runs), 'simulated run')}, {events:,} events validated")
 
     def _hunt(self) -> _Outcome:
-        hunt = Verification(self._protocol, is_hunt=True, subclass=self._subclass)
+        hunt = Verification(CoreTarget(self._folder), is_hunt=True, subclass=self._subclass)
         hunt.run(Limits(self._sizes.hunt_steps, None), self._show_progress)
         stats = hunt.result.stats
         summary = f"{quantity(stats.behaviours or 0, 'random walk')}, {stats.generated:,} steps"
@@ -141,6 +144,8 @@ class Stages(Report):
         return replace(verified, bounds=default.bounds, unreached=default.unreached, untaken=default.untaken)
 
     def _notes(self) -> Iterator[str]:
+        if self._folder.is_copy:
+            yield f"specification: the copy of {self._protocol} in {self._folder.name}"
         if self._subclass is not None:
             yield self._subclass.summary
         width = max((len(stage["name"]) for stage in self.stages), default=0)
@@ -149,5 +154,5 @@ class Stages(Report):
             yield f"  {stage['name']:{width}}  {remark}{stage['summary']}"
         for model in self._models:
             if model.distinct > MAX_MODEL_STATES:
-                yield f"left out: {model.name}, with {model.distinct:,} states"
+                yield f"left out: {self._folder.model_name(model.name)}, with {model.distinct:,} states"
         yield "The models are small, and the other stages are samples. This is no proof."

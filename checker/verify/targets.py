@@ -1,4 +1,4 @@
-"""Finds the system that a user names: `module:name`, `file.py:name`, or an entry of a suite."""
+"""Finds the system that a user names: `module:name`, `file.py:name`, an entry of a suite, or a model of a core."""
 
 from __future__ import annotations
 
@@ -7,16 +7,18 @@ import os
 import pkgutil
 import re
 import sys
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import read_data
-from ..targets.catalog import CatalogSearch, find_entry, names_near, other_command_hint, suite_folder
+from ..targets.catalog import CatalogSearch, find_entry, names_near, other_command_hint
 from ..targets.code_models import code_models, wide_models
 from ..targets.other_commands import command_hint
+from ..targets.protocol_folders import ProtocolFolder, find_protocol_folder
 from .errors import call_user_code
 from .system import System
 
@@ -24,28 +26,61 @@ _FOLDERS: set[Path] = set()
 """The folders from which targets have been imported."""
 
 
-def protocol_of(target: object) -> str | None:
-    """Return the bundled protocol that a target names, alone or with a model. A local suite of that name hides it."""
-    if not isinstance(target, str) or ":" in target:
+class CoreTarget(NamedTuple):
+    """The specifications of a core, and one of its models by the bundled name. None stands for the whole protocol."""
+
+    folder: ProtocolFolder
+    model: str | None = None
+
+
+def find_core_target(target: object, *, has_core: bool = False) -> CoreTarget | None:
+    """Return the bundled protocol or the copy that a target names, alone or with a model.
+
+    A search in a user's own `models.toml` takes precedence, unless a core is given, which such a search cannot take.
+    """
+    if not isinstance(target, str) or ":" in os.path.basename(target):
         return None
-    protocol = target.partition("/")[0]
-    is_bundled = any(model.protocol == protocol for model in code_models())
-    return protocol if is_bundled and suite_folder(protocol) != Path(protocol) else None
+    entry = None if has_core else find_entry(target, lambda suite: suite.searches)
+    if entry is not None and entry.system is not None:
+        return None
+    if folder := find_protocol_folder(target):
+        return CoreTarget(folder)
+    parent, name = os.path.split(target)
+    if folder := find_protocol_folder(parent):
+        return CoreTarget(folder, f"{folder.protocol}/{name}")
+    return None
 
 
-def find_system(target: str, make_core: Any = None) -> tuple[str, System]:
-    """Return the full name of a target, and its system. Raise SpecError if there is none."""
+def core_system(target: CoreTarget, make_core: Any = None) -> tuple[str, System]:
+    """Return the bundled name and the system of a core's small model. Raise SpecError if there is none."""
+    from .cores import system_of
+
+    folder, name = target
+    models = {model.name: model for model in code_models() if model.protocol == folder.protocol}
+    name = name or next(model.name for model in models.values() if model.default)
+    if name in models:
+        return name, system_of(models[name], make_core, folder)
+
+    shown = folder.model_name(name)
+    if any(name == model.name for model in wide_models()):
+        raise InputError(f"{shown} is too large for a complete search", hint="use `--search hunt`")
+    raise _unknown_target(shown, map(folder.model_name, models))
+
+
+def find_system(target: str) -> tuple[str, System]:
+    """Return the full name of a user's own target, and its system. Raise SpecError if there is none."""
     if ":" in target:
         return target, _named_system(target, Path())
-    if any(target == model.name for model in wide_models()):
-        raise InputError(f"{target} is too large for a complete search", hint="use `--search hunt`")
-
     if (entry := find_entry(target, lambda suite: suite.searches)) is None:
-        similar = names_near(target, lambda suite: suite.searches)
-        expected = "MODULE:NAME, FILE.py:NAME, or a model of the code that `comitia list` shows"
-        hint = _system_hint(target) or other_command_hint(target) or did_you_mean(target, similar)
-        raise InputError(f"unknown target: {target}", expected=expected, hint=hint)
-    return entry.name, system_of_entry(entry, make_core)
+        raise _unknown_target(target)
+    return entry.name, system_of_entry(entry)
+
+
+def _unknown_target(target: str, models: Iterable[str] = ()) -> InputError:
+    similar = dict.fromkeys([*models, *names_near(target, lambda suite: suite.searches)])
+    expected = "MODULE:NAME, FILE.py:NAME, or a model of the code that `comitia list` shows"
+    hint = _system_hint(target) or other_command_hint(target) or did_you_mean(target, similar)
+    return InputError(f"unknown target: {target}", expected=expected, hint=hint)
 
 
 def _system_hint(file: str) -> str | None:
@@ -56,27 +91,25 @@ def _system_hint(file: str) -> str | None:
     return command_hint("verify {}", f"{file}:{assignment[1].decode()}") if assignment else None
 
 
-def wide_variants(target: object, make_core: Any = None) -> tuple[str, list[System]] | None:
+def wide_variants(target: CoreTarget, make_core: Any = None) -> tuple[str, list[System]] | None:
     """Return the name and the variants of a core's wide model, if the target is `PROTOCOL` or `PROTOCOL/wide`.
 
     That model is the table `[wide]` of the protocol's `code.toml`. It is too large to search, and serves for hunts.
     """
-    models = [model for model in wide_models() if target in (model.protocol, model.name)]
-    if not models or protocol_of(target) is None:
+    models = [model for model in wide_models() if model.protocol == target.folder.protocol]
+    if target.model not in (None, models[0].name):
         return None
     from .cores import system_of
 
-    return models[0].name, [system_of(model, make_core) for model in models]
+    return models[0].name, [system_of(model, make_core, target.folder) for model in models]
 
 
-def system_of_entry(entry: CatalogSearch, make_core: Any = None) -> System:
+def system_of_entry(entry: CatalogSearch) -> System:
     """Build the system of a suite's entry. Its relative paths start in the suite's folder."""
     if entry.system is None:
         from .cores import system_of
 
-        return system_of(next(model for model in code_models() if model.name == entry.name), make_core)
-    if make_core is not None:
-        raise InputError(f"{entry.name} is a system of its own, and takes no core")
+        return system_of(next(model for model in code_models() if model.name == entry.name))
 
     folder = (entry.root / entry.name).parent
     system = _named_system(entry.system, folder)

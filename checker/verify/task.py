@@ -7,10 +7,11 @@ from pathlib import Path
 from ...model.diagnostics import InputError, TraceError
 from ..control.interface import HUNT, Limits
 from ..report.progress import ProgressLine
+from ..targets.protocol_folders import COPY_HINT
 from .report import Report
 from .saved_runs import SIMULATION_FORMAT, read_saved
 from .system import System
-from .targets import protocol_of
+from .targets import CoreTarget, find_core_target
 from .verification import Verification
 
 
@@ -27,36 +28,39 @@ class Task:
         self._search = search
         self._limits = limits
         self._saved = None if replay is None else read_saved(replay)
-        self._protocol = protocol_of(target)
+        self._core_target = find_core_target(target, has_core=core is not None)
         self._subclass = None
         self.report = Report(target if isinstance(target, str) else "system")
 
         if core is not None:
             from .subclasses import BASES, Subclass
 
-            if self._protocol is None:
-                raise InputError("a core needs a bundled protocol as the target", expected=", ".join(BASES))
-            self._subclass = Subclass(self._protocol, core)
+            if self._core_target is None:
+                expected = f"{', '.join(BASES)}, or a folder"
+                raise InputError(
+                    "a core needs a bundled protocol or a copy of one as the target", expected=expected, hint=COPY_HINT
+                )
+            self._subclass = Subclass(self._core_target.folder.protocol, core)
 
     def run(self, progress: ProgressLine | None = None, seed: int = 0, hunt_seconds: float | None = None) -> None:
         """Do the task. Raise SpecError if the target is unknown, or its code cannot be searched."""
         saved = self._saved
         limits = self._limits
-        protocol = self._protocol
+        target = self._core_target
         asks_for_one_search = self._search or saved or limits.max_states or limits.max_depth
 
         if saved is not None and saved["format"] == SIMULATION_FORMAT:
             from .simulations import Simulations
 
-            if protocol is None:
+            if target is None:
                 raise TraceError("the saved run is a simulation of a bundled protocol, and not of this target")
-            simulations = Simulations(protocol, self._subclass)
+            simulations = Simulations(target.folder, self._subclass)
             self.report = simulations
             simulations.follow(saved)
-        elif protocol is not None and self._target == protocol and not asks_for_one_search:
+        elif target is not None and target.model is None and not asks_for_one_search:
             from .stages import Stages
 
-            stages = Stages(protocol, self._subclass, progress)
+            stages = Stages(target.folder, self._subclass, progress)
             self.report = stages  # This stays the report if the next line is interrupted.
             self.report = stages.run()
         else:
@@ -65,11 +69,14 @@ class Task:
             show_progress = progress.progress if progress else lambda stats: None
             verification.run(limits, show_progress, seed, hunt_seconds)
 
-    def _model(self) -> str | System:
+    def _model(self) -> str | System | CoreTarget:
         """Return the target or, if that is a whole protocol, the model in which the saved steps were found."""
-        if self._saved is None or self._target != self._protocol:
+        target = self._core_target
+        if target is None:
             return self._target
-        model = self._saved.get("model", self._target)
-        if protocol_of(model) != self._protocol:
-            raise TraceError(f"the saved steps are not of a model of {self._protocol}", got=f"{model!r:.80}")
-        return model
+        if target.model is not None or self._saved is None or "model" not in self._saved:
+            return target
+        model, protocol = self._saved["model"], target.folder.protocol
+        if not (isinstance(model, str) and model.startswith(f"{protocol}/")):
+            raise TraceError(f"the saved steps are not of a model of {protocol}", got=f"{model!r:.80}")
+        return CoreTarget(target.folder, model)

@@ -39,7 +39,7 @@ from .shared_state import SharedState
 from .specification import Specification
 from .suffix import SUFFIX_ROUNDS
 from .system import System
-from .targets import find_system, protocol_of, wide_variants
+from .targets import CoreTarget, core_system, find_core_target, find_system, wide_variants
 from .transitions import Transitions
 from .walk import Walk
 
@@ -68,7 +68,7 @@ class Verification(Report):
 
     def __init__(
         self,
-        target: str | System,
+        target: str | System | CoreTarget,
         is_hunt: bool = False,
         saved: dict[str, Any] | None = None,
         subclass: Subclass | None = None,
@@ -77,15 +77,25 @@ class Verification(Report):
         self._saved = saved
         saved_variant = saved.get("variant") if saved else None
         make_core = subclass.make_core if subclass else None
-        wide = wide_variants(target, make_core) if is_hunt or saved_variant is not None else None
+        wide = None
+        self._core_model: str | None = None
+        """The bundled name of a core's model. Saved steps use it, so that they do not depend on a copy's place."""
+        target = find_core_target(target) or target
         if isinstance(target, System):
             name = "system"
             self._systems = [target]
-        elif wide is not None:
-            name, self._systems = wide
-        else:
-            name, system = find_system(target, make_core)
+        elif isinstance(target, str):
+            name, system = find_system(target)
             self._systems = [system]
+        else:
+            if is_hunt or saved_variant is not None:
+                wide = wide_variants(target, make_core)
+            if wide is None:
+                self._core_model, system = core_system(target, make_core)
+                self._systems = [system]
+            else:
+                self._core_model, self._systems = wide
+            name = target.folder.model_name(self._core_model)
         super().__init__(name)
 
         self._is_wide = wide is not None
@@ -308,8 +318,8 @@ class Verification(Report):
         """Take the counterexample, the verdict and its explanation from a replay."""
         self._replay = replay
         self.steps = dict(replay.saved)
-        if protocol_of(self.name):
-            self.steps["model"] = self.name
+        if self._core_model:
+            self.steps["model"] = self._core_model
         self.result = replace(self.result, counterexample=Counterexample(tuple(replay.exported)))
         self._shown = Counterexample(tuple(replay.shown))
         if replay.run.finding is None:
@@ -338,7 +348,7 @@ class Verification(Report):
         self.result = replace(self.result, violated_at=place)
         self._explanation = refusal_text(refused, place)
         self._answer = trace_answer(refused, links_events=False)
-        if protocol_of(self.name):
+        if self._core_model:
             self._name_rule(refused)
 
     # --- reports ------------------------------------------------------------------------------------------------------

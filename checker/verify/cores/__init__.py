@@ -16,8 +16,8 @@ from dataclasses import replace
 from operator import methodcaller
 from typing import Any
 
-from ...targets.catalog import specs_folder
 from ...targets.code_models import CodeModel
+from ...targets.protocol_folders import ProtocolFolder, bundled_folder
 from ..system import Byzantine, Spec, System
 from .agreement import HotStuffNode, TendermintNode
 from .node import CoreNode, Ledger, agreement, read_is_answered, reads_are_current
@@ -38,11 +38,14 @@ NODES: dict[str, type[CoreNode[Any]]] = {
 CLOCKS = "a timer may expire at any time; clocks, back-offs, rate limits and statistics are reset after each step"
 
 
-def system_of(model: CodeModel, make_core: Callable[..., object] | None = None) -> System:
-    """Build the system of a bundled model. `make_core` replaces the constructor of its core."""
+def system_of(
+    model: CodeModel, make_core: Callable[..., object] | None = None, folder: ProtocolFolder | None = None
+) -> System:
+    """Build the system of a bundled model. `make_core` replaces its core, and `folder` its specifications."""
+    folder = folder or bundled_folder(model.protocol)
     node_class = _node_class(model, make_core)
     header = node_class.header()
-    spec = Spec(specs_folder() / model.protocol / f"{header.spec}.tla", header.constants)
+    spec = Spec(folder.module(header.spec), header.constants)
     liveness = node_class.liveness() if model.is_live else {}
 
     def entries_are_applied(nodes: dict[str, CoreNode[Any]]) -> bool:
@@ -96,4 +99,6 @@ def _notes(model: CodeModel) -> list[str]:
     notes = [f"timers run at {', '.join(model.timers)}"] if model.timers else []
     notes += [f"{name} = {value}" for name, value in model.settings.items()]
     notes += [f"`{text}` at {' or '.join(names)}" for text, names in model.requests.items() if names]
+    if not model.has_spec:
+        notes.append("no step is compared with a specification")
     return ["; ".join(notes)] if notes else []

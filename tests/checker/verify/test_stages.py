@@ -9,8 +9,7 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
-from comitia.checker.targets.code_models import StageSizes, stage_sizes
-from comitia.checker.verify import hunt, stages
+from comitia.checker.targets.code_models import stage_sizes
 from comitia.checker.verify.subclasses import BASES
 from comitia.impl.pbft import PbftCore
 from comitia.impl.protocols import PROTOCOLS
@@ -24,18 +23,6 @@ from .held_out import HELD_OUT
 from .seeded import seeded
 
 RULES_PAGE = Path(__file__).parents[3] / "docs/reference/rule-methods.md"
-
-
-@pytest.fixture
-def shrink(monkeypatch):
-    def shrunk(model_states=0, seeds_per_mix=0, random_seeds=0, hunt_steps=1):
-        sizes = StageSizes(seeds_per_mix=seeds_per_mix, random_seeds=random_seeds, hunt_steps=hunt_steps)
-        monkeypatch.setattr(stages, "stage_sizes", lambda protocol: sizes)
-        monkeypatch.setattr(stages, "MAX_MODEL_STATES", model_states)
-        monkeypatch.setattr(stages, "MIN_STATE_LIMIT", 1)
-        monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
-
-    return shrunk
 
 
 def command(*arguments):
