@@ -10,6 +10,6 @@ For `--adopt`, `pairing` finds the module of each configuration. Its evidence co
 names (`likeness`), and from loading the modules (`module_index`). `adoption` then checks each pair, and writes its
 entry. Both commands find files through `discovery`.
 
-`template/` holds the project that `comitia new` copies. `models.toml` is parsed in `checker/targets/suite_file.py`, and
-its entries are defined in `checker/targets/catalog.py`.
+`template/` holds the project that `comitia new` copies, and `copy_readme` writes the README for its `--from`.
+`models.toml` is parsed in `checker/targets/suite_file.py`, and its entries are defined in `checker/targets/catalog.py`.
 """
