@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import gc
 import io
 import os
@@ -105,6 +106,8 @@ def node(
         from ..runtime.keyvalue import KeyValueStore
         from ..runtime.logs import write_logs
 
+        home = Path.cwd()
+        environment = dict(os.environ)
         instance = KeyValueStore() if machine is None else machine_maker(machine)()
         write_logs(log_kind, log_level)
         _prefer_throughput()
@@ -128,8 +131,15 @@ def node(
             return await _serve(replica, file, metrics, stop_with_input)
 
         if run(serve()):
-            # A new process also releases the port of the metrics, and resets the machine's modules.
-            os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
+            _start_again(home, environment)
+
+
+def _start_again(home: Path, environment: dict[str, str]) -> None:
+    """Replace this process by a new one, which releases the port of the metrics and resets the machine's modules."""
+    # The machine may release a lock or a temporary folder at exit, and `execve` runs no such handler.
+    atexit._run_exitfuncs()
+    os.chdir(home)
+    os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
 
 
 def _prefer_throughput() -> None:
@@ -145,7 +155,9 @@ def _prefer_throughput() -> None:
 async def _serve(replica: Replica, file: Path, metrics: str | None, stop_with_input: bool) -> bool:
     """Run the replica until it fails or this process is told to stop. Return True if it must start again."""
     from ..runtime.errors import NeedsNewMachine
+    from ..runtime.parting import CAN_RESTART
 
+    CAN_RESTART.set(True)
     loop = asyncio.get_running_loop()
     stopped = asyncio.Event()
     for number in (signal.SIGINT, signal.SIGTERM):

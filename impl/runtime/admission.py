@@ -37,7 +37,7 @@ from .guarded_machine import GuardedMachine
 from .legacy.sets import note_unsorted_version
 from .logs import failure_fields
 from .members.member import Member
-from .offline_replays import EarlierLog, OfflineReplays, position_of
+from .offline_replays import EarlierLog, OfflineReplays, Start, position_of
 from .ownership import check_owner, probate
 from .releases import Since
 from .seal import Seal
@@ -110,7 +110,7 @@ class Admission:
             probate(notebook, type(guarded.machine), self.checked, stop)
         replays.rehearse_edited_class(start.data)
 
-        self._build_member(start.data)
+        self._build_member(start)
         self._check_node_list()
         seal.restore(notebook, self._member.faults)
         self._begin_run(is_owner=is_owner)
@@ -120,7 +120,7 @@ class Admission:
         self._guarded.open_notes(is_new=is_new)
         if self.history is None:
             try:
-                self.checked.remember_blank_state()
+                self.checked.check_save()
             except MachineFailed as error:
                 self._log.error(CANNOT_SAVE, extra=failure_fields(error))
         elif self._notebook is not None and self.history.service.faults.votes_on_states:
@@ -132,7 +132,7 @@ class Admission:
         if self.parting is None:
             return
         since_last_save = self.parting.open(stored)
-        self.checked.forgo_replay = self.parting.forgo_replay
+        self.parting.begin_start(prefers_log=self._prefers_log)
         if self.edits is not None:
             self.edits.is_lenient |= self._metadata.native < Since.CHECKED_EDITS
             replays.check_edit(since_last_save)
@@ -140,11 +140,11 @@ class Admission:
     def _plan_earlier_log(self) -> EarlierLog:
         return EarlierLog.APPLY if self._prefers_log else EarlierLog.APPLY_UNLESS_EDITED
 
-    def _build_member(self, data: Recovered) -> None:
+    def _build_member(self, start: Start) -> None:
         guarded = self._guarded
-        guarded.rewind()
+        guarded.rewind(is_clean_stop=start.is_clean_stop)
         guarded.beginning.state = None  # It may be large, and this was the last rewind.
-        self._member = guarded.make_member(self._protocol, self.checked, data, self._metadata.origin.founders)
+        self._member = guarded.make_member(self._protocol, self.checked, start.data, self._metadata.origin.founders)
         self.checked.files.is_allowed = self._may_use_state_files
 
     def _begin_run(self, *, is_owner: bool) -> None:
@@ -223,7 +223,6 @@ class Admission:
                 checkpoints.extent,
                 is_disputed=is_disputed,
                 is_new_owner=not self._was_owner,
-                prefers_log=self._prefers_log,
             )
             if is_saved and self.edits is not None:
                 self.edits.record_saved_stop()

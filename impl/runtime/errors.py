@@ -97,7 +97,7 @@ class SaveFailed(MachineFailed):
 
 
 class NeedsNewMachine(MachineFailed):
-    """The `load` of a state machine has failed to replace a replayed state. The next start omits that replay."""
+    """A new state machine must load the saved state. The next start omits the replay of the log."""
 
 
 class WrongCode(MachineFailed):

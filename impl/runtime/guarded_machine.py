@@ -110,8 +110,10 @@ class GuardedMachine:
             if self.edits is not None:
                 self.edits.read()
 
-    def rewind(self) -> None:
-        """Give the machine its state at the start of the log."""
+    def rewind(self, *, is_clean_stop: bool = False) -> None:
+        """Give the machine its state at the start of the log. A machine of bytes needs none to resume a clean stop."""
+        if is_clean_stop and self.history is None:
+            return
         state = self.beginning.state
         if self.history is not None:
             if self.notebook is not None:

@@ -15,6 +15,7 @@ from .coordination import Advance, Coordination, KeyPage, Keys, Saved, Timed, de
 from .errors import CommandFailed, ResultTooLarge
 from .legacy.codecs import decode_store, encode_store
 from .releases import FIRST_PROTOCOL, Since
+from .snapshots.files import LARGE_STATE_BYTES
 from .snapshots.parts import encode_slices, merge_slices
 from .storage.backups import TIMED_STORE_MARK
 from .table import Table
@@ -214,6 +215,10 @@ class KeyValueStore:
         return chain([TIMED_STORE_MARK], values, [_encode(saved), _encode(timed)])
 
     def load(self, state: bytes) -> None:
+        if len(state) >= LARGE_STATE_BYTES:
+            # Two large states need not be in memory at once.
+            self._table = Table({})
+            self.coordination = None
         earlier = self.coordination
         timed = None
         if state.startswith(TIMED_STORE_MARK):

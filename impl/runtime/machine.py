@@ -7,14 +7,12 @@ import signal
 import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from contextlib import contextmanager
-from typing import NoReturn, Protocol, TypeAlias, cast, runtime_checkable
+from typing import Protocol, TypeAlias, cast, runtime_checkable
 
 from .embedding import in_thread
-from .errors import MachineFailed, NeedsNewMachine, SaveFailed, WrongCode
+from .errors import MachineFailed, SaveFailed, WrongCode
 from .limits import Limit
-from .snapshots.blank_machine import BlankMachine
-from .snapshots.files import LARGE_STATE_BYTES, StateFiles
-from .snapshots.load_probe import LoadProbe
+from .snapshots.files import StateFiles
 
 ResultCheck: TypeAlias = Callable[[int | str, int], None]
 """Gets the place of a command in the log and the checksum of its result, before a client does. Raises WrongCode."""
@@ -37,7 +35,7 @@ class StateMachine(Protocol):
         ...
 
     def load(self, state: bytes) -> None:
-        """Replace the whole state by one that `save` returned, here or on another replica."""
+        """Replace the whole state, also of a used machine, by one that `save` returned on any replica."""
         ...
 
 
@@ -98,14 +96,9 @@ class CheckedMachine:
 
     def __init__(self, machine: StateMachine, limit: Limit, files: StateFiles | None = None) -> None:
         self.files = files or StateFiles()
-        self._blank: bytes | None = None
         self.saved_bytes = 0
-        self.is_rebuilt = False
-        """True if the machine has applied the log up to the state of the next `load`."""
-        self.blank_machine: BlankMachine | None = None
-        """The machine before that replay. This keeps its old containers alive, so it is dropped afterwards."""
-        self.forgo_replay: Callable[[], None] = lambda: None
-        """Called if `load` cannot replace the state of that replay."""
+        self.replace_replayed: Callable[[CheckedMachine, bytes], None] | None = None
+        """Takes the place of the next `load`, if the machine has applied the log up to that state; see `parting`."""
         self.check_result: ResultCheck | None = None
         self.marker_reached: Callable[[bytes], None] = lambda marker: None
         self._machine = machine
@@ -160,10 +153,16 @@ class CheckedMachine:
         """Return the number of leases, or None if the machine has no such thing."""
         return None if self.coordinated_store is None else self.coordinated_store.lease_count
 
-    def remember_blank_state(self) -> None:
-        """Save the state of the new machine. Loading it frees the memory of one large state before the next."""
-        state = _bytes_from("save", self._machine.save)
-        self._blank = state if len(state) < LARGE_STATE_BYTES else None
+    def check_save(self) -> None:
+        """Raise SaveFailed if the machine cannot save its state."""
+        _bytes_from("save", self._machine.save)
+
+    def has_state(self, state: bytes) -> bool:
+        """Return True if `save` gives these bytes."""
+        try:
+            return _bytes_from("save", self._machine.save) == state
+        except SaveFailed:  # The next checkpoint reports it.
+            return False
 
     def load(self, state: bytes) -> None:
         """Replace the machine's state."""
@@ -171,54 +170,15 @@ class CheckedMachine:
         if large is not None:
             state = large
         self.saved_bytes = len(state)
-        if self.is_rebuilt:
-            self._load_after_replay(state, is_large=large is not None)
-            self.is_rebuilt = False
-            self.blank_machine = None
-        else:
-            self._replace_state(state, is_large=large is not None)
-
-    def _replace_state(self, state: bytes, *, is_large: bool) -> None:
-        if is_large and self._blank is not None:
-            self._load(self._blank)
-        self._load(state)
-
-    def _load_after_replay(self, state: bytes, *, is_large: bool) -> None:
-        """Load `state`, also if `load` only adds to the machine. Raises NeedsNewMachine if replayed data stays."""
-        replayed = self._try_save()
-        # Loading may be inexact, so a machine that has the state already keeps it.
-        if replayed == state:
+        if (replace_replayed := self.replace_replayed) is not None:
+            self.replace_replayed = None
+            replace_replayed(self, state)
             return
-        self._replace_state(state, is_large=is_large)
-        loaded = self._try_save()
-
-        # Even if `save` now returns the right bytes, `load` may have added to an attribute that it derives from them.
-        assert self.blank_machine is not None
-        probe = LoadProbe(self._try_save, self._load, self.blank_machine, self._blank)
-        if probe.keeps_adding(state, len(replayed or state), loaded or state):
-            self._require_new_machine("has added to it")
-
-    def _require_new_machine(self, mistake: str) -> NoReturn:
-        self.forgo_replay()
-        raise NeedsNewMachine(
-            f"the state machine's `load` must replace the state, but {mistake}. The member's next start calls it on a"
-            " new machine"
-        )
-
-    def _try_save(self) -> bytes | None:
-        try:
-            return _bytes_from("save", self._machine.save)
-        except SaveFailed:  # The next checkpoint reports it.
-            return None
-
-    def _load(self, state: bytes) -> None:
         try:
             self._machine.load(state)
         except WrongCode:
             raise
         except Exception as error:
-            if self.is_rebuilt:
-                self._require_new_machine(f"raised {error!r}")
             raise MachineFailed(f"the state machine's `load` raised {error!r}; correct it and start again") from error
 
 

@@ -8,20 +8,18 @@ each calls `rewind` first, and so must the caller before it builds the real memb
 from __future__ import annotations
 
 import math
-import sys
 from collections.abc import Mapping
 from contextlib import nullcontext
 from dataclasses import replace
 from enum import Enum, auto
-from functools import cache, wraps
+from functools import wraps
 from typing import Any, NamedTuple, cast
 
-from .classes.build import is_own
 from .errors import MachineFailed, StorageRefused, WrongCode
 from .guarded_machine import GuardedMachine
 from .machine import CheckedMachine, Keyed
 from .members.member import Member
-from .snapshots.blank_machine import BlankMachine
+from .parting import CONTRACT
 from .storage.interface import Recovered
 
 
@@ -98,34 +96,22 @@ class OfflineReplays:
     def choose_start(self, stored: Recovered, earlier_log: EarlierLog) -> Start:
         """Choose `stored`, or the state of the last clean stop with the log after it. `parting` must be open."""
         parting = self._guarded.parting
-        if parting is None or parting.saved is None:
-            return Start(stored, is_clean_stop=False)
-        if not parting.needs_saved_state:
-            self._remember_blank_machine()
+        if parting is None or not parting.needs_saved_state:
             return Start(stored, is_clean_stop=False)
 
         if parting.needs_new_machine:
             self._guarded.log.warning(
-                "the state machine's `load` does not replace the state, so the member has only what `save` returned",
-                extra={"advice": "correct it, since a member that lags behind needs that too"},
+                "the member skips the log, so it has only what `save` returned", extra={"contract": CONTRACT}
             )
             rebuilds = False
         elif earlier_log is EarlierLog.APPLY_UNLESS_EDITED:
             rebuilds = not parting.spans_edit
         else:
             rebuilds = earlier_log is EarlierLog.APPLY
-        if rebuilds:
-            self._remember_blank_machine()
         data = parting.resume(stored, self._rebuild if rebuilds else None)
-        self._guarded.checked.is_rebuilt = rebuilds and self._guarded.history is None
+        if rebuilds and self._guarded.history is None:
+            self._guarded.checked.replace_replayed = parting.replace_replayed
         return Start(data, is_clean_stop=True)
-
-    def _remember_blank_machine(self) -> None:
-        if self._guarded.history is None:
-            self._guarded.checked.blank_machine = BlankMachine(self._guarded.machine, cache(self._is_own_class))
-
-    def _is_own_class(self, kind: type) -> bool:
-        return is_own(sys.modules.get(kind.__module__), type(self._guarded.machine))
 
     def check_forecast(self, data: Recovered, *, can_wait: bool) -> None:
         """Raise ChangedPast unless the calls that a clean stop left unapplied get the effect that it predicted."""

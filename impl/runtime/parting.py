@@ -3,8 +3,11 @@
 A clean stop keeps the log, and writes a checkpoint to the note `parting`. Until a regular checkpoint replaces both, a
 start applies the log up to that stop, which rebuilds whatever is not saved, and then goes on from the checkpoint. So
 other code cannot change the saved state. An edited machine of bytes skips that replay, because its `load`
-would meet a state that no version of the code has ever had. So does one whose `load` has failed after a replay: release
-0.5.0 started without one, so a `load` that only works on a new machine could serve.
+would meet a state that no version of the code has ever had.
+
+A machine of bytes whose replay reproduces the saved bytes loads nothing. Otherwise `comitia node` loads them in a new
+process, and skips the replay until the program is edited. An embedded member loads them in place. Nothing tests or
+repairs a `load`: bytes cannot tell a wrong one from a right one that renews row ids, paths or timestamps.
 
 Up to release 0.4.0, a stop saved nothing, so a machine of bytes with an incomplete `save` could serve. In clusters that
 began then, other members should not get that checkpoint without need. With unchanged source text, such a machine starts
@@ -22,8 +25,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import partial
-from typing import cast
+from typing import NoReturn, cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -33,7 +37,7 @@ from .classes.history import History
 from .classes.records import ChangedPast
 from .classes.service import Hashing
 from .edits import METHODS_WITHOUT_EFFECT, RECORDED_RESULTS
-from .errors import MachineFailed, StorageDamaged, WrongCode
+from .errors import MachineFailed, NeedsNewMachine, StorageDamaged, WrongCode
 from .logs import Log
 from .machine import CheckedMachine
 from .members.member import Member
@@ -42,6 +46,10 @@ from .snapshots.forks import compute_in_child, may_be_due_to_fork
 from .snapshots.objects import Digest
 from .storage.interface import PARTING, Notebook, Recovered
 
+CAN_RESTART = ContextVar("CAN_RESTART", default=False)
+"""True in a program that answers NeedsNewMachine with a new process."""
+CONTRACT = "`save` must return the whole state, and `load` must replace the whole state; see docs/reference/services.md"
+_OTHER_BYTES = "the log gives other bytes than `save` gave at the last stop"
 _NOT_SAVING = "read", "load", "state_digest"
 _CANNOT_TRY = "cannot try the unapplied calls in advance"
 _UNAPPLIED = (
@@ -96,7 +104,7 @@ class _Note(msgspec.Struct):
     forecast: _Forecast | None = None
     is_disputed: bool = False
     failed_loader: list[str] | None = None
-    """Digests of the modules of a machine of bytes whose `load` has failed after a replay. This outlasts the log."""
+    """Digests of the modules of a machine of bytes that starts without a replay. This outlasts the log."""
 
 
 class Parting:
@@ -121,6 +129,8 @@ class Parting:
         self._is_current = False
         # True if this run starts from the saved state, and not from the log.
         self._uses_checkpoint = False
+        # Both stay False in a salvage, which changes no note.
+        self._is_starting = self._prefers_log = False
         self.is_foreseen = False
         """True if this code is known to give the unapplied calls the effect that the previous code would."""
 
@@ -141,7 +151,7 @@ class Parting:
 
     @property
     def needs_new_machine(self) -> bool:
-        """True if this program's `load` has failed after a replay."""
+        """True if an earlier start of this program has given up its replay."""
         return self._note.failed_loader == self._program_with_load
 
     @property
@@ -161,6 +171,11 @@ class Parting:
         ):
             note.saved = None
         return self._after_saved(stored)
+
+    def begin_start(self, *, prefers_log: bool) -> None:
+        """Prepare for a run. A cluster `prefers_log` if it began before stops saved the state."""
+        self._is_starting = True
+        self._prefers_log = prefers_log
 
     def _after_saved(self, stored: Recovered) -> Recovered:
         saved = self.saved
@@ -190,10 +205,29 @@ class Parting:
                 self._log.warning("edited code applies commands that another member may have answered already")
         return self._after_saved(stored)
 
-    def forgo_replay(self) -> None:
-        """Have this program start from the saved state alone, until it is edited. Raises StorageFailed."""
-        self._note.failed_loader = self._program_with_load
-        self._notebook.write_note(PARTING, msgspec.msgpack.encode(self._note))
+    def replace_replayed(self, machine: CheckedMachine, state: bytes) -> None:
+        """Give the saved `state` to a machine of bytes that has applied the log. Raises NeedsNewMachine."""
+        if machine.has_state(state):
+            return
+        # In a cluster that prefers the log, a new process could lack acknowledged writes, so it is the last resort.
+        if CAN_RESTART.get() and not self._prefers_log:
+            self._forgo_replay(_OTHER_BYTES)
+        try:
+            machine.load(state)
+        except WrongCode:
+            raise
+        except MachineFailed as error:
+            self._forgo_replay(f"`load` must replace the state of a used machine, but raised {error.__cause__!r}")
+        if CAN_RESTART.get() and not machine.has_state(state):
+            self._forgo_replay(_OTHER_BYTES)
+        self._log.warning(f"{_OTHER_BYTES}, so `load` has replaced the replayed state", extra={"contract": CONTRACT})
+
+    def _forgo_replay(self, reason: str) -> NoReturn:
+        """Have this program start from the saved state alone, until it is edited."""
+        if self._is_starting:
+            self._note.failed_loader = self._program_with_load
+            self._notebook.write_note(PARTING, msgspec.msgpack.encode(self._note))
+        raise NeedsNewMachine(f"{reason}. The member's next start loads the saved state into a new machine")
 
     def check_replay(self, member: Member, machine: CheckedMachine, replace_log: Callable[[], None]) -> None:
         """Have a member that starts from its log arrive at the saved state, also with another library or setting."""
@@ -202,6 +236,7 @@ class Parting:
             return
 
         def compare() -> None:
+            member.after_entry = {}
             state = machine.save()
             if state == replay.state:
                 return
@@ -210,8 +245,7 @@ class Parting:
                 self._log.warning("`save` is edited, so the state comes from the log, which gives the same results")
                 return
 
-            machine.is_rebuilt = True
-            machine.load(replay.state)
+            self.replace_replayed(machine, replay.state)
             # The bytes may depend on the process, as with a set. If the states differ, nobody else may get this log.
             if machine.save() != state:
                 self._log.warning("the log now has another effect, so the state of the last clean stop replaces it")
@@ -219,12 +253,7 @@ class Parting:
                 member.retain_no_entries()
                 replace_log()
 
-        def end_replay() -> None:
-            member.after_entry = {}
-            compare()
-            machine.blank_machine = None
-
-        member.after_entry = {replay.position: end_replay}
+        member.after_entry = {replay.position: compare}
 
     @property
     def _is_overtaken(self) -> bool:
@@ -282,7 +311,6 @@ class Parting:
         *,
         is_disputed: bool,
         is_new_owner: bool,
-        prefers_log: bool,
     ) -> bool:
         """Save the state of a member that has left its cluster, or return False. Raises StorageFailed, SaveFailed."""
         history = self._history
@@ -304,7 +332,7 @@ class Parting:
         if (checkpoint := member.parting_checkpoint()) is not None:
             await member.states.write()
             replay = None
-            if prefers_log and self._may_use_log and not (saved is not None and self._uses_checkpoint):
+            if self._prefers_log and self._may_use_log and not (saved is not None and self._uses_checkpoint):
                 results = _latest_results(member)
                 replay = _Replay(member.applying, machine.save(), self._program, self._program_with_save, results)
             new_owner = self._class if is_new_owner else ""

@@ -15,7 +15,7 @@ from .clock import NOT_UPGRADED
 from .guarded_machine import GuardedMachine
 from .machine import CheckedMachine
 from .members.member import Member
-from .offline_replays import EarlierLog, OfflineReplays
+from .offline_replays import EarlierLog, OfflineReplays, Start
 from .storage.interface import Recovered
 from .storage.metadata import machine_of, require_machine
 
@@ -51,9 +51,9 @@ class Salvage:
             require_machine(guarded.notebook, guarded.machine_class, "name its class with --machine MODULE:CLASS")
         guarded.open_notes(is_new=stored == Recovered())
 
-        data = self._prepare(stored, replay)
-        guarded.rewind()
-        member = guarded.make_member(guarded.protocol, guarded.checked, data, guarded.nodes)
+        start = self._prepare(stored, replay)
+        guarded.rewind(is_clean_stop=start.is_clean_stop)
+        member = guarded.make_member(guarded.protocol, guarded.checked, start.data, guarded.nodes)
         position = self._apply_log(member, replay)
 
         history = guarded.history
@@ -64,11 +64,11 @@ class Salvage:
         names_machine = bool(machine_of(guarded.notebook))
         return position, state, names_machine, member.members
 
-    def _prepare(self, stored: Recovered, replay: Replay) -> Recovered:
+    def _prepare(self, stored: Recovered, replay: Replay) -> Start:
         """Return the data to recover from, and set up the checks that `replay` asks for."""
         guarded = self._guarded
         if guarded.parting is None:
-            return stored
+            return Start(stored, is_clean_stop=False)
         replays = OfflineReplays(guarded, guarded.nodes)
         since_last_save = guarded.parting.open(stored)
         calls = 0 if replay is Replay.NONE else replays.count_commands(since_last_save)
@@ -89,7 +89,7 @@ class Salvage:
         start = replays.choose_start(stored, earlier_log)
         if replay is Replay.CHECKED:
             replays.check_forecast(start.data, can_wait=False)
-        return start.data
+        return start
 
     def _apply_log(self, member: Member, replay: Replay) -> tuple[int, int]:
         """Bring the machine to its last state, and return the term and position of that state."""

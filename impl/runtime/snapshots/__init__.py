@@ -6,6 +6,5 @@ A large state goes to a file (`files`), and the core gets only a short reference
 
 The other modules turn the attributes of a user's class into bytes and back (`objects` and `loading`, with `classes`,
 `layouts` and `parts`), hash them (`value_digests`), and do such work in a child process (`forks`).
-`blank_machine` resets a machine of bytes, and `load_probe` tests its `load`. `runtime.checkpoints` decides when a state
-is saved.
+`runtime.checkpoints` decides when a state is saved.
 """

@@ -257,12 +257,6 @@ def commands_of(notebook: Notebook) -> dict[str, str] | None:
     return None if note is None else note.origin.commands
 
 
-def last_run_of(notebook: Notebook) -> str:
-    """Return the identifier of the last run that has begun on a folder, or "" if none is recorded."""
-    note = _read(notebook)
-    return "" if note is None else str(note.lineage.runs[-1].id)
-
-
 def machine_of(notebook: Notebook | None) -> str:
     """Return the class of the state machine that last ran on a folder, or "" if the folder does not record it."""
     note = None if notebook is None else notebook.read_note(MACHINE)
