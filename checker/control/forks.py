@@ -12,6 +12,7 @@ import os
 import signal
 import time
 import traceback
+import warnings
 from collections import deque
 from collections.abc import Callable, Generator, Mapping
 from contextlib import redirect_stderr, suppress
@@ -112,7 +113,9 @@ class _ForkedChild:
             return check()
 
         self.reader, writer = Pipe(duplex=False)
-        self._pid = os.fork()
+        # Python 3.15 can raise its warning about threads after the child has begun.
+        with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+            self._pid = os.fork()
         if self._pid == 0:
             try:
                 _send_answer(prepare_and_check, writer.send)

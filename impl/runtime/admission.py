@@ -223,6 +223,7 @@ class Admission:
                 checkpoints.extent,
                 is_disputed=is_disputed,
                 is_new_owner=not self._was_owner,
+                prefers_log=self._prefers_log,
             )
             if is_saved and self.edits is not None:
                 self.edits.record_saved_stop()

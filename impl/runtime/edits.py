@@ -27,6 +27,7 @@ from collections.abc import Callable
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from .classes.dialects import Dialect, in_each_dialect
 from .classes.methods import digest_of
 from .classes.records import RECORD_SECONDS, ChangedPast
 from .classes.text import text_of
@@ -75,8 +76,9 @@ class Edits:
     """
 
     def __init__(self, notebook: Notebook, kind: type, liars: int, log: Log, *, hides_calls: bool) -> None:
-        definitions = text_of(kind, METHODS_WITHOUT_EFFECT, ["apply"])
-        self.text = digest_of(definitions) if definitions else ""
+        dialects = in_each_dialect(lambda: text_of(kind, METHODS_WITHOUT_EFFECT, ["apply"]))
+        self.texts = {dialect: digest_of(text) if text else "" for dialect, text in dialects.items()}
+        self.text = self.texts[Dialect.COMMON]
         """Empty if the class has no source file. Its edits then show only in its results."""
         self.is_lenient = False
         self._notebook = notebook
@@ -96,6 +98,8 @@ class Edits:
     def read(self) -> None:
         """Read the note. Raises ServiceError."""
         self._note = read_json_note(self._notebook, RESULTS, _Note, FORMAT) or _Note()
+        if self._note.text in self.texts.values():
+            self.text = self._note.text
         self.is_lenient = self._note.has_joined_lenient
         self._expected = dict(self._note.results)
         self._missed = set() if self.is_pending else set(self._note.missed)
@@ -160,12 +164,15 @@ class Edits:
     def difference(self, peer: str, other: Edition) -> str | None:
         """Return why a peer with the edition `other` cannot work with this one, or None."""
         own = self.edition
-        if own is None or own.text == other.text:
+        if own is None or other.text in self.texts.values():
             return None
         is_known = self._note.peer_texts.get(peer) == other.text
         is_late = not is_known and (own.has_commands or other.has_commands)
         if own.is_edited or other.is_edited or is_late:
-            return "its state machine has other source text, so only members with the same edit work together"
+            return (
+                "its state machine has other source text, so only members with the same edit work together. Stop all"
+                " members cleanly before you edit. Only a class with @version can be deployed without a pause"
+            )
         return None
 
     def join_lenient_cluster(self) -> None:
@@ -179,7 +186,7 @@ class Edits:
         if self.is_lenient:
             return
         peer_texts = self._note.peer_texts
-        if other.text != self.text:
+        if other.text not in self.texts.values():
             if peer not in peer_texts:
                 peer_texts[peer] = other.text
                 self._write()

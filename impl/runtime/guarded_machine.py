@@ -17,6 +17,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .classes.dialects import Dialect
 from .classes.history import History, refuse_class_data
 from .classes.service import Service, as_machine
 from .edits import Edits
@@ -86,13 +87,13 @@ class GuardedMachine:
         commutes = isinstance(self.machine, Keyed) and not traits.has_leader
         faults = self.protocol.make_faults(self.nodes, self._cluster)
         is_ordered = not (commutes or faults.votes_on_states)
-        text = ""
+        texts: dict[Dialect, str] = {}
         if self.history is None:
             liars = faults.liars(len(self.nodes))
             self.edits = Edits(notebook, type(self.machine), liars, self.log, hides_calls=traits.hides_calls)
             self.checked.check_result = self.edits.check_result
-            text = self.edits.text
-        self.parting = Parting(notebook, self.machine, self.history, text, self.log, is_ordered=is_ordered)
+            texts = self.edits.texts
+        self.parting = Parting(notebook, self.machine, self.history, texts, self.log, is_ordered=is_ordered)
 
     def wrap(self, machine: StateMachine) -> CheckedMachine:
         """Return `machine` in the form that a member runs."""

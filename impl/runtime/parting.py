@@ -33,6 +33,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .checkpoints import Extent
 from .classes.build import program_of
+from .classes.dialects import Dialect, using
 from .classes.history import History
 from .classes.records import ChangedPast
 from .classes.service import Hashing
@@ -108,20 +109,27 @@ class _Note(msgspec.Struct):
 
 
 class Parting:
-    """The clean stops of the new state machine `machine`. A class has a `history`, and any other a source `text`.
+    """The clean stops of the new state machine `machine`. A class has a `history`, and any other source `texts`.
 
     A member `is_ordered` if it calls `after_entry`, and after the same commands in every replay.
     """
 
     def __init__(
-        self, notebook: Notebook, machine: object, history: History | None, text: str, log: Log, *, is_ordered: bool
+        self,
+        notebook: Notebook,
+        machine: object,
+        history: History | None,
+        texts: dict[Dialect, str],
+        log: Log,
+        *,
+        is_ordered: bool,
     ) -> None:
         self._notebook = notebook
         self._history = history
         self._log = log
-        self._program = [] if history else [text, *program_of(type(machine), machine, METHODS_WITHOUT_EFFECT)]
-        self._program_with_save = [] if history else program_of(type(machine), machine, _NOT_SAVING)
-        self._program_with_load = [] if history else program_of(type(machine), machine, ())
+        self._machine = machine
+        self._texts = texts
+        self._digest_program(Dialect.COMMON)
         self._class = type(machine).__name__
         self._may_use_log = history is None and is_ordered
         self._note = _Note()
@@ -133,6 +141,13 @@ class Parting:
         self._is_starting = self._prefers_log = False
         self.is_foreseen = False
         """True if this code is known to give the unapplied calls the effect that the previous code would."""
+
+    def _digest_program(self, dialect: Dialect) -> None:
+        digest = partial(program_of, type(self._machine), self._machine)
+        with using(dialect):
+            self._program = [] if self._history else [self._texts[dialect], *digest(METHODS_WITHOUT_EFFECT)]
+            self._program_with_save = [] if self._history else digest(_NOT_SAVING)
+            self._program_with_load = [] if self._history else digest(())
 
     @property
     def saved(self) -> Saved | None:
@@ -164,6 +179,10 @@ class Parting:
     def open(self, stored: Recovered) -> Recovered:
         """Read the note, and return the latest saved state with the log after it. Raises ServiceError."""
         note = self._note = _Note() if self._is_overtaken else self._read()
+        # An edited program matches in no dialect, and ends with the common one.
+        for dialect in reversed(Dialect):
+            if note.program and note.program != self._program:
+                self._digest_program(dialect)
         extent = Extent.of(stored)
         self._is_current = note.extent == extent
         if note.saved is not None and not (
@@ -311,6 +330,7 @@ class Parting:
         *,
         is_disputed: bool,
         is_new_owner: bool,
+        prefers_log: bool,
     ) -> bool:
         """Save the state of a member that has left its cluster, or return False. Raises StorageFailed, SaveFailed."""
         history = self._history
@@ -332,7 +352,7 @@ class Parting:
         if (checkpoint := member.parting_checkpoint()) is not None:
             await member.states.write()
             replay = None
-            if self._prefers_log and self._may_use_log and not (saved is not None and self._uses_checkpoint):
+            if prefers_log and self._may_use_log and not (saved is not None and self._uses_checkpoint):
                 results = _latest_results(member)
                 replay = _Replay(member.applying, machine.save(), self._program, self._program_with_save, results)
             new_owner = self._class if is_new_owner else ""

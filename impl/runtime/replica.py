@@ -593,8 +593,10 @@ class Replica(Receiver):
         self._peers.check_upgrade()
         if self._peers.must_report:
             self._transport.drop_members(self._peers.too_old)
-        if self._digests is not None:
+        if self._digests is not None and self._admission.history is not None:
             self._digests.take_if_idle()
+            if not self._admission.is_replaying:
+                self._digests.record_if_idle(self._admission.history.records)
         if self._admission.has_incomparable_results:
             self._member.results.withhold_results()
         report = self._peers.next_report(is_replaying=self._admission.is_replaying)

@@ -9,6 +9,7 @@ takes effect at one position of the log. An *edit* is any other change, and must
   text             the digest by which an edit is noticed
   additions        tells an added command from a change of the earlier ones
   syntax           finds the statements that define and use a name
+  dialects         describes a syntax tree in the same way on each Python
   imports          finds the modules that functions import
   registrations    lists the top-level statements that may change a variable
   effects          finds the objects that such a statement changes

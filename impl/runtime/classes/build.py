@@ -28,12 +28,12 @@ from types import FunctionType, MappingProxyType, ModuleType, SimpleNamespace
 from typing import Any, TypeAlias
 
 from ..snapshots.classes import ATOMS
+from .dialects import DIALECT, Dialect, describe_tree
 from .imports import UnloadedModule
 from .methods import digest_of
 from .syntax import (
     SCOPES,
     conditions_of,
-    describe_tree,
     imported_module_name,
     names_used_by,
     statements_of,
@@ -71,11 +71,12 @@ def program_of(kind: type, instance: object = None, omitted: Collection[str] = (
     search.add_registered(instance)
     search.run()
     methods = frozenset((base.__name__, name) for base in kind.__mro__ for name in omitted)
-    return sorted(_module_digest(inspect.getsource(module), methods) for module in search.modules)
+    return sorted(_module_digest(inspect.getsource(module), methods, DIALECT.get()) for module in search.modules)
 
 
 @lru_cache(maxsize=64)
-def _module_digest(source: str, omitted: frozenset[tuple[str, str]]) -> str:
+def _module_digest(source: str, omitted: frozenset[tuple[str, str]], _dialect: Dialect) -> str:
+    """Digest a module. The dialect in use is an argument so that it is part of the cache's key."""
     tree = ast.parse(source)
     for node in tree.body:
         if isinstance(node, ast.ClassDef):

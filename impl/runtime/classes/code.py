@@ -16,7 +16,8 @@ from ..snapshots.layouts import Classes
 from ..snapshots.loading import load_objects
 from ..snapshots.objects import save_objects
 from .build import Build, build_of
-from .guards import class_attributes, fields_with_inner_defaultdicts, refuse_set_pops, refuse_unsaved_state, tables_of
+from .dialects import Dialect, in_each_dialect
+from .guards import class_attributes, fields_with_inner_defaultdicts, refuse_unsaved_state, tables_of
 from .methods import digest_of, is_service, methods_of, signature_of
 from .text import text_of
 
@@ -89,7 +90,6 @@ class Code:
         hints = {name: typing.get_origin(hint) or hint for name, hint in typing.get_type_hints(kind).items()}
         self.fields = {name: hint for name, hint in hints.items() if hint not in (ClassVar, KW_ONLY)}
         _require_settable(instance, self.fields)
-        refuse_set_pops(kind, [name for name, hint in self.fields.items() if hint is set])
         refuse_unsaved_state(kind, self.fields)
         self.drop_unsaved(instance)
 
@@ -113,9 +113,13 @@ class Code:
         return Fingerprint(digest_of(self.signatures), digest_of(self.layouts), first_state, not self.keeps_records)
 
     @cached_property
-    def build(self) -> Build:
+    def builds(self) -> dict[Dialect, Build]:
         """The source text of this version. It is read at the member's start, because the files may be replaced."""
-        return build_of(self.kind)
+        return in_each_dialect(lambda: build_of(self.kind))
+
+    @property
+    def build(self) -> Build:
+        return self.builds[Dialect.COMMON]
 
     @property
     def queries(self) -> set[str]:

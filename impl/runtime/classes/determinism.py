@@ -22,6 +22,7 @@ from typing import Any, NamedTuple
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import Context
+from ..snapshots.forks import fork
 from ..snapshots.objects import digest_objects
 from ..storage.files import write_all
 from .methods import Method, digest_of, methods_of
@@ -223,7 +224,7 @@ def _replay_call(machine: Service, call: _Call) -> Observation:
 def _replay_after_restart(machine: Service, state: bytes, call: _Call) -> tuple[Observation, bytes]:
     """Apply `call` to a saved state, and save that again. A fork does it, so that no variable of a module survives."""
     reading, writing = os.pipe()
-    child = os.fork()
+    child = fork()
     if child == 0:
         try:
             machine.load(state)

@@ -5,7 +5,8 @@ command of each period of the agreed time. An idle one does so after its last co
 
 A large state would block the member, so a forked process reads it, and the period grows with the time that this takes.
 Each member chooses its own period, but always by doubling the shortest. So the start of the longest period is a start
-of all others too.
+of all others too. An idle member also forks to complete its `records`. Only one forked process runs at a time, because
+each may double the memory.
 
 Equal states must have equal checksums, or a correct member would be stopped. So only values count, and a key names the
 kind of digest and the layout of the classes, which a restart may extend.
@@ -30,6 +31,8 @@ from ..snapshots.forks import MAX_CHILD_SECONDS, save_in_child
 from ..snapshots.objects import TooLarge
 from ..snapshots.value_digests import digest_values
 from .methods import digest_of
+from .records import Records
+from .results_note import Record
 from .service import Hashing, Service
 
 PERIOD_SECONDS = 2.0
@@ -38,7 +41,10 @@ REST_PERIODS = 0.25
 """The time without commands after which a member is idle. It is also the least time between two passes."""
 PERIOD_TO_WORK = 50
 """A period is at least this many times the processor time of the last forked process."""
+REST_TO_RECORD = 10
+"""The time between two records of a large state is at least this many times the time that the first has taken."""
 SMALL_ATTRIBUTE_BYTES = 2**16
+_CANNOT_RECORD = "cannot record the state, so only results can check a replay after a crash"
 
 
 def is_attribute_key(key: Key) -> bool:
@@ -100,6 +106,10 @@ class Digests:
         self._seen_position = 0
         self._seen_at = -math.inf
         self._child: asyncio.Task[bytes] | None = None
+        # A record of a large state is attempted once for each position, and waits here for the end of a round.
+        self._recorded_position = 0
+        self._next_record_at = -math.inf
+        self._record: Record | None = None
         service.commanded = self._after_command
 
     def _after_command(self, agreed_time: float) -> None:
@@ -162,6 +172,41 @@ class Digests:
     def _give_up(self, reason: str) -> None:
         self._log.warning("cannot compare the state with the other members", extra={"reason": reason})
         self._period_seconds *= 2
+
+    def record_if_idle(self, records: Records) -> None:
+        """Add a large state to `records`. Called after `take_if_idle`. Raises StorageFailed."""
+        if self._record is not None:
+            records.add_large(self._record)
+            self._record = None
+        began = time.monotonic()
+        is_due = began >= max(self._seen_at + REST_PERIODS * PERIOD_SECONDS, self._next_record_at)
+        is_new = self._recorded_position != self._seen_position
+        if not (is_due and is_new and self._child is None and records.lacks_large_state):
+            return
+        self._recorded_position = self._seen_position
+        if hasattr(self._service.instance, "state_digest"):  # A class may define it to avoid the fork.
+            records.add_summary()
+            self._next_record_at = began + REST_TO_RECORD * (time.monotonic() - began)
+            return
+
+        def take() -> list[bytes]:
+            signal.alarm(MAX_CHILD_SECONDS)
+            return [msgspec.msgpack.encode(records.take_large())]
+
+        def receive(child: asyncio.Task[bytes]) -> None:
+            self._child = None
+            self._next_record_at = began + REST_TO_RECORD * (time.monotonic() - began)
+            try:
+                self._record = None if child.cancelled() else msgspec.msgpack.decode(child.result(), type=Record | None)
+            except MachineFailed as error:
+                self._log.warning(_CANNOT_RECORD, extra={"reason": str(error)})
+
+        try:
+            self._child = save_in_child(take)
+        except OSError as error:
+            self._log.warning(_CANNOT_RECORD, extra={"reason": reason_of(error)})
+        else:
+            self._child.add_done_callback(receive)
 
     def close(self) -> None:
         """End the forked process, if there is one."""

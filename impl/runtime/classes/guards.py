@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import copy
 import dataclasses
-import dis
 import inspect
 import logging
 import re
@@ -33,7 +32,6 @@ COPIED_ITEMS = 64
 _CONSTANTS = *ATOMS, *IMMUTABLES, Enum, range, complex, re.Pattern, PurePath, logging.Logger, struct.Struct
 _DELETED = object()
 _SET_BY_PYTHON = "_abc_impl", "_is_protocol", "_comitia_version"
-_ATTRIBUTE_LOADS = "LOAD_ATTR", "LOAD_METHOD"
 
 
 def class_attributes(kind: type) -> dict[str, type]:
@@ -99,23 +97,6 @@ def _is_constant(value: Any) -> bool:
     if options is not None:
         return options.frozen and all(map(_is_constant, attributes_of(value)))
     return all(map(_is_constant, value)) if isinstance(value, tuple) else isinstance(value, _CONSTANTS)
-
-
-def refuse_set_pops(kind: type, sets: Collection[str]) -> None:
-    """Raise TypeError if a method pops from one of the attributes `sets`. A set's order does not survive a restart."""
-    for name, method in inspect.getmembers(kind, inspect.isfunction):
-        code = getattr(inspect.unwrap(method), "__code__", method.__code__)
-        instructions = list(dis.get_instructions(code))
-        # `self.field.pop` compiles to three instructions in a row.
-        for owner, attribute, call in zip(instructions, instructions[1:], instructions[2:], strict=False):
-            is_of_self = owner.argval in code.co_varnames[:1] and attribute.opname in _ATTRIBUTE_LOADS
-            is_pop = call.opname in _ATTRIBUTE_LOADS and call.argval == "pop"
-            field = attribute.argval
-            if is_of_self and is_pop and field in sets:
-                raise TypeError(
-                    f"{kind.__name__}.{name}: {field}.pop() takes an arbitrary item, so replicas would diverge;"
-                    f" remove min({field}) instead"
-                )
 
 
 def fields_with_inner_defaultdicts(kind: type) -> list[str]:

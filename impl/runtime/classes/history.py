@@ -25,6 +25,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager, suppress
+from functools import partial
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -35,7 +36,8 @@ from ..storage.metadata import commands_of, listed, note_machine, read_json_note
 from .additions import changes_besides
 from .build import Build, changed_names
 from .code import Code
-from .records import DECLARE, Records, Status
+from .dialects import Dialect, in_each_dialect, using
+from .records import DECLARE, WITHOUT_PAUSE, Records, Status
 from .saved_states import class_in, version_in
 from .service import Service
 
@@ -85,8 +87,11 @@ class History:
         self.note = _Versions(1)
         self.records = Records(service, notebook, log)
         logs_queries = service.faults.votes_on_states
-        self.texts = {number: code.logged_text(logs_queries) for number, code in service.codes.items()}
-        """By version, the source text that applies the calls in the log."""
+        self.dialects = {
+            number: in_each_dialect(partial(code.logged_text, logs_queries)) for number, code in service.codes.items()
+        }
+        self.texts = {number: texts[Dialect.COMMON] for number, texts in self.dialects.items()}
+        """By version, the source text that applies the calls in the log, in the folder's dialect."""
         self.edits: set[str] = set()
         """The names whose text differs from the stored one, until the member has pledged itself."""
         self._notebook = notebook
@@ -161,11 +166,16 @@ class History:
             if not (self.records.status is Status.OPEN or self.note.has_released_log):
                 added.add(_UNKNOWN_EDITS)
         else:
+            texts = self.dialects[code.number]
+            differences = {dialect: len(changed_names(known.text, text)) for dialect, text in texts.items()}
+            dialect = min(differences, key=differences.__getitem__)
+            self.texts[code.number] = texts[dialect]
             has_new_commands = bool(added)
             added |= self.texts[code.number].keys() - known.text.keys()
             if has_new_commands:
                 unlogged = () if self.service.faults.votes_on_states else code.queries
-                changed = changes_besides(added, known.text, code.kind, unlogged, code.signatures)
+                with using(dialect):
+                    changed = changes_besides(added, known.text, code.kind, unlogged, code.signatures)
             else:
                 changed = changed_names(known.text, self.texts[code.number])
         self.records.are_exact |= bool(changed)
@@ -287,8 +297,8 @@ class History:
             raise WrongCode(
                 f"the code has changed ({edited}), and the last run on {records.folder} has ended without"
                 " recording the effect of its last calls. Start all members with the previous code, let them catch up"
-                " and stop them cleanly. If that code cannot run, use `comitia recover` with the new one; see"
-                " docs/run/classes.md"
+                " and stop them cleanly. If that code cannot run, use `comitia recover` with the new one."
+                f" {WITHOUT_PAUSE}"
             )
 
     @property

@@ -40,8 +40,9 @@ from .service import EXTENDED, Hashing, Progress, Service
 
 RECORD_SECONDS = 1.0
 SMALL_STATE_BYTES = 2**17
-"""A larger state is recorded only at a clean stop, because its digest would delay commands."""
+"""The digest of a larger state would delay commands, so an idle member takes it in a forked process; see `digests`."""
 DECLARE = "Keep the previous code, and declare the change with @version; see docs/run/classes.md"
+WITHOUT_PAUSE = "To deploy without a pause, declare the change with @version; see docs/run/classes.md"
 
 
 class ChangedPast(WrongCode):
@@ -95,7 +96,7 @@ class Records:
 
     - No record is added while the records are ahead (`_may_record`). So wrong code cannot replace the evidence.
     - `own` has at most two records. Only a record with a sound state, one that is neither missing nor torn, replaces
-      another such record (`_add`).
+      another such record (`_add` and `add_large`).
     - `inherited` only moves forward in the log, until `forget`. Its records are not torn and have no `sharing`.
     - Only this class changes `own`, `inherited` and `status`.
     """
@@ -217,6 +218,8 @@ class Records:
     def _has_state_of(self, record: Record, *, is_exact: bool) -> bool:
         """Return True if the state matches each digest that `record` has. Raises WrongCode."""
         service = self._service
+        if record.state is None and record.summary is not None:
+            return record.summary == self.summarise()
         try:
             if record.state is not None and not service.has_state(record.state, record.hashing, needs_order=is_exact):
                 return False
@@ -290,6 +293,28 @@ class Records:
             self._add(state)
             self.write()
 
+    @property
+    def lacks_large_state(self) -> bool:
+        """True if the last record has the current results, but no state."""
+        return self._may_record and self.own[-1:] == [Record(self._service.progress, None)]
+
+    def take_large(self) -> Record | None:
+        """Return a record with the current state, however long that takes, or None if the state has no digest."""
+        state = self._service.digest()
+        return self._make_record(state) if state else None
+
+    def add_summary(self) -> None:
+        """Let the class's own `state_digest` stand for the state in the last record. Raises StorageFailed."""
+        self.own = [*self.own[:-1], msgspec.structs.replace(self.own[-1], summary=self.summarise())]
+        self.write()
+
+    def add_large(self, record: Record) -> None:
+        """Store a result of `take_large`, which later calls may have followed. Raises StorageFailed."""
+        if self._may_record and self.own and self.own[-1].state is None:
+            last = self.own[-1]
+            self.own = [record] if last.progress == record.progress else [record, last]
+            self.write()
+
     def close(self) -> None:
         """Record a clean stop at the current state. Raises StorageFailed."""
         if not self._may_record:
@@ -342,10 +367,13 @@ class Records:
     def _may_record(self) -> bool:
         return self._notebook is not None and self._service.progress.commands > 0 and not self.are_ahead
 
-    def _add(self, state: Digest | None, *, is_torn: bool = False) -> None:
+    def _make_record(self, state: Digest | None, *, is_torn: bool = False) -> Record:
         summary = self.summarise() if state else None
         sharing = self.digest_sharing() if state else None
-        record = Record(copy.copy(self._service.progress), state, is_torn=is_torn, summary=summary, sharing=sharing)
+        return Record(copy.copy(self._service.progress), state, is_torn=is_torn, summary=summary, sharing=sharing)
+
+    def _add(self, state: Digest | None, *, is_torn: bool = False) -> None:
+        record = self._make_record(state, is_torn=is_torn)
         if record.has_sound_state:
             self.own = [record]
         else:

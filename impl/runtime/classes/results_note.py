@@ -102,4 +102,5 @@ class ResultsNote(msgspec.Struct):
             _, file_checksums = self.running[code.number]
             if not has_same_files(code, file_checksums):
                 return {"its files"}
-        return changed_names(self.builds.get(code.number, {}), code.build)
+        stored = self.builds.get(code.number, {})
+        return min((changed_names(stored, build) for build in code.builds.values()), key=len)

@@ -34,6 +34,7 @@ from ..members.member import Member
 from .code import Fingerprint
 from .history import History
 from .methods import digest_of
+from .records import WITHOUT_PAUSE
 from .results_note import Record
 from .service import SWITCH, Switch
 
@@ -84,6 +85,7 @@ class Rollout:
         self._fingerprints = {number: code.fingerprint for number, code in self._service.codes.items()}
         self._builds = {number: digest_of(code.build) for number, code in self._service.codes.items()}
         self._texts = {number: digest_of(text) for number, text in history.texts.items() if text}
+        self._equal_texts = {number: set(map(digest_of, texts.values())) for number, texts in history.dialects.items()}
         self.must_report = False
         """Set when a member waits for this one's offer, or inherited records must precede the entries of the log."""
         # The last offer of each peer that has reported in this run. None stands for release 0.3.0, which makes none.
@@ -161,7 +163,7 @@ class Rollout:
                 if is_used and ours.has_other_first_state(theirs):
                     return f"the constructor of its version {number} of the class makes another first state"
         if self._has_other_text(other) and not (own.is_lenient or other.is_lenient):
-            return "its class has other source text, so only members with the same edit work together"
+            return f"its class has other source text, so only members with the same edit work together. {WITHOUT_PAUSE}"
         return None
 
     def _has_other_text(self, other: Offer) -> bool:
@@ -170,7 +172,7 @@ class Rollout:
             return False
         latest = max(self._current, other.current)
         shared = self._texts.keys() & other.texts.keys()
-        return any(self._texts[number] != other.texts[number] for number in shared if number <= latest)
+        return any(other.texts[number] not in self._equal_texts[number] for number in shared if number <= latest)
 
     def hear(self, peer: str, offer: Offer | None, liars: int) -> None:
         """Keep the offer of an accepted peer, of which `liars` may lie. Raises StorageFailed."""

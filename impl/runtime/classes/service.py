@@ -369,7 +369,7 @@ class Service:
         flat = self._flatten() if switch.fingerprint.converts else None
         later = self.codes.get(switch.number)
         position = self.progress.commands
-        has_build = later is not None and digest_of(later.build) == switch.build
+        has_build = later is not None and switch.build in map(digest_of, later.builds.values())
         failure = TypeError(f"version {switch.number} cannot take over the state, so version {self.version} goes on")
         # Only the proposed build shows whether the conversion fails. A corrected one would make another history.
         if not has_build and position in self.failed_switches:

@@ -231,19 +231,3 @@ def resolve_dotted_name(node: ast.expr, module: ModuleType) -> object:
 def variables_of(module: object) -> dict[str, Any]:
     """Return the variables of a module, without loading a lazy one. Any other object has none."""
     return object.__getattribute__(module, "__dict__") if issubclass(type(module), ModuleType) else {}
-
-
-def describe_tree(node: Any) -> object:
-    """Describe a syntax tree without its docstrings, and without the empty fields that later Pythons add."""
-    if isinstance(node, list):
-        return [describe_tree(child) for child in node if not _is_docstring(child)]
-    if not isinstance(node, ast.AST):
-        return hex(node) if type(node) is int else node
-    fields = [
-        (name, describe_tree(value)) for name, value in ast.iter_fields(node) if value is not None and value != []
-    ]
-    return type(node).__name__, fields
-
-
-def _is_docstring(node: object) -> bool:
-    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)

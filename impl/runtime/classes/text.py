@@ -5,12 +5,15 @@ follows names to their definitions, by the other ways in which source code decid
 
 - `imports` inside functions, and the alternatives of a conditional import;
 - which library a name is imported from, if any;
-- names and subclasses that are looked up at run time;
-- `registrations`, which change a variable without defining it;
+- names and subclasses that are looked up at run time, for which their whole module counts;
+- `registrations`, which change a variable without defining it, in the modules in use and all that these always import;
 - the order of a name's definitions, and which module has which.
 
 Equal files should give equal texts in all processes, so a module that only some of them have loaded does not count.
 The exception is a function or class that it has put into a registry in use, since a command could call that.
+
+The search is a best effort. It misses values from a main block, plugins that are found at run time, `exec`, and all
+that a library keeps. Folders store its digests, so extending the search would make unchanged programs count as edited.
 """
 
 from __future__ import annotations
@@ -25,13 +28,13 @@ from types import ModuleType
 from typing import Any
 
 from .build import CLASS_ENTRY, Build, MethodSearch
+from .dialects import describe_tree
 from .effects import Effects, effects_of
 from .imports import UnloadedModule, find_module, import_targets, imported_names, is_installed_elsewhere
 from .methods import digest_of, is_service
 from .registrations import Located, possible_registrations, statements_in_order
 from .syntax import (
     conditions_of,
-    describe_tree,
     imported_module_name,
     imports_in_with_blocks,
     imports_of,

@@ -10,6 +10,7 @@ import signal
 import socket
 import threading
 import time
+import warnings
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import NoReturn, TypeVar
@@ -32,6 +33,12 @@ _FAILED = b"\xc1comitia:failed\xc1"
 """The child's output ends with the first mark, or with the second and a reason. Others may take its exit status."""
 
 
+def fork() -> int:
+    """Fork without the warning about threads, which Python 3.15 can raise after the child has begun."""
+    with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+        return os.fork()
+
+
 def save_in_child(save: Callable[[], Iterable[bytes]]) -> asyncio.Task[bytes]:
     """Fork, and return a task for the joined result of `save`, which must use no lock and no open file.
 
@@ -41,7 +48,7 @@ def save_in_child(save: Callable[[], Iterable[bytes]]) -> asyncio.Task[bytes]:
     ours, theirs = socket.socketpair()
     with theirs:
         try:
-            child = os.fork()
+            child = fork()
         except OSError:
             ours.close()
             raise
@@ -77,7 +84,7 @@ def compute_in_child(compute: Callable[[], Result], kind: type[Result], *, may_i
         ours, theirs = socket.socketpair()
         with ours:
             with theirs:
-                child = os.fork()
+                child = fork()
                 if child == 0:
                     gc.freeze()
                     _run_child(encode, theirs, "the state machine")

@@ -106,7 +106,7 @@ def test_pbft_saves_a_large_state_rarely_and_transfers_its_increments(tmp_path, 
             await cluster.level(0)
             await cluster.stop("n4")
             await add(24)
-            # One save is that of the blank state.
+            # One save is the check at the start.
             assert cluster.replicas["n1"].machine.saves == 2
             await cluster.stop("n2")
             await cluster.start("n2", "n4")

@@ -609,6 +609,7 @@ def test_byzantine_members_need_a_version_for_a_new_attribute(tmp_path, shop):
 def test_edited_code_does_not_replay_what_a_crash_has_left_unrecorded(tmp_path, shop, monkeypatch, gap):
     if gap == "a large state":
         monkeypatch.setattr(records, "SMALL_STATE_BYTES", 0)
+        monkeypatch.setattr(records.Records, "lacks_large_state", False)  # as on a member that is never idle
     first = {"#alias": "RATES = {'a': 110}\ndef rate(): return RATES['a']", "110 * qty": "rate() * qty"}
 
     async def main():

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
 import shutil
-import tempfile
 import time
-from array import array
-from collections import Counter, UserDict
+import warnings
 from dataclasses import dataclass, field
 
 import pytest
 from comitia.impl.runtime import command, connect_async, open_client, query, recover, replace_member, survey, version
 from comitia.impl.runtime.classes.build import program_of
-from comitia.impl.runtime.errors import Diverged, NeedsNewMachine, OutcomeUnknown, WrongCode
+from comitia.impl.runtime.errors import Diverged, OutcomeUnknown, WrongCode
 from comitia.impl.runtime.releases import Since
 
 from .deployment import PATIENCE_SECONDS, deployed
@@ -388,7 +385,7 @@ def test_recovery_prefers_a_saved_state_to_an_edited_replay(tmp_path):
     run(main)
 
 
-def test_a_load_that_sums_up_gets_a_blank_machine_also_in_a_recovered_cluster(tmp_path, monkeypatch):
+def test_a_load_that_sums_up_gets_a_new_machine_also_in_a_recovered_cluster(tmp_path, monkeypatch):
     monkeypatch.setattr(Purse, "save", lambda self: bytes([sum(self.paid)]))
     monkeypatch.setattr(Purse, "load", lambda self, state: self.paid.extend(state))
 
@@ -460,265 +457,37 @@ def test_a_load_that_appends_duplicates_nothing(tmp_path, monkeypatch):
     run(main)
 
 
-def test_a_load_meets_only_a_state_that_the_machine_has_built_itself(tmp_path, monkeypatch):
-    met = []
-
-    def load(self, state):
-        met.append(self.paid)
-        self.paid = list(state)
-
-    monkeypatch.setattr(Purse, "load", load)
+@pytest.mark.parametrize("has_state_digest", [False, True])
+def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch, has_state_digest):
+    monkeypatch.setattr("comitia.impl.runtime.classes.records.SMALL_STATE_BYTES", 0)
+    if has_state_digest:
+        monkeypatch.setattr(Till, "state_digest", lambda self: bytes(self.paid), raising=False)
+        monkeypatch.delattr(os, "fork")
+    else:
+        monkeypatch.setattr(os, "fork", fork_as_python_3_15)
+        warnings.filterwarnings("error", "this process has threads")
 
     async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=Purse) as cluster:
+        async with deployed(tmp_path, "raft", size=1, machine=Till) as cluster:
             await pay(cluster, 100)
-            await cluster.stop()
+            records = cluster.replicas["n1"]._admission.history.records
+            await until(lambda: not records.calls_beyond() and not records.lacks_large_state, PATIENCE_SECONDS)
+            await cluster.crash()
             monkeypatch.setenv("PURSE_FEE", "7")
+            await cluster.refuses_replay(Till, "another state")
+            monkeypatch.delenv("PURSE_FEE")
             await cluster.start()
             assert await pay(cluster) == [100]
-            assert met == [[93], [100]]
+            await cluster.crash()
 
     run(main)
 
 
-@pytest.mark.parametrize("other_bytes", [0, 1000])
-def test_a_load_that_appends_gets_a_blank_machine_after_a_replay(tmp_path, monkeypatch, other_bytes):
-    monkeypatch.setattr(Purse, "read", lambda self, query: bytes(self.paid))
-    monkeypatch.setattr(Purse, "save", lambda self: bytes(other_bytes) + bytes(self.paid))
-    monkeypatch.setattr(Purse, "load", lambda self, state: self.paid.extend(state[other_bytes:]))
-
-    async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=Purse) as cluster:
-            await pay(cluster, 100)
-            await cluster.stop()
-            monkeypatch.setenv("PURSE_FEE", "7")
-            await cluster.start()
-            assert await pay(cluster, 100) == [100, 93]
-
-    run(main)
-
-
-class SummingPurse(Purse):
-    """Saves only a sum, in bytes that vary, and adds it up in `load`."""
-
-    def __init__(self):
-        self.paid = []
-        self.sums = {"cash": Counter()}
-
-    def apply(self, command):
-        self.sums["cash"]["euro"] += int(command)
-        return super().apply(command)
-
-    def read(self, query):
-        return bytes([self.sums["cash"]["euro"], *self.paid])
-
-    def save(self):
-        return bytes([self.sums["cash"]["euro"]]) + os.urandom(8)
-
-    def load(self, state):
-        self.sums["cash"].update(euro=state[0])
-
-
-class SlottedPurse(SummingPurse):
-    __slots__ = ("sums",)
-
-
-class IndexedPurse(SummingPurse):
-    """Replaces its state correctly, but needs its index to clear an object of a library."""
-
-    def __init__(self):
-        self.paid = []
-        self.sums = UserDict(cash=Counter())
-        self.used = set()
-
-    def apply(self, command):
-        self.used.add("cash")
-        return super().apply(command)
-
-    def load(self, state):
-        for name in self.used:
-            self.sums[name].clear()
-        self.used = {"cash"}
-        super().load(state)
-
-
-class MovingPurse(SummingPurse):
-    """Replaces its state correctly, by deleting its folder and making another."""
-
-    def __init__(self):
-        super().__init__()
-        self.folder = tempfile.mkdtemp()
-
-    def load(self, state):
-        shutil.rmtree(self.folder)
-        self.folder = tempfile.mkdtemp()
-        self.sums = {"cash": Counter(euro=state[0])}
-
-
-class PruningPurse(SummingPurse):
-    """Deletes the unsaved data that a loaded state does not account for."""
-
-    def __init__(self):
-        super().__init__()
-        self.loaded_at = 0
-
-    def load(self, state):
-        self.loaded_at = time.time_ns()
-        self.sums = {"cash": Counter(euro=state[0])}
-        while sum(self.paid) > state[0]:
-            self.paid.pop()
-
-
-def test_a_load_that_renews_its_folder_is_recovered_after_a_stop_and_a_crash(tmp_path, monkeypatch):
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-
-    async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=MovingPurse) as cluster:
-            await pay(cluster, 100)
-            await cluster.stop()
-            await cluster.start()
-            assert await pay(cluster, 1) == [101, 100, 1]
-            await cluster.stop("n1", keeps_log=True)
-            await recover(await survey(cluster.file, MovingPurse))
-            await cluster.start()
-            assert await pay(cluster) == [101]
-
-    run(main)
-
-
-@pytest.mark.parametrize("machine", [SummingPurse, SlottedPurse, IndexedPurse, PruningPurse])
-def test_a_load_that_adds_up_doubles_nothing_and_unsaved_data_stays(tmp_path, machine):
-    async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
-            await pay(cluster, 100)
-            await cluster.stop()
-            await cluster.start()
-            assert await pay(cluster, 1) == [101, 100, 1]
-
-    run(main)
-
-
-class DerivingPurse(Purse):
-    """Saves exactly what it has loaded, and adds up a total that it does not save."""
-
-    def __init__(self):
-        self.paid = []
-        self.total = 0
-
-    def apply(self, command):
-        self.total += int(command) - fee()
-        return super().apply(command)
-
-    def read(self, query):
-        return bytes([self.total])
-
-    def load(self, state):
-        self.paid = list(state)
-        self.total += sum(state)
-
-
-def test_a_load_doubles_no_attribute_that_it_derives(tmp_path, monkeypatch):
-    async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=DerivingPurse) as cluster:
-            await pay(cluster, 100)
-            await cluster.stop()
-            monkeypatch.setenv("PURSE_FEE", "7")
-            await cluster.start()
-            assert await pay(cluster) == [100]
-
-    run(main)
-
-
-class HiddenSumPurse(Purse):
-    """Adds to a sum that no reset of its attributes reaches."""
-
-    def __init__(self):
-        self.sums = UserDict(cash=0)
-
-    def apply(self, command):
-        self.sums["cash"] += int(command) - fee()
-        return b""
-
-    def read(self, query):
-        return bytes([self.sums["cash"]])
-
-    def save(self):
-        return b"%d" % self.sums["cash"]
-
-    def load(self, state):
-        self.sums["cash"] += int(state)
-
-
-class PackedSumPurse(HiddenSumPurse):
-    def save(self):
-        return self.sums["cash"].to_bytes(2)
-
-    def load(self, state):
-        self.sums["cash"] += int.from_bytes(state)
-
-
-class StampedPurse(HiddenSumPurse):
-    """Replaces its state correctly, and counts its loads in a header, as a database does."""
-
-    def save(self):
-        return bytes([self.sums.get("loads", 0)]) + super().save()
-
-    def load(self, state):
-        self.sums.update(cash=int(state[1:]), loads=self.sums.get("loads", 0) + 1)
-
-
-class PagedPurse(StampedPurse):
-    """Also keeps the space that it has once used."""
-
-    def save(self):
-        if self.sums["cash"]:
-            self.sums["space"] = 100
-        return super().save().ljust(self.sums.get("space", 0))
-
-
-@pytest.mark.parametrize("machine", [HiddenSumPurse, PackedSumPurse, StampedPurse, PagedPurse])
-def test_only_a_load_that_adds_to_a_hidden_sum_needs_a_second_start(tmp_path, monkeypatch, machine):
-    async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
-            await pay(cluster, 100)
-            await cluster.stop()
-            monkeypatch.setenv("PURSE_FEE", "7")
-            if machine in (HiddenSumPurse, PackedSumPurse):
-                with pytest.raises(NeedsNewMachine):
-                    await cluster.start()
-            await cluster.start()
-            assert await pay(cluster) == [100]
-
-    run(main)
-
-
-class ArrayPurse(Purse):
-    def __init__(self):
-        self.paid = array("B")
-
-    def load(self, state):
-        self.paid.extend(state)
-
-
-@pytest.mark.parametrize("is_of_0_4_0", [False, True])
-@pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos", "tendermint", "hotstuff"])
-def test_a_load_that_appends_to_an_object_of_a_library_gets_a_new_machine(tmp_path, monkeypatch, protocol, is_of_0_4_0):
-    async def main():
-        async with deployed(tmp_path, protocol, size=1, machine=ArrayPurse) as cluster:
-            await pay(cluster, 100)
-            if is_of_0_4_0:
-                cluster.replicas["n1"]._metadata.note_older_member(Since.VERSIONS)
-            await cluster.stop()
-            monkeypatch.setenv("PURSE_FEE", "7")
-            with pytest.raises(NeedsNewMachine, match="must replace"):
-                await cluster.start()
-                await asyncio.wait_for(cluster.replicas["n1"].run(), PATIENCE_SECONDS)
-            for paid in ([100, 93], [100, 93, 93]):
-                await cluster.stop()
-                await cluster.start()
-                assert await pay(cluster, 100) == paid
-
-    run(main)
+def fork_as_python_3_15(fork=os.fork):
+    child = fork()
+    if child:
+        warnings.warn("this process has threads", DeprecationWarning, stacklevel=2)
+    return child
 
 
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])

@@ -151,15 +151,6 @@ def test_an_argument_does_not_lose_the_fields_of_its_subclass():
 
 
 def test_a_class_that_cannot_be_replicated_is_refused_at_the_start():
-    class Pool:
-        free: set[int] = frozenset()
-
-        @command
-        def take(self) -> int:
-            return self.free.pop()
-
-    with pytest.raises(TypeError, match=r"Pool.take: free.pop\(\) takes an arbitrary item"):
-        Service(Pool())
     with pytest.raises(TypeError, match=r"Dice.source: Random cannot be saved"):
         Service(make_dataclass("Dice", [("source", random.Random | None, None)])())
     with pytest.raises(TypeError, match=r"Heap.hits: <lambda> cannot be saved"):
