@@ -20,7 +20,7 @@ from ..virtual.world import World, use_cheap_signatures
 from .plans import Plan
 from .rehearsal import Rehearsal
 
-RELEASES = {"0.4.0": "2df03b3", "0.5.0": "76b92bd"}
+RELEASES = {"0.4.0": "2df03b3", "0.5.0": "76b92bd", "0.6.0": "14a0514b"}
 
 
 @dataclass
@@ -66,6 +66,7 @@ def _run_in_child(plan: Plan, release: Release, candidate: Release, *, is_verbos
 
 def _run(plan: Plan, release: Release, candidate: Release, folder: Path, is_verbose: bool) -> Run:
     warnings.filterwarnings("ignore", ".* arrives as text")
+    tempfile.tempdir = str(folder)
     world = World(plan.name, folder)
     for package in release, candidate:
         use_cheap_signatures(package.ed25519)

@@ -11,6 +11,7 @@ from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.replica import COMPACT_BYTES
 
 from .programs import BROKEN_BY_CHECKPOINTS, LOCAL_HABITS, Program, generate_program
+from .resources import generate_machine
 
 
 class Step(NamedTuple):
@@ -51,7 +52,10 @@ def generate_plan(release: str, seed: int) -> Plan:
     size = 4 if is_byzantine else draw.choice((1, 3, 3, 3, 3))
     members = [f"n{number + 1}" for number in range(size)]
     compact_bytes = draw.choice((COMPACT_BYTES, COMPACT_BYTES, 60_000 if is_byzantine else 3000))
-    program = generate_program(draw, release, has_checkpoints=is_byzantine or compact_bytes < COMPACT_BYTES)
+    if seed % 6 == 2:
+        program = generate_machine(draw, release, needs_equal_bytes=is_byzantine)
+    else:
+        program = generate_program(draw, release, has_checkpoints=is_byzantine or compact_bytes < COMPACT_BYTES)
     last_edit = draw.choice(("", "idle", "busy", "busy")) if program.is_class else ""
     steps = _steps(draw, release, members, program)
     if last_edit and draw.random() < 0.2:
@@ -68,7 +72,8 @@ def generate_plan(release: str, seed: int) -> Plan:
             steps = [step._replace(members=dict.fromkeys(step.members, False)) for step in steps]
     if draw.random() < 0.3:
         steps = _with_way_back(steps, members)
-    if draw.random() < 0.3:
+    # Clusters of later releases refuse a rolling edit.
+    if draw.random() < 0.3 and release in ("0.4.0", "0.5.0"):
         steps += [Step({name: False}, steps[-1].upgraded, False, [], 0.3, 1.5, edits=True) for name in members]
     return Plan(name, protocol, members, compact_bytes, program, steps, last_edit)
 

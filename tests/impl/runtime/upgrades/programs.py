@@ -61,7 +61,7 @@ class App:
     def payments(self) -> dict[int, int]:
         return self.paid
 """
-_MACHINE_OF_BYTES = """
+CLIENT_OF_BYTES = """
 from msgspec import msgpack
 from comitia.impl.runtime import connect_async as connect
 
@@ -70,7 +70,8 @@ async def pay(app, number):
 
 async def payments(app):
     return msgpack.decode(await app.read(b"paid"))
-
+"""
+_MACHINE_OF_BYTES = """
 class App:
     def __init__(self):
         self.paid = dict()
@@ -268,7 +269,8 @@ def generate_program(draw: Random, release: str, *, has_checkpoints: bool) -> Pr
 
 
 def _machine_of_bytes(draw: Random, *, saves_notes: bool) -> Program:
-    source = _MACHINE_OF_BYTES.format(payment=PAYMENT, saved=["paid", "notes"] if saves_notes else ["paid"])
+    saved = ["paid", "notes"] if saves_notes else ["paid"]
+    source = CLIENT_OF_BYTES + _MACHINE_OF_BYTES.format(payment=PAYMENT, saved=saved)
     habit = "machine of bytes" if saves_notes else "incomplete save"
     calls = "app.submit({name}.encode())", "app.read(b'notes')"
     return Program(source, [habit], lambda: _with_arguments(draw.choice(calls), draw), is_class=False)

@@ -161,7 +161,8 @@ class Rehearsal:
         await asyncio.sleep(COMPARISON_SECONDS)
         for name, instance in self._instances.items():
             self.observations[f"the disagreement of {name}"] = str(self._hosts[name].status().get("disagrees"))
-            for attribute in sorted(vars(instance).keys() - {"paid", "local"}):
+            attributes = getattr(instance, "OBSERVED", vars(instance).keys() - {"paid", "local"})
+            for attribute in sorted(attributes):
                 self.observations[f"{attribute} of {name}"] = describe(getattr(instance, attribute))
 
     async def _check_payments(self) -> None:

@@ -22,6 +22,8 @@ REGRESSIONS = {
     294: "result",
 }
 """The findings of seeds in an upgrade from 0.4.0 to 0.5.0. The last seed returns sets with PBFT, in two versions."""
+DOUBLED_ROWS = 32
+"""The seed of a machine whose rows 0.6.0 doubles, in an upgrade from 0.5.0."""
 
 
 def findings(tmp_path, release, seeds, *options):
@@ -39,7 +41,9 @@ def findings(tmp_path, release, seeds, *options):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("release", "seeds"), [("0.4.0", [*REGRESSIONS, 13, 29, 41, 53]), ("0.5.0", [7, 10, 28])], ids=list(RELEASES)
+    ("release", "seeds"),
+    [("0.4.0", [*REGRESSIONS, 13, 29, 41, 53]), ("0.5.0", [7, 10, 28, DOUBLED_ROWS]), ("0.6.0", [2, 7])],
+    ids=list(RELEASES),
 )
 def test_an_upgraded_cluster_serves_what_its_release_has_served(tmp_path, release, seeds):
     assert findings(tmp_path, release, seeds) == dict.fromkeys(seeds, "")
@@ -50,3 +54,9 @@ def test_an_upgraded_cluster_serves_what_its_release_has_served(tmp_path, releas
 def test_these_seeds_show_the_regressions_of_a_release(tmp_path):
     for seed, finding in findings(tmp_path, "0.4.0", REGRESSIONS, "--candidate", "0.5.0").items():
         assert REGRESSIONS[seed] in finding
+
+
+@pytest.mark.full
+@pytest.mark.slow
+def test_a_seed_shows_the_doubled_rows_of_0_6_0(tmp_path):
+    assert "notes of n1" in findings(tmp_path, "0.5.0", [DOUBLED_ROWS], "--candidate", "0.6.0")[DOUBLED_ROWS]
