@@ -120,7 +120,7 @@ class PbftDriver(ByzantineDriver):
         executor = adapter.application
         events = [] if name in self.faulty else self._tracer.stepped(adapter.core, executor.current_input, effects)
 
-        for violation in self._quorums[name].violations(executor.current_input, effects):
+        for violation in self._quorums[name].violations(adapter.core, executor.current_input, effects):
             self.services[name].history.report(violation)
         if effects.apply is not None:
             executor.requests = deque(effects.apply.requests)
@@ -191,7 +191,13 @@ class PbftDriver(ByzantineDriver):
         return make_header(replace(self.config, clients=active), self.faulty, self.commands)
 
     def has_quorum(self, name: str) -> bool:
-        return len(self.side_of(name)) >= self.config.quorum
+        side = self.side_of(name)
+        if not side:
+            return False
+        core = max((self.cores[other] for other in side), key=lambda core: core.view)
+        sizes = core.quorum_sizes
+        keeps_view = core.is_active and core.primary in side
+        return len(side) >= max(sizes.prepare, sizes.commit, 0 if keeps_view else sizes.view_change)
 
     def leader(self) -> str | None:
         views = [core.view for core in self._correct_cores() if core.is_active]

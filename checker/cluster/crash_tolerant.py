@@ -250,7 +250,11 @@ class RaftDriver(CrashTolerantDriver):
         cores = self.cores
         membership = cores[name].membership
         admitted = [other for other in self.side_of(name) if not cores[other].awaits_admission]
-        return bool(membership.voters) and membership.is_quorum(admitted)
+        if not membership.voters:
+            return False
+        if any(cores[other].role is raft.Role.LEADER for other in admitted):
+            return cores[name].can_commit(admitted)
+        return cores[name].can_serve(admitted, membership)
 
     def followers_of(self, leader: str) -> Collection[str]:
         members = self.cores[leader].membership.members
@@ -269,7 +273,7 @@ class RaftDriver(CrashTolerantDriver):
         for name, core in sorted(cores.items(), key=lambda pair: -pair[1].current_term):
             if core.role is raft.Role.LEADER and self.has_quorum(name):
                 listeners = [other for other in self.side_of(name) if cores[other].current_term <= core.current_term]
-                if core.membership.is_quorum(listeners):
+                if core.can_commit(listeners):
                     return name
         return None
 

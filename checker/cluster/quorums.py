@@ -35,7 +35,7 @@ class PbftQuorums:
         self._views_asked: dict[str, int] = {}
         self._view = 0
 
-    def violations(self, message: object, effects: pbft.Effects) -> Iterator[str]:
+    def violations(self, core: pbft.PbftCore, message: object, effects: pbft.Effects) -> Iterator[str]:
         """Take note of a step, and describe each quorum that it lacks. `message` is None for a tick."""
         if isinstance(message, Signed) and effects.refused is None and self._keys.is_authentic(message):
             self._note(message.sender, message.content)
@@ -45,9 +45,15 @@ class PbftQuorums:
         if (batch := effects.apply) is not None:
             # A quorum must be of one view, so take the view with the most COMMITs. The replica's own always counts.
             voters = max(self._commits[batch.sequence, batch.digest].values(), key=len, default={self._name})
-            if len(voters) < self._config.quorum:
+            if len(voters) < self._commits_needed(core):
                 evidence = f"the COMMITs of only {', '.join(sorted(voters))}"
                 yield f"ExecuteAfterQuorum: {self._name} executed batch {batch.sequence} with {evidence}"
+
+    def _commits_needed(self, core: pbft.PbftCore) -> int:
+        """Return the core's commit quorum if a correct replica links it to each view change, or else the usual one."""
+        sizes = core.quorum_sizes
+        shared = sizes.commit + sizes.view_change - len(self._config.replicas)
+        return sizes.commit if shared > self._config.faults else self._config.quorum
 
     def _note(self, sender: str, content: object) -> None:
         if isinstance(content, pbft.Commit):

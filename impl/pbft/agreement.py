@@ -193,7 +193,7 @@ class NormalCase(Guards):
             place.sequence,
             place.digest,
             slot.pre_prepare.proof.value,
-            make_votes(self.config, lowest(self.config, signatures, self.config.quorum - 1)),
+            make_votes(self.config, lowest(self.config, signatures, self._prepares_needed())),
         )
         self.log.has_changed(slot)
         slot.commits[self.replica_id] = Ballot(place.digest, b"")
@@ -285,7 +285,7 @@ class NormalCase(Guards):
         wanted = self._checkpoints.wanted
         if certificate.sequence <= max(self.low, wanted.sequence if wanted is not None else 0):
             return Refusal.NOT_WANTED
-        if not is_stable(self.authentication, self.config, certificate):
+        if not is_stable(self.authentication, self.config, certificate, self._checkpoints_needed()):
             return Refusal.BAD_CERTIFICATE
         self._reach(certificate)
         self._propose()
@@ -316,7 +316,7 @@ class NormalCase(Guards):
             return Refusal.NOT_WANTED
         if not self._is_certified(state, certificate):
             return Refusal.WRONG_STATE
-        if not is_stable(self.authentication, self.config, certificate):
+        if not is_stable(self.authentication, self.config, certificate, self._checkpoints_needed()):
             return Refusal.BAD_CERTIFICATE
         return None
 

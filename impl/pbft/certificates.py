@@ -19,25 +19,32 @@ from .messages import (
 __all__ = ["are_votes_for", "is_prepared", "is_stable", "lowest", "make_votes", "signers_of"]
 
 
-def is_stable(authentication: Authentication, config: Config, certificate: CheckpointCertificate) -> bool:
-    """Return True if 2f + 1 replicas have signed the checkpoint. The initial checkpoint needs no signatures."""
+def is_stable(
+    authentication: Authentication, config: Config, certificate: CheckpointCertificate, needed: int | None = None
+) -> bool:
+    """Return True if `needed` replicas, by default a quorum, have signed the checkpoint. The initial one needs none."""
     if certificate.sequence == 0:
         return certificate == GENESIS
+    needed = config.quorum if needed is None else needed
     statement = Checkpoint(certificate.sequence, certificate.digest)
-    has_quorum = certificate.votes.signers.bit_count() >= config.quorum
+    has_quorum = certificate.votes.signers.bit_count() >= needed
     return has_quorum and are_votes_for(authentication, config, certificate.votes, statement)
 
 
-def is_prepared(authentication: Authentication, config: Config, certificate: PreparedCertificate) -> bool:
-    """Return True if the view's primary has signed the pre-prepare and 2f backups have signed matching PREPAREs.
+def is_prepared(
+    authentication: Authentication, config: Config, certificate: PreparedCertificate, needed: int | None = None
+) -> bool:
+    """Return True if the view's primary has signed the pre-prepare and `needed` backups matching PREPAREs.
 
+    By default these replicas must be a quorum.
     A VIEW-CHANGE needs such a certificate for each batch that it reports (section 4.4).
     """
+    needed = config.quorum - 1 if needed is None else needed
     place = (certificate.view, certificate.sequence, certificate.digest)
     primary = config.primary(certificate.view)
     votes = certificate.prepares
     return (
-        votes.signers.bit_count() >= config.quorum - 1
+        votes.signers.bit_count() >= needed
         and primary not in signers_of(config, votes)
         and authentication.has_signed(primary, PrePrepare(*place), certificate.pre_prepare)
         and are_votes_for(authentication, config, votes, Prepare(*place))

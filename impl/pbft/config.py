@@ -87,3 +87,12 @@ class Config:
     def backoff_ticks(self, base_ticks: int, attempts: int) -> int:
         """Return `base_ticks` doubled for each failed attempt, at most `max_timeout_doublings` times."""
         return base_ticks << min(attempts, self.max_timeout_doublings)
+
+
+@dataclass(frozen=True, slots=True)
+class QuorumSizes:
+    """The number of replicas that prepare a batch (with the primary), commit it, and change the view."""
+
+    prepare: int
+    commit: int
+    view_change: int

@@ -296,7 +296,7 @@ class PbftCore(NormalCase):
             return
         own = [message for message in view_changes if message.sender == self.replica_id]
         others = [message for message in view_changes if message.sender != self.replica_id]
-        chosen = tuple((own + others)[: self.config.quorum])
+        chosen = tuple((own + others)[: self._view_changes_needed()])
         plan = self._plan(message.content for message in chosen)
         pre_prepares = make_pre_prepares(self.authentication, self.view, plan.digests)
         new_view = self.authentication.sign(NewView(self.view, chosen, pre_prepares))
@@ -442,7 +442,7 @@ class PbftCore(NormalCase):
             return False
         if not self.is_active:
             # A VIEW-CHANGE for a later view counts too, because it has replaced its sender's message for this view.
-            return sum(view >= self.view for view in self._view_changes.views().values()) >= self.config.quorum
+            return sum(view >= self.view for view in self._view_changes.views().values()) >= self._view_changes_needed()
         has_accepted = any(slot.sequence > self.executed and slot.digest is not None for slot in self.log)
         return has_accepted or bool(self.clients.pending)
 
@@ -457,7 +457,7 @@ class PbftCore(NormalCase):
                 if slot.is_prepared:
                     slot.commits[self.replica_id] = Ballot(slot.digest, b"")
                     # In a cluster of one, no further vote will arrive to complete the quorum.
-                    slot.is_committed = self.config.quorum == 1
+                    slot.is_committed = self._commits_needed() == 1
         if not self.is_active:
             # Earlier releases did not store the message.
             self._view_changes.add(view_change or self._own_view_change())

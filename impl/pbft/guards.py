@@ -11,7 +11,7 @@ from ..common.transfers import BYZANTINE_STRETCH, Hold
 from .authentication import Authentication
 from .checkpoints import Checkpoints
 from .clients import Clients
-from .config import Config
+from .config import Config, QuorumSizes
 from .effects import Execution, Refusal, Send
 from .encoding import Digest, digest_of
 from .log import Ballot, Log
@@ -235,10 +235,11 @@ class Guards:
         return {replica: ballot for replica, ballot in votes.items() if ballot.digest == digest}
 
     def _prepares_needed(self) -> int:
-        """Return 2f: with the primary's pre-prepare, that many PREPAREs make a quorum."""
+        """Return the number of PREPAREs that make a prepare quorum, together with the primary's pre-prepare."""
         return self.config.quorum - 1
 
     def _commits_needed(self) -> int:
+        """Return the size of a commit quorum, which must share a correct replica with each view-change quorum."""
         return self.config.quorum
 
     def _checkpoints_needed(self) -> int:
@@ -246,6 +247,11 @@ class Guards:
 
     def _view_changes_needed(self) -> int:
         return self.config.quorum
+
+    @property
+    def quorum_sizes(self) -> QuorumSizes:
+        """The sizes that this replica's rule methods give to the quorums of the three phases."""
+        return QuorumSizes(self._prepares_needed() + 1, self._commits_needed(), self._view_changes_needed())
 
     def _view_changes_to_join(self) -> int:
         return self.config.witness
@@ -285,12 +291,12 @@ class Guards:
 
     def _is_proven(self, content: ViewChange) -> bool:
         """Return True if the view change has valid certificates for its checkpoint and its prepared batches."""
-        return self._view_changes.is_valid(content)
+        return self._view_changes.is_valid(content, self._checkpoints_needed(), self._prepares_needed())
 
     def _has_quorum_of_view_changes(self, content: NewView) -> bool:
         """Return True if a NEW-VIEW has view changes from 2f + 1 distinct senders, and only one from each."""
         senders = senders_of(content.view_changes)
-        return len(senders) == len(content.view_changes) >= self.config.quorum
+        return len(senders) == len(content.view_changes) >= self._view_changes_needed()
 
     def _plan(self, view_changes: Iterable[ViewChange]) -> Plan:
         """Return what the new view must propose: the digests of the highest views, and null requests in the gaps."""

@@ -100,7 +100,9 @@ class ViewChanges:
         """Drop the view changes for views before `view`."""
         self._latest = {replica: message for replica, message in self._latest.items() if message.content.view >= view}
 
-    def is_valid(self, content: ViewChange) -> bool:
+    def is_valid(
+        self, content: ViewChange, checkpoints_needed: int | None = None, prepares_needed: int | None = None
+    ) -> bool:
         """Return True if the view change proves its stable checkpoint and all its prepared batches.
 
         The certificates must be from earlier views, and have ascending sequence numbers between the water marks of that
@@ -108,12 +110,12 @@ class ViewChanges:
         """
         low = content.stable.sequence
         previous = low
-        if not is_stable(self._authentication, self._config, content.stable):
+        if not is_stable(self._authentication, self._config, content.stable, checkpoints_needed):
             return False
         for certificate in content.prepared:
             if not previous < certificate.sequence <= low + self._config.window or certificate.view >= content.view:
                 return False
-            if not is_prepared(self._authentication, self._config, certificate):
+            if not is_prepared(self._authentication, self._config, certificate, prepares_needed):
                 return False
             previous = certificate.sequence
         return True

@@ -50,7 +50,7 @@ Terms that the paper lacks:
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Self, TypeAlias
 
@@ -64,7 +64,7 @@ from .effects import Effects, MachineSnapshot, Outcome, Persist, Position, Refus
 from .flow import PART_PATIENCE, Flow, entries_of
 from .inputs import Change, CompactionAt, Input, Proposals, Transfer
 from .log import Log
-from .membership import Membership, checked_peers
+from .membership import Membership, checked_peers, is_majority
 from .messages import (
     MAX_TERM_JUMP,
     NOOP,
@@ -314,7 +314,7 @@ class RaftCore:
 
     def _wins_by_saving(self) -> bool:
         """Return True for a lone voter that has campaigned. Its own vote counts once the driver has saved it."""
-        return bool(self.votes_granted) and self.membership.is_quorum(self.votes_granted)
+        return bool(self.votes_granted) and self.can_elect(self.votes_granted)
 
     def snapshot(self) -> Snapshot:
         """Return a frozen copy of the state, for observers."""
@@ -385,8 +385,8 @@ class RaftCore:
     def _tick_as_leader(self) -> None:
         """Check the quorum, give up a leadership transfer, and send heartbeats, each when it is due."""
         if self.config.check_quorum and self._ticks - self._quorum_heard_at >= self.config.election_ticks:
-            # A leader that no majority has answered for an election timeout steps down (thesis, section 6.2).
-            if not self.membership.is_quorum({self.node_id, *self._heard_from}):
+            # A leader that no commit quorum has answered for an election timeout steps down (thesis, section 6.2).
+            if not self.can_commit({self.node_id, *self._heard_from}):
                 self._resign()
                 return
             self._heard_from.clear()
@@ -509,7 +509,7 @@ class RaftCore:
 
         keeps_voters = membership.voters == self.membership.voters
         # Any follower that has acknowledged an entry to this leader has the one at index 1.
-        if keeps_voters or membership.is_quorum(self._responsive_servers_with(1)):
+        if keeps_voters or self.can_serve(self._responsive_servers_with(1), membership):
             self.delayed_membership = None
             return self._append_membership(self._first_step(membership))
         self.delayed_membership = membership
@@ -523,7 +523,7 @@ class RaftCore:
     def _resume_change(self, target: Membership) -> None:
         """Begin the delayed change, if a majority of its voters has caught up since it was asked for."""
         is_free = self._may_change_membership() and self.transferring_to is None
-        if is_free and target.is_quorum(self._responsive_servers_with(self.log.membership_index)):
+        if is_free and self.can_serve(self._responsive_servers_with(self.log.membership_index), target):
             self.delayed_membership = None
             self._append_membership(self._first_step(target))
 
@@ -649,6 +649,32 @@ class RaftCore:
     # (tests/impl/raft/seeded.py).
 
     # The guards ------------------------------------------------------------------------------------------------------
+
+    def _is_election_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if the votes of `servers`, a subset of `voters`, elect a leader (section 5.2).
+
+        Any two election quorums must meet. A joint membership applies the rule to each of its groups of voters.
+        """
+        return is_majority(voters, servers)
+
+    def _is_commit_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if copies on `servers`, a subset of `voters`, commit an entry (section 5.3).
+
+        A commit quorum must meet every election quorum. Its answers therefore also confirm reads and leases.
+        """
+        return is_majority(voters, servers)
+
+    def can_elect(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include an election quorum of the membership in force."""
+        return self.membership.is_quorum(servers, self._is_election_quorum)
+
+    def can_commit(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include a commit quorum of the membership in force."""
+        return self.membership.is_quorum(servers, self._is_commit_quorum)
+
+    def can_serve(self, servers: Collection[str], membership: Membership) -> bool:
+        """Return True if `servers` could both elect and commit in `membership`, and so need no other server."""
+        return all(membership.is_quorum(servers, rule) for rule in (self._is_election_quorum, self._is_commit_quorum))
 
     def _may_vote_for(self, candidate: str) -> bool:
         """Return True unless another candidate has this term's vote (section 5.2)."""
@@ -902,7 +928,7 @@ class RaftCore:
         self._count_pre_votes()
 
     def _count_pre_votes(self) -> None:
-        if self.pre_votes and self.membership.is_quorum(self.pre_votes):
+        if self.pre_votes and self.can_elect(self.pre_votes):
             self._start_election()
 
     def _on_timeout_now(self, request: TimeoutNow) -> None:
@@ -965,7 +991,7 @@ class RaftCore:
 
     def _count_votes(self) -> None:
         """Become the leader if the votes form a quorum (section 5.2)."""
-        if self.membership.is_quorum(self.votes_granted):
+        if self.can_elect(self.votes_granted):
             self._become_leader()
 
     def _become_leader(self) -> None:
@@ -1174,7 +1200,7 @@ class RaftCore:
 
     def _settle_reads(self) -> None:
         if self.role is Role.LEADER:
-            confirmed = self._reads.settle(self.node_id, self.membership.index_held)
+            confirmed = self._reads.settle(self.node_id, self._reached_by_commit_quorum)
             if confirmed:
                 self._act("ConfirmReads", r=confirmed)
 
@@ -1188,9 +1214,13 @@ class RaftCore:
         """
         return self.log.durable_index if self.config.overlap_persist else self.log.last_index
 
+    def _reached_by_commit_quorum(self, numbers: Mapping[str, int]) -> int:
+        """Return the highest index or round that a commit quorum has reached, given that of each server."""
+        return self.membership.index_held(numbers, self._is_commit_quorum)
+
     def _index_held(self, own_index: int) -> int:
         """Return the highest index that a quorum holds, if this leader holds the entries up to `own_index`."""
-        return self.membership.index_held({**self.match_index, self.node_id: own_index})
+        return self._reached_by_commit_quorum({**self.match_index, self.node_id: own_index})
 
     def _append_membership(self, membership: Membership) -> Position:
         """Append a membership entry. It takes effect at once, before it is committed."""
@@ -1539,7 +1569,7 @@ class RaftCore:
     def _may_replace(self, peer: str) -> bool:
         """Return True if the others can commit a change without `peer`. Otherwise only its old disk could help."""
         others = set(self._responsive_servers_with(1)) - {peer}
-        return self._may_change_membership() and self.transferring_to is None and self.membership.is_quorum(others)
+        return self._may_change_membership() and self.transferring_to is None and self.can_commit(others)
 
 
 def _split_early_messages(

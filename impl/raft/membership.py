@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeAlias
 
-from ..quorum import index_held_by_majority
+QuorumRule: TypeAlias = Callable[[frozenset[str], frozenset[str]], bool]
+"""A function of one group of voters and a subset of it, which returns True if the subset is a quorum."""
+
+
+def is_majority(voters: frozenset[str], servers: frozenset[str]) -> bool:
+    """Return True if `servers`, a subset of `voters`, are more than half of them."""
+    return 2 * len(servers) > len(voters)
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,23 +76,23 @@ class Membership:
         """Return True if the vote of `member` counts."""
         return member in self.voters or member in self.outgoing
 
-    def is_quorum(self, members: Collection[str]) -> bool:
-        """Return True if `members` include a majority of the voters, and of the outgoing voters if there are any."""
+    def is_quorum(self, members: Collection[str], rule: QuorumRule = is_majority) -> bool:
+        """Return True if `members` include a quorum of the voters, and of the outgoing voters if there are any."""
         # Give these members the index 1, and the others 0. They are a quorum exactly if a quorum has reached 1.
-        return self.index_held(dict.fromkeys(members, 1)) == 1
+        return self.index_held(dict.fromkeys(members, 1), rule) == 1
 
-    def index_held(self, indexes: Mapping[str, int]) -> int:
+    def index_held(self, indexes: Mapping[str, int], rule: QuorumRule = is_majority) -> int:
         """Return the highest index that a quorum has reached, given each member's index."""
         if not self.voters:
             raise ValueError("a membership without voters decides nothing")
-        index = index_held_by_majority(indexes.get(voter, 0) for voter in self.voters)
+        index = _index_held_in(self.voters, indexes, rule)
         if not self.outgoing:
             return index
         if self.predecessor is not None:
             # The index under this name is the new server's. It must not count for the outgoing one.
             name, _ = self.predecessor
             indexes = {**indexes, name: 0}
-        return min(index, index_held_by_majority(indexes.get(voter, 0) for voter in self.outgoing))
+        return min(index, _index_held_in(self.outgoing, indexes, rule))
 
     def toward(self, target: Membership) -> Membership:
         """Return the first step towards `target`: the joint membership, or `target` if the voters do not change."""
@@ -109,6 +115,16 @@ class Membership:
         if name not in self.voters:
             return target
         return replace(target, outgoing=self.voters, predecessor=(name, self.incarnation_of(name)))
+
+
+def _index_held_in(voters: frozenset[str], indexes: Mapping[str, int], rule: QuorumRule) -> int:
+    """Return the highest index that a quorum of one group of voters has reached, or 0 if the group has no quorum."""
+    holders: frozenset[str] = frozenset()
+    for index, voter in sorted([(indexes.get(voter, 0), voter) for voter in voters], reverse=True):
+        holders |= {voter}
+        if rule(voters, holders):
+            return index
+    return 0
 
 
 def _check_server(server: object) -> None:

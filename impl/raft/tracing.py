@@ -153,7 +153,7 @@ class Tracer:
         if core.config.overlap_persist:
             return False
         if action == "BecomeLeader":
-            return core.membership.is_quorum([core.node_id])
+            return core.can_elect([core.node_id])
         return action == "AdvanceCommitIndex" and core.log.durable_index < core.commit_index
 
     def observe(self, action: str, arguments: Mapping[str, Argument]) -> None:

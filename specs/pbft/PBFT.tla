@@ -337,7 +337,7 @@ AcceptPrePrepare(i, n, b) ==
 Prepared(v, n, b) ==
   /\ Exists(PrePrepare(v, n, b))
   /\ Cardinality({i \in Replica \ {Primary(v)} : Exists(Prepare(i, v, n, b))})
-       >= Quorum - 1
+       >= PrepareQuorumSize - 1
 
 (*****************************************************************************)
 (* A replica sends COMMIT only for a batch for which it has sent PRE-PREPARE *)
@@ -374,7 +374,7 @@ SendCommit(i, n, b) ==
 (* A quorum has sent COMMIT for b.                                           *)
 (*****************************************************************************)
 Committed(v, n, b) ==
-  Cardinality({i \in Replica : Exists(Commit(i, v, n, b))}) >= Quorum
+  Cardinality({i \in Replica : Exists(Commit(i, v, n, b))}) >= CommitQuorumSize
 
 (*****************************************************************************)
 (* A replica executes, and takes or stabilises checkpoints, only above its   *)
@@ -451,7 +451,8 @@ TakeCheckpoint(i, n) ==
 (*****************************************************************************)
 Stable(n, state) ==
   Cardinality({i \in Replica : Exists(CheckpointOf(i, n, state))})
-    >= IF Dropped("CheckpointQuorum") THEN WeakQuorum - 1 ELSE Quorum
+    >= IF Dropped("CheckpointQuorum") THEN WeakQuorum - 1
+                                      ELSE CheckpointQuorumSize
 
 (*****************************************************************************)
 (* The candidate states at n: those that correct replicas have announced. If *)
@@ -583,8 +584,8 @@ Proofs(v) ==
   {V \in SUBSET ViewChanges(v) :
      LET senders == {m.sender : m \in V}
      IN  IF Dropped("DistinctSenders")
-           THEN Cardinality(V) >= Quorum
-           ELSE /\ Cardinality(senders) >= Quorum
+           THEN Cardinality(V) >= ViewChangeQuorumSize
+           ELSE /\ Cardinality(senders) >= ViewChangeQuorumSize
                 /\ Cardinality(senders) = Cardinality(V)}
 
 (*****************************************************************************)

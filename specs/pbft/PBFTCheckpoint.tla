@@ -57,7 +57,8 @@ Execute(i, n) ==
 Stable(m, state) ==
   Cardinality(Byzantine \cup {i \in Correct : /\ Len(done[i]) >= m
                                              /\ StateAt(i, m) = state})
-    >= IF Dropped("CheckpointQuorum") THEN WeakQuorum - 1 ELSE Quorum
+    >= IF Dropped("CheckpointQuorum") THEN WeakQuorum - 1
+                                      ELSE CheckpointQuorumSize
 
 StableStates(m) == {state \in [1..m -> Digest] : Stable(m, state)}
 

@@ -125,7 +125,7 @@ Prepared(v, n, d) ==
       backups == IF Dropped("PrimaryNoBackup") THEN voters
                                                ELSE voters \ {Primary(v)}
   IN  /\ Primary(v) \in voters
-      /\ Cardinality(backups) >= Quorum - 1
+      /\ Cardinality(backups) >= PrepareQuorumSize - 1
 
 Committers(v, n, d) ==
   {i \in Correct : <<v, n, d>> \in commits[i] \cup late[i]}
@@ -135,7 +135,8 @@ Committers(v, n, d) ==
 (*****************************************************************************)
 Committed(v, n, d) ==
   Cardinality(Committers(v, n, d) \cup Byzantine)
-    >= IF Dropped("CommitQuorum") THEN Quorum - 1 ELSE Quorum
+    >= IF Dropped("CommitQuorum") THEN CommitQuorumSize - 1
+                                  ELSE CommitQuorumSize
 
 (*****************************************************************************)
 (* All sequence numbers up to m are committed, so a checkpoint at m may be   *)
@@ -227,7 +228,8 @@ Claims(v) ==
 (*****************************************************************************)
 Reported(v) ==
   LET arrived == {i \in Correct : view[i] >= v}
-      needed  == IF Dropped("NewViewQuorum") THEN Quorum - 1 ELSE Quorum
+      needed  == IF Dropped("NewViewQuorum") THEN ViewChangeQuorumSize - 1
+                                             ELSE ViewChangeQuorumSize
       claimed == IF Byzantine = {} THEN {{}} ELSE SUBSET Claims(v)
   IN  {UNION {Reports(i, v) : i \in senders} \cup claims :
          senders \in {S \in SUBSET arrived :
@@ -364,13 +366,14 @@ ChosenSafe ==
         Committed(v, b[2], d) => d = b[3]
 
 (*****************************************************************************)
-(* F + 1 correct replicas have prepared each committed request, so every     *)
-(* quorum contains one of them.                                              *)
+(* Quorums meet: every view-change quorum contains a correct replica that    *)
+(* has prepared each committed request.                                      *)
 (*****************************************************************************)
 CommittedIsPrepared ==
   \A v \in View, n \in Seqno, d \in Digest :
      Committed(v, n, d) =>
-       Cardinality({i \in Correct : <<v, n, d>> \in commits[i]}) >= F + 1
+       Cardinality({i \in Correct : <<v, n, d>> \in commits[i]})
+         > N - ViewChangeQuorumSize
 
 (*****************************************************************************)
 (* The primary leaves no gap: it has assigned a digest to every sequence     *)

@@ -40,7 +40,7 @@ CommitsArePrepared ==
 Committable(v, n, d) ==
   Cardinality(Byzantine \cup
               {i \in Correct : <<v, n, d>> \in commits[i] \/ view[i] <= v})
-    >= Quorum
+    >= CommitQuorumSize
 
 CommittableBefore(w) ==
   {b \in Ballot : b[1] < w /\ Committable(b[1], b[2], b[3])}

@@ -15,7 +15,8 @@ Sent(types) == {m \in messages : m.type \in types}
 (*****************************************************************************)
 Certified(types, v, n, b) ==
   LET matching == {m \in Sent(types) : m.view = v /\ m.seqno = n /\ m.batch = b}
-  IN  Cardinality({m.sender : m \in matching} \cup Byzantine) >= Quorum
+  IN  Cardinality({m.sender : m \in matching} \cup Byzantine)
+        >= IF types = {"COMMIT"} THEN CommitQuorumSize ELSE PrepareQuorumSize
 
 (*****************************************************************************)
 (* The batches that are committed at n. By the agreement of the core, there  *)

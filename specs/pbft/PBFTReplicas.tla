@@ -49,6 +49,17 @@ Quorum == IF Dropped("QuorumOfAll") THEN 2 * F + 1
 
 WeakQuorum == F + 1
 
+(*****************************************************************************)
+(* The quorum of each phase. A prepare quorum includes the primary.          *)
+(* Agreement needs a correct replica in common between any two prepare       *)
+(* quorums, and between any commit quorum and any view-change quorum.        *)
+(* Progress needs each size to be at most N - F.                             *)
+(*****************************************************************************)
+PrepareQuorumSize == Quorum
+CommitQuorumSize == Quorum
+ViewChangeQuorumSize == Quorum
+CheckpointQuorumSize == Quorum
+
 MaxOf(S) == CHOOSE k \in S : \A l \in S : l <= k
   (***************************************************************************)
   (* The maximum of a finite, non-empty set of numbers.                      *)

@@ -36,7 +36,7 @@ Ahead(i) == {j \in Correct : view[j] > view[i]}
 (*****************************************************************************)
 Done ==
   \A n \in Seqno : \E v \in View, d \in Digest :
-     Cardinality(Committers(v, n, d)) >= Quorum
+     Cardinality(Committers(v, n, d)) >= CommitQuorumSize
 
 (*****************************************************************************)
 (* Replica i joins the view change of F + 1 replicas that are ahead of it,   *)
@@ -69,9 +69,9 @@ ReactSurely(i) ==
       \/ /\ Primary(v) \in ActiveIn(v)
          /\ \E n \in Seqno, d \in Value : Vote(i, n, d)
       \/ \E n \in Seqno, d \in Digest :
-            /\ Cardinality(Voters(v, n, d) \cap ActiveIn(v)) >= Quorum
+            /\ Cardinality(Voters(v, n, d) \cap ActiveIn(v)) >= PrepareQuorumSize
             /\ Commit(i, v, n, d)
-      \/ /\ Cardinality({j \in Correct : view[j] = v}) >= Quorum
+      \/ /\ Cardinality({j \in Correct : view[j] = v}) >= ViewChangeQuorumSize
          /\ Announce(i, {0})
       \/ \E w \in View : ActiveIn(w) # {} /\ Accept(i, w, {0})
       \/ Join(i, {})
@@ -87,7 +87,7 @@ IsTimerRunning(i, helpers) ==
   LET asking == {j \in Correct : IF Kept("CountLaterViews")
                                    THEN view[j] >= view[i]
                                    ELSE view[j] = view[i]}
-  IN  active[i] \/ Cardinality(asking \cup helpers) >= Quorum
+  IN  active[i] \/ Cardinality(asking \cup helpers) >= ViewChangeQuorumSize
 
 Expire(i, helpers) ==
   /\ view[i] < MaxView

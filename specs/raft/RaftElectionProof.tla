@@ -58,9 +58,10 @@ OneVote == \A v, c, d \in Server, t \in Term :
 (*****************************************************************************)
 LeadersEarned ==
   \A e \in elected :
-     IsQuorum({v \in Server :
-                 /\ IsBound(v, e.leader, e.term)
-                 /\ \A c \in Server : Supports(v, c, e.term) => c = e.leader})
+     SufficeToElect(
+       {v \in Server :
+          /\ IsBound(v, e.leader, e.term)
+          /\ \A c \in Server : Supports(v, c, e.term) => c = e.leader})
 
 Inv == /\ ElectionTypes
        /\ VotesBind

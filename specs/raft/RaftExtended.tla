@@ -166,7 +166,24 @@ LatestUpTo(i, n) ==
 
 Latest(i) == LatestUpTo(i, Len(log[i]))
 
+(*****************************************************************************)
+(* A quorum has a majority of each group of voters in the latest membership. *)
+(*****************************************************************************)
 IsQuorum(i, Q) == IsQuorumOf(Latest(i).members, Q)
+
+HoldsInEachGroup(rule(_, _, _), i, Q) ==
+  \* A quorum rule of Raft.tla must hold for the voters, and for any outgoing
+  \* ones. As there, IsQuorum is the guard wherever the rule agrees with it.
+  LET c         == Latest(i).members
+      holds(S)  == rule(S, S \cap Q, HasMajority(S, Q))
+      agrees(S) == S = {} \/ (holds(S) <=> HasMajority(S, Q))
+  IN  IF agrees(c.voters) /\ agrees(c.outgoing)
+        THEN IsQuorum(i, Q)
+        ELSE /\ holds(c.voters)
+             /\ IF c.outgoing = {} THEN TRUE ELSE holds(c.outgoing)
+
+SufficeToElect(i, Q)  == HoldsInEachGroup(Core!ElectionQuorumRule, i, Q)
+SufficeToCommit(i, Q) == HoldsInEachGroup(Core!CommitQuorumRule, i, Q)
 
 (*****************************************************************************)
 (* Helpers for the actions.                                                  *)
@@ -323,7 +340,7 @@ IsAskedToLead(i) ==
 
 Timeout(i) ==
   /\ \/ ~ PreVote  \* In a trace: the header's `config` or `has_pre_vote`.
-     \/ IsQuorum(i, preVotes[i])
+     \/ SufficeToElect(i, preVotes[i])
      \/ IsAskedToLead(i)
   /\ HasCaughtUp(i) \/ Without("CatchUpToLead")
   /\ Core!Timeout(i)
@@ -356,7 +373,7 @@ MayWin(i) == votesGranted[i] \subseteq {i} => stable[i].term = currentTerm[i]
 
 BecomeLeader(i) ==
   /\ role[i] = "Candidate"
-  /\ IsQuorum(i, votesGranted[i])
+  /\ SufficeToElect(i, votesGranted[i])
   /\ role' = [role EXCEPT ![i] = "Leader"]
   /\ votesGranted' = [votesGranted EXCEPT ![i] = {}]
   /\ nextIndex' = [nextIndex EXCEPT ![i] =
@@ -457,7 +474,7 @@ AdvanceCommitIndex(i) ==
          committable == {k \in (commitIndex[i] + 1)..Len(log[i]) :
                            /\ \/ log[i][k].term = currentTerm[i]
                               \/ Core!Dropped("CommitOwnTerm")
-                           /\ IsQuorum(i, holders(k))}
+                           /\ SufficeToCommit(i, holders(k))}
      IN  /\ committable # {}
          /\ Core!Commit(i, currentTerm[i], log[i],
                         CHOOSE k \in committable :
@@ -648,13 +665,14 @@ HandleHeartbeatResponse(i, m) ==
                  snapshot, memberVars>>
 
 (*****************************************************************************)
-(* A read is confirmed when a quorum has answered a round that began after   *)
-(* the read arrived: no later leader had committed anything by then.         *)
+(* A read is confirmed when a commit quorum has answered a round that began  *)
+(* after the read arrived. That quorum meets every election quorum, so no    *)
+(* later leader had been elected by then.                                    *)
 (* ConfirmReads answers the reads that need round r or an earlier one.       *)
 (*****************************************************************************)
 IsConfirmed(i, read) ==
   \/ Without("AskQuorum")
-  \/ IsQuorum(i, {i} \cup
+  \/ SufficeToCommit(i, {i} \cup
        {j \in Server : answered[i][j] >= IF Without("CountRound")
                                            THEN read.round - 1
                                            ELSE read.round})
@@ -988,7 +1006,7 @@ Spec == Init /\ [][Next]_vars
 (*****************************************************************************)
 NextByName ==
   \/ Next
-  \/ \E i \in Server : ~ MayWin(i) /\ BecomeLeader(i)
+  \/ \E i \in Server : BecomeLeader(i) /\ ~ MayWin(i)
   \/ \E i \in Joiners : ~ IsNew(i) /\ Wipe(i)
 
 SpecByName == Init /\ [][NextByName]_vars
@@ -1029,17 +1047,17 @@ ElectableIsComplete ==
      \/ \A k \in 1..Len(committed) :
            Core!Contains(log[i], k, committed[k].entry)
      \/ ~ HasCaughtUp(i)
-     \/ ~ IsQuorum(i, {j \in Server : WouldSupport(stable[j], log[i])})
+     \/ ~ SufficeToElect(i, {j \in Server : WouldSupport(stable[j], log[i])})
 
 (*****************************************************************************)
-(* When an entry is first committed, a quorum of the leader's membership has *)
-(* it on disk, or has been wiped since.                                      *)
+(* When an entry is first committed, a commit quorum has it on disk, or has  *)
+(* been wiped since.                                                         *)
 (*****************************************************************************)
 CommitsAreDurable ==
   [][\A i \in Server :
         commitIndex'[i] > Len(committed) =>
           LET n == commitIndex'[i]
-          IN  IsQuorum(i, {j \in Server :
+          IN  SufficeToCommit(i, {j \in Server :
                              \/ Core!Contains(stable[j].log, n, log'[i][n])
                              \/ wipes[j] > 0 /\ ~ HasCaughtUp(j)})]_vars
 

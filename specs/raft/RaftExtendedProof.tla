@@ -393,8 +393,8 @@ Ready     == turn.phase = "idle"
 Replaying == turn.phase \in {"load to vote", "vote", "load to ack", "ack"}
 
 \* Few lemmas need to look into these.
-HIDE DEF LatestUpTo, MembersAt, IsQuorum, IsConfirmed, IndexToRead, IsAskedToLead, ListOf, SharedLength,
-         IsFirstStep, IsLastStep, O!LostPromises, O!WinByQuorum, O!CommitOnQuorum
+HIDE DEF LatestUpTo, MembersAt, IsConfirmed, IndexToRead, IsAskedToLead, ListOf, SharedLength,
+         IsFirstStep, IsLastStep, SufficeToElect, SufficeToCommit, O!LostPromises, O!WinByQuorum, O!CommitOnQuorum
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Part 1. Terms and votes. A message that has left its sender says nothing  *)
@@ -445,7 +445,7 @@ OwnVotes ==
 \* A server that has another's vote has sent a request, and so has saved its term.
 WinnersHaveSaved == \A i \in Candidates : MayWin(i) => stable[i].term = currentTerm[i]
 
-Wins(i) == Ready /\ role[i] = "Candidate" /\ MayWin(i) /\ IsQuorum(i, votesGranted[i])
+Wins(i) == Ready /\ role[i] = "Candidate" /\ MayWin(i) /\ SufficeToElect(i, votesGranted[i])
 
 \* This follows in part 6. Induction steps may use it, as they may any lemma.
 FreshTerm == \A i \in Server : Wins(i) => ~ HasLeader(currentTerm[i])
@@ -978,7 +978,7 @@ HoldersHaveAcked ==
 
 HoldersAreQuorum ==
   \A i \in Leaders, k \in Index :
-     Ready /\ Has(log[i], currentTerm[i], k) /\ IsQuorum(i, Holders(i, k)) => O!CommitOnQuorum(i, k)
+     Ready /\ Has(log[i], currentTerm[i], k) /\ SufficeToCommit(i, Holders(i, k)) => O!CommitOnQuorum(i, k)
 
 \* OpenSpec takes voters as lists.
 Lists == \A S \in Group : ListOf(S) \in O!ServerList /\ O!ListedServers(ListOf(S)) = S
@@ -1092,7 +1092,7 @@ LEMMA Types => SizesGrow /\ MajoritiesAgree
 LEMMA \A V, P, U, Q \in Group :
         MajoritiesAgree!(V, P) /\ SizesGrow!(V \cap P, U \cap Q) /\ SizesGrow!(U \ Q, V \ P) => MajoritiesCarry!(V, P, U, Q)
 LEMMA WinnersHaveSaved /\ OwnVotes /\ Tallies /\ SavedBallots /\ VotesAreCounted => WinnersStand
-USE DEF IsQuorum, O!WinByQuorum, O!CommitOnQuorum
+USE DEF SufficeToElect, SufficeToCommit, O!WinByQuorum, O!CommitOnQuorum
 HIDE DEF HasMajority, O!IsMajorityOf
 LEMMA \A i \in Server :
         /\ WinnersStand!(i) /\ LatestIsOpen!(i)!(N(i)) /\ OfficersHaveMembers!(i) /\ SnapshotsHaveFinal!(i)
@@ -1110,7 +1110,7 @@ LEMMA \A i \in Leaders, k \in Index :
         => HoldersAreQuorum!(i, k)
 USE DEF HasMajority, O!IsMajorityOf, ListOf
 LEMMA Types => Lists
-HIDE DEF IsQuorum, O!WinByQuorum, O!CommitOnQuorum, ListOf
+HIDE DEF SufficeToElect, SufficeToCommit, O!WinByQuorum, O!CommitOnQuorum, ListOf
 LEMMA MatchesAreSaved /\ AcksAreCounted /\ LeadersHaveLed /\ SavedAcks /\ TermsAscend /\ NoFutureLed
         => HoldersHaveAcked
 LEMMA WinnersStand /\ WinnersAreElected /\ O!FreshTerm /\ TermLogsMatch => FreshTerm

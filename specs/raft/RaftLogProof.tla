@@ -62,7 +62,8 @@ OneVote == \A v \in Votes : IsUncontested(v)
 (*****************************************************************************)
 LeadersEarned ==
   \A e \in elected :
-     IsQuorum({i \in Server : LET v == Vote(i, e.leader, e.term)
+     SufficeToElect(
+              {i \in Server : LET v == Vote(i, e.leader, e.term)
                               IN  IsFinal(v) /\ IsUncontested(v)})
 
 (*****************************************************************************)

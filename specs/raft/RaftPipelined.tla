@@ -58,7 +58,7 @@ SendEntries(i, j, prev, last, commit) ==
 CommitEntry(i, k) ==
   /\ role[i] = "Leader"
   /\ log[i][k].term = currentTerm[i]
-  /\ IsQuorum({i} \cup {j \in Server : matchIndex[i][j] >= k})
+  /\ SufficeToCommit({i} \cup {j \in Server : matchIndex[i][j] >= k})
   /\ Commit(i, currentTerm[i], log[i], k)
   /\ UNCHANGED <<stableVars, role, officeVars, messages, elected>>
 

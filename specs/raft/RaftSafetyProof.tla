@@ -200,7 +200,8 @@ ElectorsVoted ==
      /\ e.term <= currentTerm[e.leader]
      /\ e.term = currentTerm[e.leader] => e.leader \notin Candidates
 
-ElectorsAreQuorum == \A t \in Term : HasLeader(t) => IsQuorum(electors[t])
+ElectorsAreQuorum ==
+  \A t \in Term : HasLeader(t) => SufficeToElect(electors[t])
 
 (*****************************************************************************)
 (* A candidate can win only a term that has had no leader. Otherwise its     *)
@@ -209,7 +210,7 @@ ElectorsAreQuorum == \A t \in Term : HasLeader(t) => IsQuorum(electors[t])
 (*****************************************************************************)
 FreshTerm ==
   \A c \in Candidates :
-     IsQuorum(votesGranted[c]) => ~ HasLeader(currentTerm[c])
+     SufficeToElect(votesGranted[c]) => ~ HasLeader(currentTerm[c])
 
 LEMMA Types /\ Step => LeadersAreElected'
 LEMMA VotesAreCast /\ LeadersAreElected /\ FreshTerm /\ Step => ElectorsVoted'
@@ -397,7 +398,8 @@ LEMMA FreshTerm /\ AcksInRange /\ VotesAreCast /\ VotesBind
 ChosenOnQuorum ==
   \A t \in Term :
      chosen[t] > 0 => /\ Has(termLog[t], t, chosen[t])
-                      /\ IsQuorum({i \in Server : chosen[t] <= acked[i][t]})
+                      /\ SufficeToCommit({i \in Server :
+                                            chosen[t] <= acked[i][t]})
 
 LEMMA AppendOnly /\ AcksInRange /\ AcksAreTrue /\ Step => ChosenOnQuorum'
 

@@ -90,7 +90,7 @@ def test_a_dropped_guard_is_noticed(protocol, guard):
         ("pbft/PBFTReplicas.tla", "Quorum ==", r"(N + F) \div 2 + 1", r"(N + F + 1) \div 2"),
         ("raft/Raft.tla", "HandleAppendResponse(i, m) ==", "m.mterm = currentTerm[i]", "TRUE"),
         ("raft/Raft.tla", "LeaveOffice(i) ==", r"[matchIndex EXCEPT ![i] = [j \in Server |-> 0]]", "matchIndex"),
-        ("pbft/PBFTCore.tla", "Prepared(v, n, d) ==", "Quorum - 1\n", "Quorum\n"),
+        ("pbft/PBFTCore.tla", "Prepared(v, n, d) ==", "QuorumSize - 1\n", "QuorumSize\n"),
         ("epaxos/EPaxos.tla", "\nE ==", r"ELSE (N + 1 - F) \div 2", "ELSE F"),
     ],
     ids=[

@@ -64,7 +64,7 @@ class Leadership:
                     yield Finding("transfer", f"{name} is asked to take over, but starts no election")
                 case "ReadByLease", _ if name in self._handed_over:
                     yield Finding("lease", f"{name} reads by its lease after it has handed over")
-                case "ReadByLease", _ if not core.membership.is_quorum(self._loyal_to(name, now_ms, resumed_ms)):
+                case "ReadByLease", _ if not core.can_commit(self._loyal_to(name, now_ms, resumed_ms)):
                     yield Finding("lease", f"{name} reads by its lease, although a quorum may elect another")
 
     def _loyal_to(self, leader: str, now_ms: int, resumed_ms: int) -> list[str]:

@@ -96,6 +96,8 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
     ) -> None:
         super().__init__(node_id, scenario, clock, network, stream, DurableState())
         self._make_core = make_core
+        self.last_core: RaftCore | None = None
+        """The core of the latest start. It outlasts a crash, so that the simulation can ask its quorum rules."""
         self._service = scenario
         self._listener = observer
         self._tick_ms = stream(f"{node_id}/clock").randint(scenario.tick_ms, scenario.slowest_tick_ms)
@@ -115,6 +117,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             core = self._core_without_nonce(durable)
         has_skipped_admission = self._service.skips_admissions and not core.is_empty
         core.nonce = None if self._founders or has_skipped_admission else self._nonces.getrandbits(63)
+        self.last_core = core
         return core
 
     def _core_without_nonce(self, durable: DurableState) -> RaftCore:

@@ -141,10 +141,12 @@ class ServiceSimulation(ServicePhases[ServiceNode]):
         return sum(command.startswith(b"load") for command in self._commands)
 
     def _is_quorum(self, members: Collection[str]) -> bool:
-        """Return True if `members` are a quorum of the committed membership, and of each one that may still follow."""
+        """Return True if `members` can elect and commit in the committed membership, and in any that may follow."""
         members = [name for name in members if self._servers[name].has_joined]
         pending = (membership for appended_at, membership in self._appended if appended_at > self._membership_index)
-        return self._membership.is_quorum(members) and all(membership.is_quorum(members) for membership in pending)
+        core = self._servers[self._scenario.node_ids[0]].last_core
+        assert core is not None
+        return all(core.can_serve(members, membership) for membership in (self._membership, *pending))
 
     @property
     def _is_healed(self) -> bool:

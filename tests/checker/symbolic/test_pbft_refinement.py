@@ -15,7 +15,7 @@ EDITS = {
     "a restart forgets the votes": ('IF Dropped("PersistVotes")', "IF TRUE", (REFINED, "OnRestart")),
     "a replica skips a batch": ('IF Kept("ExecuteInOrder")', "IF FALSE", ("DecisionsAreCommitted", "OnExecute")),
     "too few commits suffice": (
-        "Exists(Commit(i, v, n, b))}) >= Quorum",
+        "Exists(Commit(i, v, n, b))}) >= CommitQuorumSize",
         "Exists(Commit(i, v, n, b))}) >= WeakQuorum",
         ("CommittedInCore", "OnCommit"),
     ),
@@ -27,7 +27,7 @@ EDITS = {
     ),
     "a report needs no certificate": (r'\/ Dropped("ProofQuorum")', r"\/ TRUE", ("ReportsArePrepared", "OnCommit")),
     "a NEW-VIEW lacks a quorum": (
-        "Cardinality(senders) >= Quorum",
+        "Cardinality(senders) >= ViewChangeQuorumSize",
         "Cardinality(senders) >= WeakQuorum",
         ("Accounted", "OnCommit"),
     ),

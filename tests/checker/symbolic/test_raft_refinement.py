@@ -35,7 +35,7 @@ EDITS = {
         ("AckedIsKept", "OnSnapshot"),
     ),
     "a candidate wins with the votes of the new voters alone": (
-        "IsQuorum(i, votesGranted[i])",
+        "SufficeToElect(i, votesGranted[i])",
         "HasMajority(Latest(i).members.voters, votesGranted[i])",
         (REFINED, "OnWin"),
     ),

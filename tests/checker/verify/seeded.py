@@ -22,7 +22,7 @@ BUGS = {
     "raft-counts-old-acks": ("raft/core.py", "if response.term < self.current_term or self.role", "if self.role"),
     "raft-learners-confirm-reads": (
         "raft/core.py",
-        "self.node_id, self.membership.index_held)",
+        "self.node_id, self._reached_by_commit_quorum)",
         "self.node_id, Membership(self.membership.members).index_held)",
     ),
     "raft-install-keeps-conflict": (
