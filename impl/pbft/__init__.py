@@ -1,6 +1,6 @@
 """PBFT (Castro and Liskov 1999) as pure cores for replicas and clients. Of 3f + 1 replicas, f may be faulty.
 
-core            the replica, built on `agreement` and `guards`
+core            the replica
 client          the client
 effects         the contract with the driver
 messages        the messages and their validation

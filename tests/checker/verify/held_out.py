@@ -75,7 +75,7 @@ HELD_OUT = {
     ),
     # https://github.com/celo-org/celo-blockchain/issues/253
     "pbft-commit-quorum-is-always-2f-plus-1": (
-        "pbft/agreement.py",
+        "pbft/core.py",
         ">= self._commits_needed():",
         ">= 2 * self.config.faults + 1:",
     ),
@@ -107,7 +107,7 @@ HELD_OUT = {
     "pbft-new-view-does-not-propose-again": ("pbft/core.py", "self._proposed = {}", "pass"),
     # https://github.com/hyperledger-archives/fabric/pull/639
     "pbft-waits-for-an-executed-request": (
-        "pbft/agreement.py",
+        "pbft/core.py",
         "self._reply(record.client, record.timestamp, record.result)",
         "self._reply(record.client, record.timestamp, record.result); self.clients.wait_for(message)",
     ),

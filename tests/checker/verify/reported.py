@@ -82,14 +82,14 @@ REPORTED = {
     ),
     # Scottcjn/Rustchain 2081
     "pbft-commits-of-any-view-count": (
-        "pbft/agreement.py",
+        "pbft/core.py",
         "content: Commit) -> Refusal | None:\n        objection = self._place_objection(content)",
         "content: Commit) -> Refusal | None:\n"
         "        objection = self._place_objection(Commit(self.view, content.sequence, content.digest))",
     ),
     # FISCO-BCOS/FISCO-BCOS 5167
     "pbft-takes-a-proposal-of-a-later-view": (
-        "pbft/agreement.py",
+        "pbft/core.py",
         "self._place_objection(content) or self._proposal_objection",
         "self._place_objection(PrePrepare(min(content.view, self.view), content.sequence, content.digest)) "
         "or self._proposal_objection",

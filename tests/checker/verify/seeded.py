@@ -31,7 +31,7 @@ BUGS = {
         "if index <= self.last_index:",
     ),
     "pbft-certificate-not-saved": (
-        "pbft/agreement.py",
+        "pbft/core.py",
         "        self.log.has_changed(slot)\n        slot.commits[",
         "        slot.commits[",
     ),
@@ -94,8 +94,8 @@ BUGS = {
         "True",
     ),
     "pbft-new-view-keeps-one-batch": ("pbft/view_change.py", "last = max(chosen,", "last = min(chosen,"),
-    "pbft-restart-forgets-replies": ("pbft/guards.py", "self.clients.restore(durable.state.clients)", "pass"),
-    "pbft-anybody-signs-requests": ("pbft/agreement.py", "if message.sender != request.client or", "if"),
+    "pbft-restart-forgets-replies": ("pbft/core.py", "self.clients.restore(durable.state.clients)", "pass"),
+    "pbft-anybody-signs-requests": ("pbft/core.py", "if message.sender != request.client or", "if"),
 }
 
 
