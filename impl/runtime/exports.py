@@ -24,8 +24,8 @@ from .errors import MachineFailed, ServiceError
 from .machine import CheckedMachine
 from .members.operations import MARKER
 from .members.sessions import NEW_SESSION
+from .network.incoming import Incoming
 from .network.requests import EXPORT_PART_BYTES, Answer, Ask, Kind, Status
-from .network.transport import Incoming
 
 BARRIER = NEW_SESSION + b"export"
 EXPORT_KINDS = Kind.CAPTURE, Kind.DIGEST, Kind.EXPORT

@@ -43,8 +43,9 @@ from .machine import StateMachine
 from .members.member import Letter
 from .metrics import Counters
 from .network.handshake import Identity
+from .network.incoming import Incoming
 from .network.tls import Tls
-from .network.transport import Incoming, Receiver, Transport
+from .network.transport import Receiver, Transport
 from .parting import check_inherited
 from .peers import Peers
 from .protocol import Consensus, Raft, Traits

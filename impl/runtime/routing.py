@@ -15,8 +15,8 @@ from .logs import Log
 from .members.member import Member
 from .members.sessions import ENVELOPE_BYTES
 from .metrics import Counters
+from .network.incoming import Incoming
 from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, started_notice, unpack
-from .network.transport import Incoming
 from .seal import Seal
 
 # Python 3.11 is slow to look up enumeration members, and every request needs these.

@@ -24,8 +24,8 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .errors import StorageDamaged, StorageRefused
 from .faults import CrashFaults, FaultModel
+from .network.incoming import Incoming
 from .network.requests import Answer, Kind, Status
-from .network.transport import Incoming
 from .storage.interface import SEALED, Notebook
 
 _HARMLESS = frozenset({Kind.STATUS, Kind.SEAL})

@@ -4,6 +4,7 @@ The modules are:
 
   connection   sends and receives frames on one TCP connection
   handshake    adds the greeting and the keepalives
+  incoming     accepts or refuses a connection
   link         dials a member again whenever its connection ends
   transport    holds all connections of a member
   caller       pairs a client's requests with their answers, whose format is in `requests`

@@ -28,7 +28,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..embedding import resolve
 from ..errors import ServiceError
 from .connection import Connection, FrameTooLarge
-from .tls import Tls, names_in
+from .tls import Tls
 
 VERSION = 3
 OLD_VERSION = 2
@@ -39,8 +39,6 @@ KEEPALIVE_SECONDS = 1.0
 MAX_UNANSWERED_BEATS = 8
 IDLE_BEATS = {"member": 4, "client": 30}
 """The silence after which the dialling side sends a keepalive, by its role."""
-MAX_IDLE_BEATS = 120
-"""The silence after which the accepting side gives up. A client's program may block its event loop for a while."""
 REQUEST_BYTES = 2**21
 """The largest frame that a client may send."""
 MAGIC = "comitia"
@@ -54,8 +52,8 @@ SNAPSHOT = _CONTROL + b"s"
 """The start of the frames of the package `snapshots`, which are passed on like messages."""
 _PROGRESS = struct.Struct(">Q?")
 """The body of a keepalive: the bytes received so far, and a flag that is set while a large frame is arriving."""
-_OTHER_VERSION = "it speaks"
-_REPLACED = "its cluster has been replaced"
+OTHER_VERSION = "it speaks"
+REPLACED = "its cluster has been replaced"
 
 
 class Hello(NamedTuple):
@@ -101,7 +99,6 @@ class Identity:
 
 
 _encode = msgspec.msgpack.Encoder().encode
-_decode_hello = msgspec.msgpack.Decoder(Hello).decode
 _decode_welcome = msgspec.msgpack.Decoder(Welcome).decode
 
 
@@ -218,9 +215,9 @@ class Dialled(Greeted):
         message = f"{self.dest} refuses the connection: {refusal}"
         if not refusal:
             self.finish_handshake()
-        elif refusal.startswith(_OTHER_VERSION):
+        elif refusal.startswith(OTHER_VERSION):
             self.close(_OldVersion(message))
-        elif refusal.startswith(_REPLACED):
+        elif refusal.startswith(REPLACED):
             self.close(Superseded(message))
         else:
             self.close(Refused(message))
@@ -244,63 +241,6 @@ class Dialled(Greeted):
         self.failure = error or self.failure
         _resolve(self.established)
         _resolve(self.over)
-
-
-class Accepted(Greeted):
-    """A connection from `sender`. With TLS, `certified` has the names in its certificate."""
-
-    def __init__(self, identity: Identity, frame_limit: int) -> None:
-        super().__init__(identity, frame_limit)
-        self.sender = self.address = ""
-        self.role: Role = "client"
-        self.certified: frozenset[str] = frozenset()
-
-    def greeting_received(self, frame: bytes) -> None:
-        hello = _decode_hello(frame)
-        self.certified = names_in(self.transport.get_extra_info("peercert"))
-        refusal = self.refusal(hello)
-        self.send(_encode(Welcome(refusal)))
-        if refusal:
-            self.close(Refused(f"{hello.role} {hello.sender!r}: {refusal}"))
-            return
-        self.version = hello.version
-        self.sender = hello.sender
-        self.role = hello.role
-        self.address = hello.address
-        if self.role == "client":
-            self._later_limit = min(self._later_limit, REQUEST_BYTES)
-        self.finish_handshake()
-
-    def refusal(self, hello: Hello) -> str:
-        """Return the reason to refuse the connection, or an empty string."""
-        own = self.identity
-        if hello.magic != MAGIC or hello.version not in (OLD_VERSION, VERSION):
-            return f"{_OTHER_VERSION} {hello.magic} {hello.version}, not {MAGIC} {OLD_VERSION} or {VERSION}"
-        if hello.cluster in own.replaces:
-            return f"{_REPLACED} by {own.cluster!r}; use the new cluster file"
-        if hello.cluster != own.cluster:
-            return f"it is of the cluster {hello.cluster!r}, not of {own.cluster!r}"
-        if hello.dest != own.name:
-            return f"it wants {hello.dest!r}, and this is {own.name!r}"
-        if hello.role == "member" and own.tls is not None and hello.sender not in self.certified:
-            return f"its certificate is for {', '.join(sorted(self.certified)) or 'nobody'}"
-        return ""
-
-    def pause_writing(self) -> None:
-        # This bounds the answers that wait for a client that does not read them.
-        self.hold("unread answers")
-
-    def resume_writing(self) -> None:
-        self.release("unread answers")
-
-    def _check_silence(self, has_sent: bool) -> None:
-        if self._silent_beats >= MAX_IDLE_BEATS:
-            self._give_up()
-        elif self._silent_beats == 0 and (self.has_seen_large_frame or not has_sent):
-            if not self.transport.get_write_buffer_size():
-                self._send_keepalive()
-            # The keepalive itself must not count as `has_sent` at the next beat.
-            self._sent_at_beat = self.sent_bytes
 
 
 Kind = TypeVar("Kind", bound=Dialled)

@@ -24,20 +24,17 @@ from .handshake import (
     HANDSHAKE_SECONDS,
     OLD_VERSION,
     REPORT,
-    Accepted,
     Dialled,
-    Hello,
     Identity,
     Superseded,
     format_address,
     parse_address,
 )
+from .incoming import Incoming
 from .link import Link
 
 CERTIFICATE_SECONDS = 1.0
 """The interval at which the files of the certificate are checked, besides at each new connection."""
-PROGRESS_SECONDS = 0.05
-"""A member's frame is slow if it takes longer than this. Its sender is then told of the progress at this interval."""
 OVERLOAD = "overload"
 """The reason for which all connections are held while too many inputs wait."""
 RESERVED_DESCRIPTORS = 256
@@ -78,84 +75,6 @@ class Gatekeeper(Protocol):
     def superseded(self, peer: str, reason: str) -> None:
         """Note that `peer` now belongs to a cluster that has replaced this one."""
         ...
-
-
-class Incoming(Accepted):
-    """A connection from a member or a client.
-
-    `export` is the state that was captured for a client, or the reason why that failed, and `marker` the operation at
-    which to capture it; see `exports`. For `challenge`, see `seal`.
-    """
-
-    def __init__(self, transport: Transport) -> None:
-        super().__init__(transport.identity, transport.frame_limit)
-        self.export: bytes | str | None = None
-        self.marker = self.challenge = b""
-        self._owner = transport
-        self._awaits_report = False
-        self._open_files = 0
-        self._progress_told_at = 0.0
-
-    def opened(self) -> None:
-        super().opened()
-        # The system assigns the lowest free descriptor, so all lower ones are in use.
-        self._open_files = self.transport.get_extra_info("socket").fileno()
-        if self._open_files > self._owner.max_open_files:
-            self.abort()
-
-    def refusal(self, hello: Hello) -> str:
-        if reason := super().refusal(hello):
-            return reason
-        limit = self._owner.client_limit
-        if hello.role == "client" and not limit.admits(self._open_files):
-            return f"it has too many connections ({limit.maximum} open files); raise its limit with ulimit -n"
-        if hello.role == "member" and self.identity.tls and not self._owner.gatekeeper.is_member(hello.sender):
-            return f"{hello.sender!r} is not a member of the cluster"
-        if hello.role == "member" and hello.version == OLD_VERSION:
-            return self._owner.gatekeeper.refusal_of_old(hello.sender)
-        return ""
-
-    def will_flush(self) -> None:
-        self._owner.will_flush(self)
-
-    def greeted(self) -> None:
-        self._owner.incoming.add(self)
-        self._owner.log.debug("accepted a connection", extra={"peer": self.sender, "role": self.role})
-        if self.role == "member" and self.version != OLD_VERSION:
-            self._awaits_report = True
-            self.slow_seconds = PROGRESS_SECONDS
-            self.send(REPORT, self._owner.gatekeeper.first_report())
-
-    def large_frame_advanced(self) -> None:
-        super().large_frame_advanced()
-        is_due = self.slow_seconds and self.large_frame_at >= self._progress_told_at + PROGRESS_SECONDS
-        if is_due and not self.transport.get_write_buffer_size():
-            self._progress_told_at = self.large_frame_at
-            self._send_keepalive()
-
-    def report_received(self, report: bytes) -> None:
-        if self.role != "member":
-            super().report_received(report)
-        self._owner.gatekeeper.report_received(self.sender, report)
-        if self._awaits_report and self.sender in self._owner.links:
-            self._owner.links[self.sender].hurry()
-        self._awaits_report = False
-
-    def message_received(self, frame: bytes) -> None:
-        if self.role != "member":
-            self._owner.receiver.request_received(self, frame)
-        elif self._awaits_report:
-            raise ValueError("a message before the first report")
-        else:
-            self._owner.receiver.message_received(self.sender, frame)
-
-    def closed(self, error: Exception | None) -> None:
-        super().closed(error)
-        self._owner.incoming.discard(self)
-        if error is not None and not isinstance(error, ConnectionError):
-            address = self.transport.get_extra_info("peername")
-            fields = {"peer": self.sender or None, "address": address, "reason": reason_of(error)}
-            self._owner.log.warning("ended a connection", extra=fields)
 
 
 class Outgoing(Dialled):

@@ -14,6 +14,7 @@ from comitia.impl.runtime import Client, NotLeader, Replica, ServiceError, open_
 from comitia.impl.runtime.errors import reason_of
 from comitia.impl.runtime.limits import Limit
 from comitia.impl.runtime.network import handshake
+from comitia.impl.runtime.network.incoming import Incoming
 from comitia.impl.runtime.processes import free_addresses
 from comitia.impl.runtime.storage.memory import MemoryStorage
 
@@ -98,12 +99,12 @@ def test_a_large_message_is_not_repeated_while_it_is_in_flight():
 
 
 def test_a_member_of_wire_version_2_is_dialled_again(monkeypatch):
-    refusal = handshake.Accepted.refusal
+    refusal = Incoming.refusal
 
     def as_released(self, hello):
         return refusal(self, hello) if hello.version == 2 else f"it speaks comitia {hello.version}, not comitia 2"
 
-    monkeypatch.setattr(handshake.Accepted, "refusal", as_released)
+    monkeypatch.setattr(Incoming, "refusal", as_released)
 
     async def main():
         async with service() as cluster, Client(cluster.nodes, timeout=50) as client:
