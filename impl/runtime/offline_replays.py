@@ -100,8 +100,8 @@ class OfflineReplays:
             return Start(stored, is_clean_stop=False)
 
         if parting.needs_new_machine:
-            self._guarded.log.warning(
-                "the member skips the log, so it has only what `save` returned", extra={"contract": CONTRACT}
+            self._guarded.log.warn_visibly(
+                "the member skips the log, so it has only what `save` returned", contract=CONTRACT
             )
             rebuilds = False
         elif earlier_log is EarlierLog.APPLY_UNLESS_EDITED:

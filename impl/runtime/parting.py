@@ -239,7 +239,7 @@ class Parting:
             self._forgo_replay(f"`load` must replace the state of a used machine, but raised {error.__cause__!r}")
         if CAN_RESTART.get() and not machine.has_state(state):
             self._forgo_replay(_OTHER_BYTES)
-        self._log.warning(f"{_OTHER_BYTES}, so `load` has replaced the replayed state", extra={"contract": CONTRACT})
+        self._log.warn_visibly(f"{_OTHER_BYTES}, so `load` was called on the used machine", contract=CONTRACT)
 
     def _forgo_replay(self, reason: str) -> NoReturn:
         """Have this program start from the saved state alone, until it is edited."""

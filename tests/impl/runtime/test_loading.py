@@ -1,15 +1,18 @@
 """After a clean stop, a machine of bytes loads its saved state at most once, and only if its replay differs."""
 
 import asyncio
+import logging
 import os
 import shutil
 import sqlite3
 import tempfile
+from unittest import mock
 
 import pytest
 from comitia.impl.runtime import connect, open_client, recover, survey
 from comitia.impl.runtime.cluster import read_cluster
 from comitia.impl.runtime.errors import NeedsNewMachine
+from comitia.impl.runtime.logs import LOGGER
 from comitia.impl.runtime.parting import CAN_RESTART, CONTRACT
 from comitia.impl.runtime.processes import Processes
 from comitia.impl.runtime.releases import Since
@@ -116,8 +119,9 @@ async def add(cluster, job):
 
 
 @pytest.mark.parametrize("machine", [Rows, Moving, LargeJobs])
-def test_other_bytes_are_loaded_once_in_place_also_in_a_recovery(tmp_path, monkeypatch, caplog, machine):
+def test_other_bytes_are_loaded_once_in_place_also_in_a_recovery(tmp_path, monkeypatch, capsys, machine):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    monkeypatch.setattr(LOGGER, "handlers", [logging.NullHandler()])
 
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
@@ -127,14 +131,15 @@ def test_other_bytes_are_loaded_once_in_place_also_in_a_recovery(tmp_path, monke
             await cluster.start()
             assert await add(cluster, b"b") == b"ab"
             assert cluster.replicas["n1"].machine.loaded == [b"0a"]
-            assert CONTRACT in [getattr(record, "contract", "") for record in caplog.records]
+            assert CONTRACT in capsys.readouterr().err
 
             await cluster.stop(keeps_log=True)
             await recover(await survey(cluster.file, machine))
             await cluster.start()
             assert await add(cluster, b"c") == b"abc"
 
-    run(main)
+    with mock.patch.object(logging.root, "handlers", []):
+        run(main)
 
 
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
