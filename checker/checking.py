@@ -1,7 +1,8 @@
 """Runs one check: loads the model, chooses the engine, and searches.
 
 Further searches may follow if nothing is violated: one for each *goal*, which is a predicate of `--reachable`, and the
-*hunts* of a suite's model, which are random walks in larger configurations (`hunts.py`).
+*hunts* of a suite's model, which are random walks in larger configurations (`hunts.py`). If only a lemma is violated,
+the check goes on without the lemmas (`lemmas.py`).
 
 The commands and the Python API both call `run_check`. Checks run one at a time, because the order of strings, which
 decides how sets are enumerated, is process-wide.
@@ -29,13 +30,14 @@ from .control.interface import (
     Observer,
     Options,
     Simulation,
+    StageObserver,
 )
 from .control.interrupts import keeping_interrupts
 from .control.notices import is_delivered
 from .report.checked import checked_by, short_path
 from .results.check_result import CheckResult, Verdict
 from .targets.catalog import Target
-from .targets.expected_warnings import expected_among
+from .targets.expected_warnings import expected_among, newer_than
 
 if TYPE_CHECKING:
     from .hunts import Hunts
@@ -62,7 +64,7 @@ class Request(Struct, eq=True):
     trusts_reduction: bool = False
     """True to give TLC's verdict even if the VIEW or SYMMETRY hides a violation."""
     hunts: bool = True
-    """False to leave out the hunts that follow the complete search of a suite's model."""
+    """False to leave out the hunts that follow the complete search of a suite's model, and to stop at a lemma."""
 
 
 def run_check(
@@ -79,6 +81,10 @@ def run_check(
         problem = _load(target, request)
         loaded(problem)
         hunts = _hunts_of(target, request)
+        if target.model is not None and target.lemmas:
+            from .lemmas import require_defined
+
+            require_defined(target.model, problem)
 
         checkpointing = request.options.checkpointing
         if checkpointing is not None:
@@ -92,8 +98,8 @@ def run_check(
         result = _with_short_paths(_run_engine(problem, target, request, observer))
         if not result.is_interrupted:
             result = replace(result, checked=checked_by(result, problem, target))
-            if hunts is not None and result.verdict is Verdict.PASS:
-                result = hunts.follow(result, observer, loaded)
+        if request.hunts and (hunts is not None or target.lemmas):
+            result = _follow(result, target, request, hunts, observer, loaded)
         if result.is_interrupted:
             raise Interrupted(result)
         if checkpointing is not None and result.verdict is Verdict.PASS and result.stats.distinct:
@@ -101,6 +107,54 @@ def run_check(
 
             mark_finished(checkpointing.folder)
         return result
+
+
+def _follow(
+    searched: CheckResult,
+    target: Target,
+    request: Request,
+    hunts: Hunts | None,
+    observer: Observer | None,
+    loaded: Callable[[Problem], None],
+) -> CheckResult:
+    """Run the hunts after a search that has passed. From the part in which a lemma fails, go on without lemmas."""
+    from .lemmas import look_for_harm, with_violated_lemmas
+
+    result = with_violated_lemmas(searched, target)
+    if hunts is not None and searched.verdict is Verdict.PASS and not searched.is_interrupted:
+        result = hunts.follow(searched, observer, loaded)
+    if not result.violates_only_lemmas:
+        return result
+    problems: list[Problem] = []
+
+    def check_rest() -> CheckResult:
+        rest = searched
+        if searched.verdict is not Verdict.PASS:
+            rest = _search_without_lemmas(searched, target, request, observer, problems.append)
+        if hunts is not None and rest.verdict in (Verdict.PASS, Verdict.INCOMPLETE) and not rest.is_interrupted:
+            return hunts.follow(rest, observer, problems.append, checks_lemmas=False)
+        return rest
+
+    result = look_for_harm(result, check_rest)
+    if not result.violates_only_lemmas:
+        loaded(problems[-1])
+    return result
+
+
+def _search_without_lemmas(
+    failed: CheckResult, target: Target, request: Request, observer: Observer | None, loaded: Callable[[Problem], None]
+) -> CheckResult:
+    """Repeat the main search without lemmas. The user's checkpoint and reports belong to the first search."""
+    from .lemmas import limits_without_lemmas, without_lemmas
+
+    if isinstance(observer, StageObserver):
+        observer.stage(f"the lemma {failed.violated} is violated; without lemmas")
+    problem = without_lemmas(_load(target, request), target)
+    loaded(problem)
+    options = replace(request.options, vacuity=False, coverage=False, why=None, record_graph=False, checkpointing=None)
+    request = replace(request, options=options, limits=limits_without_lemmas(request.limits, failed, target))
+    result = _with_short_paths(_run_engine(problem, target, request, observer))
+    return replace(result, checked=checked_by(result, problem, target))
 
 
 def _hunts_of(target: Target, request: Request) -> Hunts | None:
@@ -112,7 +166,8 @@ def _hunts_of(target: Target, request: Request) -> Hunts | None:
         return None
     from .hunts import Hunts
 
-    return Hunts(target, request.engine, request.workers, request.options.memory_bytes, partial(_load, request=request))
+    load = partial(_load, request=replace(request, reachable=()))
+    return Hunts(target, request.engine, request.workers, request.options.memory_bytes, load)
 
 
 def _with_short_paths(result: CheckResult) -> CheckResult:
@@ -129,6 +184,7 @@ def _with_short_paths(result: CheckResult) -> CheckResult:
         warnings=short(result.warnings),
         unchecked=short(result.unchecked),
         expected_warnings=short(result.expected_warnings),
+        newer_warnings=short(result.newer_warnings),
     )
 
 
@@ -160,7 +216,9 @@ def _run_engine(problem: Problem, target: Target, request: Request, observer: Ob
     if problem.goals and result.verdict in (Verdict.PASS, Verdict.INCOMPLETE):
         result = _with_witnesses(result, problem, replace(request, simulation=simulation), observer)
     warnings = (*problem.warnings, *result.warnings, *unverified)
-    return replace(result, warnings=warnings, expected_warnings=expected_among(warnings, target.expected_warnings))
+    expected = expected_among(warnings, target.expected_warnings)
+    newer = () if target.model is None else newer_than(target.model.warnings_version, warnings)
+    return replace(result, warnings=warnings, expected_warnings=expected, newer_warnings=newer)
 
 
 def _watch_inputs(problem: Problem, checkpointing: Checkpointing | None) -> Iterable[str]:

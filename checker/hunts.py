@@ -3,6 +3,9 @@
 A model that can be searched completely is too small for many bugs. Its entry may therefore list `hunts`: other
 constants, in which seeded random walks take a fixed number of steps. The result depends on neither the machine's load
 nor the number of workers. It keeps the counts of the complete search, even if a hunt finds a violation.
+
+A hunt may also name another `model` of the suite, so that one check covers several specifications. The user's options
+were written for the checked model. If they do not suit the other one, its hunt is left out without a warning.
 """
 
 from __future__ import annotations
@@ -19,7 +22,9 @@ from ..model.warning_kinds import Notice, WarningKind
 from .compiled.toolchain.compilers import CompilerMissing, find_compiler
 from .control.interface import HUNT, INTERPRETED, Interrupted, Limits, Observer, Options, StageObserver
 from .interactive.session import Session
-from .results.check_result import CheckResult, Verdict
+from .lemmas import with_violated_lemmas, without_lemmas
+from .report.checked import specifications_of
+from .results.check_result import Checked, CheckResult, Verdict
 from .runs.compiled import CompiledEngine
 from .targets.catalog import CatalogHunt, CatalogModel, Suite, Target
 
@@ -32,10 +37,18 @@ class Configuration(Struct):
     steps: int
     scope: str
     """A phrase that describes the configuration, such as "5 servers, crashes"."""
+    other_model: str | None = None
+    """The name of the hunt's model, if that is not the checked one."""
+    mismatch: str | None = None
+    """The reason why that model cannot be loaded with the user's options."""
 
 
 class LeftOut(Exception):
-    """Raised if a hunt cannot run. The message is the reason."""
+    """Raised if a hunt cannot run. Unless the user's options make that expected, it must fail a strict check."""
+
+    def __init__(self, reason: str, *, is_expected: bool = False) -> None:
+        super().__init__(reason)
+        self.is_expected = is_expected
 
 
 class Hunts:
@@ -51,74 +64,114 @@ class Hunts:
         self._workers = workers
         self._options = Options(search=HUNT, vacuity=False, memory_bytes=memory_bytes)
         self._load = load
-        self._scope = _describe(target, self._model) or "the model with these constants"
+        session = Session.open(target)
+        self._modules = session.problem.module.module_names
+        self._scope = _describe(session, self._model) or "the model with these constants"
         self._configurations = [self._configure(hunt) for hunt in self._model.hunts]
+        self._finished = 0
+        """The number of hunts that have found nothing, or were left out."""
+        self._sampled: list[str] = []
+        self._sampled_modules: dict[tuple[str, ...], list[str]] = {}
+        """The scopes of the hunts in other models, by the further specifications that they use."""
+        self._left_out: dict[str, list[str]] = {}
+        """For each reason, the scopes of the hunts that could not run."""
+        self._warnings: list[Notice] = []
 
     def _configure(self, hunt: CatalogHunt) -> Configuration:
-        constants = self._target.without_overridden(hunt.constants)
-        target = self._target.with_constants(constants)
         try:
-            scope = _describe(target, self._model)
+            return self._configure_for(self._target, hunt)
+        except SpecError as error:
+            if hunt.model is None:
+                raise
+            # This raises the error again, unless the user's options have caused it.
+            unchanged = self._configure_for(replace(self._target, settings=self._model.settings), hunt)
+            return replace(unchanged, mismatch=error.message)
+
+    def _configure_for(self, checked: Target, hunt: CatalogHunt) -> Configuration:
+        constants = checked.without_overridden(hunt.constants)
+        target = checked.of_hunt(hunt).with_constants(constants)
+        assert target.model is not None
+        try:
+            scope = _describe(Session.open(target), target.model)
         except SpecError as error:
             if error.span is not None and error.span.source.text in constants:
                 _locate(error, self._model, "hunts")
             raise
-        return Configuration(target, constants, hunt.steps, scope or ", ".join(constants) or "the same constants")
+        if hunt.model is None:
+            return Configuration(target, constants, hunt.steps, scope or ", ".join(constants) or "the same constants")
+        return Configuration(target, constants, hunt.steps, scope or ", ".join([hunt.model, *constants]), target.name)
 
-    def follow(self, passed: CheckResult, observer: Observer | None, loaded: Callable[[Problem], None]) -> CheckResult:
-        """Run the hunts after the search that gave `passed`. If one fails, pass its model to `loaded`."""
+    def follow(
+        self,
+        searched: CheckResult,
+        observer: Observer | None,
+        loaded: Callable[[Problem], None],
+        *,
+        checks_lemmas: bool = True,
+    ) -> CheckResult:
+        """Run the hunts after a search without a violation. If one fails, pass its model to `loaded`.
+
+        A further call begins with the hunt that has failed.
+        """
         # Loading a hunt's model replaces the process-wide order of strings. Restore it unless the hunt gives the
         # result.
         order = current_order()
-        sampled: list[str] = []
-        # For each reason, the scopes of the hunts that could not run.
-        left_out: dict[str, list[str]] = {}
-        for number, configuration in enumerate(self._configurations, 1):
-            stage = f"hunt {number} of {len(self._configurations)}"
+        for configuration in self._configurations[self._finished :]:
+            stage = f"hunt {self._finished + 1} of {len(self._configurations)}"
             if isinstance(observer, StageObserver):
-                observer.stage(stage)
+                observer.stage(stage if checks_lemmas else f"{stage}, without lemmas")
             try:
-                problem, hunted = self._hunt(configuration, observer)
+                problem, hunted = self._hunt(configuration, observer, checks_lemmas=checks_lemmas)
             except LeftOut as reason:
-                left_out.setdefault(str(reason), []).append(configuration.scope)
-                order.select()
-                continue
+                self._note_omission(configuration, reason)
             except KeyboardInterrupt as interrupt:
                 order.select()
-                warnings = (*passed.warnings, f"the complete search passed, but {stage} did not finish")
-                stopped = replace(passed, verdict=Verdict.INCOMPLETE, checked=None, warnings=warnings)
+                warnings = (*searched.warnings, f"the complete search passed, but {stage} did not finish")
+                stopped = replace(searched, verdict=Verdict.INCOMPLETE, checked=None, warnings=warnings)
                 raise Interrupted(stopped) from interrupt
-            # A hunt never passes: without a finding, it is incomplete.
-            if hunted.verdict is not Verdict.INCOMPLETE:
-                loaded(problem)
-                return _combine(passed, hunted, configuration)
-            order.select()  # the values in `passed` are still to be printed
-            remark = " (safety only)" if hunted.unchecked else ""
-            sampled.append(configuration.scope + remark)
-        return self._with_summary(passed, sampled, left_out)
+            else:
+                # A hunt never passes: without a finding, it is incomplete.
+                if hunted.verdict is not Verdict.INCOMPLETE:
+                    loaded(problem)
+                    return _combine(searched, hunted, configuration)
+                self._note_sample(configuration, problem, hunted)
+            order.select()  # the values in `searched` are still to be printed
+            self._finished += 1
+        checked = searched.checked and self._with_summary(searched.checked)
+        return replace(searched, checked=checked, warnings=(*searched.warnings, *dict.fromkeys(self._warnings)))
 
-    def _with_summary(self, passed: CheckResult, sampled: list[str], left_out: dict[str, list[str]]) -> CheckResult:
-        """Add to a pass which configurations were sampled, and which were left out for which reason."""
-        assert passed.checked is not None
-        omissions = tuple(f"{'; '.join(scopes)} ({reason})" for reason, scopes in left_out.items())
-        checked = replace(passed.checked, searched=self._scope, sampled=tuple(sampled), left_out=omissions)
-        # Whoever chooses the interpreter expects the omission. Any other one must fail a strict check.
-        warnings = (
-            []
-            if self._engine == INTERPRETED
-            else [Notice(WarningKind.HUNTS_LEFT_OUT, f"hunts were left out: {reason}") for reason in left_out]
+    def _note_omission(self, configuration: Configuration, reason: LeftOut) -> None:
+        self._left_out.setdefault(str(reason), []).append(configuration.other_model or configuration.scope)
+        if not reason.is_expected:
+            self._warnings.append(Notice(WarningKind.HUNTS_LEFT_OUT, f"hunts were left out: {reason}"))
+
+    def _note_sample(self, configuration: Configuration, problem: Problem, hunted: CheckResult) -> None:
+        scope = configuration.scope + (" (safety only)" if hunted.unchecked else "")
+        further = set(problem.module.module_names).difference(self._modules)
+        modules = tuple(name for name in specifications_of(self._model) if name in further)
+        scopes = self._sampled_modules.setdefault(modules, []) if modules else self._sampled
+        scopes.append(scope)
+
+    def _with_summary(self, checked: Checked) -> Checked:
+        """Add which configurations were sampled, and which were left out for which reason."""
+        covered = {name for modules in self._sampled_modules for name in modules}
+        omissions = [f"{'; '.join(dict.fromkeys(scopes))} ({reason})" for reason, scopes in self._left_out.items()]
+        return replace(
+            checked,
+            searched=self._scope,
+            sampled=tuple(self._sampled),
+            sampled_modules={", ".join(modules): tuple(scopes) for modules, scopes in self._sampled_modules.items()},
+            left_out=tuple(omissions),
+            other_modules=tuple(name for name in checked.other_modules if name not in covered),
         )
-        return replace(passed, checked=checked, warnings=(*passed.warnings, *warnings))
 
-    def _hunt(self, configuration: Configuration, observer: Observer | None) -> tuple[Problem, CheckResult]:
+    def _hunt(
+        self, configuration: Configuration, observer: Observer | None, *, checks_lemmas: bool
+    ) -> tuple[Problem, CheckResult]:
         """Take the steps in one configuration. Raise LeftOut if that is impossible."""
-        if self._engine == INTERPRETED:
-            raise LeftOut("the interpreter cannot hunt")
-        try:
-            find_compiler()
-        except CompilerMissing as missing:
-            raise LeftOut("a hunt needs a C++ compiler" if IS_POSIX else needs_posix("a hunt")) from missing
-        problem = self._load(configuration.target)
+        problem = self._prepare(configuration)
+        if not checks_lemmas:
+            problem = without_lemmas(problem, configuration.target)
         try:
             result = CompiledEngine(self._workers).check(problem, Limits(configuration.steps), observer, self._options)
         except Interrupted as interrupt:
@@ -126,36 +179,54 @@ class Hunts:
                 raise
             # Keep a violation that was found before the interrupt.
             result = replace(interrupt.result, is_interrupted=True)
+
+        may_not_suit = configuration.other_model is not None and self._target.settings != self._model.settings
         if isinstance(result.error, UnsupportedError):
-            raise LeftOut(result.error.message)
+            raise LeftOut(result.error.message, is_expected=may_not_suit)
+        if result.error is not None and may_not_suit and self._may_come_from_options(result.error):
+            raise LeftOut(result.error.message, is_expected=True)
         if result.verdict is Verdict.ASSUMPTION and self._target.changed_constants:
-            raise LeftOut("an assumption is false with the given constants")
+            raise LeftOut("an assumption is false with the given constants", is_expected=may_not_suit)
         if result.verdict is Verdict.INCOMPLETE and result.stats.depth <= 1:
-            raise LeftOut("no step is possible within the constraints")
+            raise LeftOut("no step is possible within the constraints", is_expected=may_not_suit)
         return problem, result
 
+    def _may_come_from_options(self, error: SpecError) -> bool:
+        """Test whether the user has changed a constant, or has written the formula in which an error lies."""
+        settings = self._target.settings
+        formulas = (*settings.invariants, *settings.properties)
+        return bool(self._target.changed_constants) or (error.span is not None and error.span.source.text in formulas)
 
-def _combine(passed: CheckResult, hunted: CheckResult, configuration: Configuration) -> CheckResult:
+    def _prepare(self, configuration: Configuration) -> Problem:
+        """Load the model of a hunt. Raise LeftOut if it cannot be hunted."""
+        if self._engine == INTERPRETED:
+            raise LeftOut("the interpreter cannot hunt", is_expected=True)
+        if configuration.mismatch is not None:
+            raise LeftOut(configuration.mismatch, is_expected=True)
+        try:
+            find_compiler()
+        except CompilerMissing as missing:
+            raise LeftOut("a hunt needs a C++ compiler" if IS_POSIX else needs_posix("a hunt")) from missing
+        try:
+            return self._load(configuration.target)
+        except SpecError as error:
+            if configuration.other_model is None:
+                raise
+            # `_configure` has loaded this model, so the cause is an expression of `--watch`.
+            raise LeftOut(error.message, is_expected=True) from error
+
+
+def _combine(searched: CheckResult, hunted: CheckResult, configuration: Configuration) -> CheckResult:
     """Return the failure of a hunt, with the counts and the requested reports of the complete search."""
-    hunted = hunted.with_counterexamples(lambda behaviour: replace(behaviour, constants=configuration.constants))
-    warnings = [warning for warning in hunted.warnings if warning not in hunted.unchecked]
-    return replace(
-        hunted,
-        hunted_in=configuration.scope,
-        stats=passed.stats,
-        engine=passed.engine,
-        coverage=passed.coverage,
-        why=passed.why,
-        graph=passed.graph,
-        warnings=tuple(dict.fromkeys([*passed.warnings, *warnings])),
-        expected_warnings=passed.expected_warnings,
-        unchecked=(),
+    hunted = hunted.with_counterexamples(
+        lambda behaviour: replace(behaviour, constants=configuration.constants, model=configuration.other_model)
     )
+    combined = replace(hunted.with_reports_of(searched), hunted_in=configuration.scope)
+    return with_violated_lemmas(combined, configuration.target)
 
 
-def _describe(target: Target, model: CatalogModel) -> str:
-    """Load a configuration, and evaluate the model's `scope` in it, to a phrase such as "3 servers, no crashes"."""
-    session = Session.open(target)
+def _describe(session: Session, model: CatalogModel) -> str:
+    """Evaluate the model's `scope` in a configuration, to a phrase such as "3 servers, no crashes"."""
     try:
         with session.active():
             return ", ".join(_phrase(session, noun, text) for noun, text in model.scope.items())

@@ -49,6 +49,7 @@ LAYERS = (
     ("checker/symbolic",),
     ("checker/report",),
     ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation", "checker/verify"),
+    ("checker/lemmas",),
     ("checker/hunts",),
     ("checker/checking",),
     ("checker/api", "checker/hosts"),

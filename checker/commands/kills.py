@@ -112,6 +112,8 @@ def result_cells(result: Summary) -> tuple[str, ...]:
     """Return the table cells of a result: the verdict, the property that found the bug, the depth and the seconds."""
     stats = result.stats
     killer = f"`{result.violated}`" if result.violated else str(result.verdict)
+    if result.violates_only_lemmas:
+        killer += ", only a lemma"
     if result.verdict in NOTHING_VIOLATED:
         killer = "none: it survives"
         if result.checked and result.checked.left_out:

@@ -179,10 +179,16 @@ def _configuration_for(trace: SavedTrace, target: Target) -> Target:
     """
     constants = target.without_overridden(trace.constants)
     hunts = target.model.hunts if target.model is not None else ()
-    if constants and not any(set(constants) <= set(hunt.constants) for hunt in hunts):
-        message = f"the trace is from a hunt that {target.name} does not list"
+    for hunt in hunts:
+        if hunt.model == trace.model and set(constants) <= set(hunt.constants):
+            return target.of_hunt(hunt).with_constants(constants)
+
+    message = f"the trace is from a hunt that {target.name} does not list"
+    if target.model is not None and trace.model not in (None, target.name.rpartition("/")[2]):
+        raise InputError(message, hint=f"replay it in the model {target.model.protocol}/{trace.model}")
+    if constants:
         raise InputError(message, hint=f"give each of these with --constant: {'; '.join(constants)}")
-    return target.with_constants(constants)
+    return target
 
 
 def _summary(trace: SavedTrace, replayed: Replayed) -> str:

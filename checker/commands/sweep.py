@@ -13,7 +13,7 @@ from ...model.structs import replace
 from ..control.notices import listening, warn
 from ..report.checked import checked_lines
 from ..report.summary import Summary
-from ..report.terminal import HEADLINES, UNNAMED
+from ..report.terminal import HEADLINES, ONLY_A_LEMMA, UNNAMED
 from ..results.check_result import Verdict
 from ..results.outcome import Outcome
 from ..targets.catalog import assignment
@@ -132,6 +132,8 @@ def _print_row(values: dict[str, str], result: Summary, widths: list[int]) -> No
     click.echo(table_line([*values.values(), *cells], widths))
     if result.hunted_in:
         click.echo(f"  found by sampling: {result.hunted_in}", err=True)
+    if result.violates_only_lemmas:
+        click.echo(f"  {result.violated}: {ONLY_A_LEMMA}", err=True)
 
 
 def _format_cell(value: object) -> str:
@@ -147,9 +149,13 @@ def _print_checked(results: Sequence[Summary], varied: list[str]) -> None:
         return
     first = descriptions[0]
     fixed = {name: text for name, text in first.constants.items() if name not in varied}
-    sampled = ("the model's hunts, with each row's constants",) if first.sampled else ()
+    hunts = ("the model's hunts, with each row's constants",)
+    sampled = hunts if first.sampled else ()
+    modules = dict.fromkeys(first.sampled_modules, hunts)
     left_out = dict.fromkeys(text for checked in descriptions for text in checked.left_out)
-    common = replace(first, constants=fixed, searched=None, sampled=sampled, left_out=tuple(left_out))
+    common = replace(
+        first, constants=fixed, searched=None, sampled=sampled, sampled_modules=modules, left_out=tuple(left_out)
+    )
     click.echo("\n".join(checked_lines(common)), err=True)
 
 

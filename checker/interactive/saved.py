@@ -28,6 +28,8 @@ class SavedTrace(Struct):
     """The name of the invariant that the behaviour violated, if the file says so."""
     constants: tuple[str, ...] = ()
     """The assignments of the larger configuration in which a hunt found the behaviour."""
+    model: object = None
+    """The name of that hunt's model within the suite, if it is not the checked one."""
 
 
 class Replayed(Struct):
@@ -63,7 +65,8 @@ def parse_trace(text: str, path: str) -> SavedTrace:
         raise TraceError(f"`loop` in {path} is not the index of a state", expected=f"0 to {len(states) - 1}")
 
     invariant = data.get("violated") if data.get("verdict") == "invariant" else None
-    return SavedTrace(states, loop, meta_field(trace, "source"), invariant, _constants_of(trace, path))
+    constants = _constants_of(trace, path)
+    return SavedTrace(states, loop, meta_field(trace, "source"), invariant, constants, meta_field(trace, "huntModel"))
 
 
 def _constants_of(trace: dict[str, Any], path: str) -> tuple[str, ...]:

@@ -9,7 +9,7 @@ from ...model.files import is_file
 from ...model.problem import NamedExpr, Problem
 from ...model.warning_kinds import subject_of
 from ..results.check_result import Checked, CheckResult, SymmetryUse, Verdict
-from ..targets.catalog import CONSTANT, Target, assignment, specs_folder
+from ..targets.catalog import CONSTANT, CatalogModel, Target, assignment, specs_folder
 
 MAX_VALUE_CHARACTERS = 60
 
@@ -74,12 +74,16 @@ def _value_text(name: str, problem: Problem, target: Target) -> str:
 
 
 def _other_modules(problem: Problem, target: Target) -> tuple[str, ...]:
-    """List the specifications that a pass of a whole suite seems to cover, but does not. Omit models and proofs."""
+    """List the specifications that a pass of a whole suite seems to cover, but does not."""
     if target.model is None or not target.model.check_default:
         return ()
-    folder = target.model.root / target.model.protocol
-    unused = {path.stem for path in folder.glob("*.tla")}.difference(problem.module.module_names)
-    return tuple(sorted(name for name in unused if not name.startswith("MC") and not name.endswith("Proof")))
+    return tuple(name for name in specifications_of(target.model) if name not in problem.module.module_names)
+
+
+def specifications_of(model: CatalogModel) -> list[str]:
+    """List the modules in the folder of a model's suite, except for those of models, lemmas and proofs."""
+    names = [path.stem for path in (model.root / model.protocol).glob("*.tla")]
+    return sorted(name for name in names if not name.startswith("MC") and not name.endswith(("Lemmas", "Proof")))
 
 
 def checked_lines(checked: Checked) -> Iterator[str]:
@@ -131,22 +135,47 @@ def scope_lines(checked: Checked) -> Iterator[str]:
         yield f"  searched completely: {checked.searched}"
     if checked.sampled:
         yield f"  only sampled: {'; '.join(checked.sampled)}"
+    for modules, scopes in checked.sampled_modules.items():
+        yield f"  only sampled, in {modules}: {'; '.join(scopes)}"
     for omission in checked.left_out:
         yield f"  left out: {omission}"
     if checked.other_modules:
         yield f"  not checked: {', '.join(checked.other_modules)}; `comitia test` runs the suite's other models"
 
 
-def hunt_lines(result: CheckResult) -> Iterator[str]:
+def failure_lines(result: CheckResult) -> Iterator[str]:
+    """Say where a violation was found, and what a violated lemma means."""
+    yield from _hunt_lines(result)
+    lemmas = result.lemmas
+    if lemmas is None:
+        return
+    if lemmas.has_harm:
+        yield from (f"  the lemma {name} is violated too" for name in lemmas.violated)
+        return
+    yield "  the argument for safety no longer holds; undo the change, or restate the lemma"
+    if lemmas.gap is not None:
+        yield f"  the check without lemmas found no harm, but is incomplete: {short_path(lemmas.gap)}"
+    else:
+        yield "  the check without lemmas found no harm, which may need a longer behaviour or a larger model"
+    if lemmas.checked is not None:
+        yield from (f"  {line}" for line in scope_lines(lemmas.checked))
+
+
+def _hunt_lines(result: CheckResult) -> Iterator[str]:
     """Say in which larger configuration a hunt has failed, if one has, and which options select it."""
     if result.hunted_in is None:
         return
-    yield f"  the complete search passed; found by sampling: {result.hunted_in}"
-    if result.counterexample is not None and result.counterexample.constants:
-        from shlex import quote
+    follows_lemma = result.lemmas is not None and result.lemmas.has_harm
+    search = "" if follows_lemma else "the complete search passed; "
+    yield f"  {search}found by sampling: {result.hunted_in}"
+    behaviour = result.counterexample
+    if behaviour is None or not (behaviour.constants or behaviour.model):
+        return
+    from shlex import quote
 
-        options = [f"--constant {quote(text.replace(' = ', '=', 1))}" for text in result.counterexample.constants]
-        yield f"  that is the model with {' '.join(options)}"
+    model = f"the model {behaviour.model}" if behaviour.model else "the model"
+    options = [f"--constant {quote(text.replace(' = ', '=', 1))}" for text in behaviour.constants]
+    yield f"  that is {model} with {' '.join(options)}" if options else f"  that is {model}"
 
 
 def short_path(text: str) -> str:

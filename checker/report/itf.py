@@ -67,6 +67,8 @@ def _trace(
 ) -> dict[str, object]:
     if counterexample.constants:
         meta = {**meta, "huntConstants": json.dumps(counterexample.constants)}  # some readers allow only strings here
+    if counterexample.model is not None:
+        meta = {**meta, "huntModel": counterexample.model.rpartition("/")[2]}
     trace: dict[str, object] = {
         "#meta": meta,
         "vars": list(states[0]) if states else [],

@@ -41,6 +41,9 @@ def report_object(
         report["untested"] = [name for name, _ in result.untested]
     if result.hunted_in is not None:
         report["hunted_in"] = result.hunted_in
+    if result.lemmas is not None:
+        checked = result.lemmas.checked
+        report["lemmas"] = values_of(result.lemmas) | {"checked": checked and values_of(checked)}
     if result.expected_warnings:
         report["expected_warnings"] = list(map(str, result.expected_warnings))
     if result.explanation is not None:

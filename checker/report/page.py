@@ -15,7 +15,7 @@ from ..page.answer import answer_of, departure_answer
 from ..page.run import Frame, Mark, ShownRun, StepTest
 from ..results.check_result import CheckResult, Counterexample, Step, Verdict, Violation
 from ..results.explanation import ActionStatus, Explanation, Reason
-from .checked import hunt_lines, scope_lines
+from .checked import failure_lines, scope_lines
 from .explanation_text import explanation_lines
 from .styled import Text
 from .terminal import HEADLINES, UNNAMED, headline, statistics_line
@@ -54,7 +54,7 @@ def _verdict_run(result: CheckResult, name: str, problem: Problem | None) -> Sho
     if result.untested:
         verdict += "; not tested: " + ", ".join(formula for formula, _ in result.untested)
     counts, _, _ = statistics_line(result.stats, result.engine, result.seed).partition(";")  # without time and engine
-    scope = scope_lines(result.checked) if result.checked else hunt_lines(result)
+    scope = scope_lines(result.checked) if result.checked else failure_lines(result)
     places = {"assumption": result.violated_at, "error": result.error.span if result.error else None}
     return ShownRun(
         name,

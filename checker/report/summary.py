@@ -31,6 +31,7 @@ class Summary(NamedTuple):
     reason: str = ""
     """The explanation of the violation, as text."""
     hunted_in: str | None = None
+    violates_only_lemmas: bool = False
 
     def outcome(self, name: str, target: str, text: str, code: int) -> Outcome:
         """Describe the result for a CI server. It has passed if `code` is 0."""
@@ -55,6 +56,8 @@ class Summary(NamedTuple):
         }
         if self.hunted_in is not None:
             row["hunted_in"] = self.hunted_in
+        if self.violates_only_lemmas:
+            row["only_lemmas"] = True
         return row
 
     @property
@@ -82,6 +85,7 @@ def summary_of(result: CheckResult) -> Summary:
         place=None if span is None else (span.source.name, span.line),
         reason="\n".join(line.plain for line in reason_lines),
         hunted_in=result.hunted_in,
+        violates_only_lemmas=result.violates_only_lemmas,
     )
 
 

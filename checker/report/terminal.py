@@ -13,7 +13,7 @@ from ...model.values.text import brief
 from ..results.check_result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
 from ..results.difference import Change, state_changes
 from ..results.python_values import show_value
-from .checked import checked_lines, hunt_lines
+from .checked import checked_lines, failure_lines
 from .layout import DEFAULT_WIDTH, queries_text, short_place, usage_text, width_of, wrapped
 from .styled import PLAIN, Printer, Style, Text
 
@@ -45,6 +45,7 @@ UNTESTED_STYLE: Style = {"bold": True, "fg": "yellow"}
 INDENT = "     "
 MAX_CHANGES = 40
 """Maximum number of changes shown for one step."""
+ONLY_A_LEMMA = "it is a lemma, not a safety property"
 UNNAMED = "(unnamed)"
 INITIAL = "initial state"
 
@@ -81,7 +82,7 @@ def _print_scope(printer: Printer, result: CheckResult) -> None:
     """Print what the verdict covers, and what it does not."""
     for name, reason in result.untested:
         printer.print(Text(f"  not tested: {' '.join(name.split())}, since {reason}", style=UNTESTED_STYLE))
-    lines = checked_lines(result.checked) if result.checked else hunt_lines(result)
+    lines = checked_lines(result.checked) if result.checked else failure_lines(result)
     for line in lines:
         printer.print(line)
     for bound in result.bounds:
@@ -152,7 +153,8 @@ def headline(result: CheckResult) -> str:
         return f"the postcondition {result.violated} is false"
     if result.verdict is Verdict.INCOMPLETE:
         return _incomplete_headline(result)
-    return HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)
+    text = HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)
+    return f"{text}; {ONLY_A_LEMMA}" if result.violates_only_lemmas else text
 
 
 def _incomplete_headline(result: CheckResult) -> str:

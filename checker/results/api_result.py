@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
 from ...model.source import Span
 from ...model.structs import Struct, field
-from .check_result import Checked, CheckResult, Step, Verdict
+from .check_result import Checked, CheckResult, LemmaFailure, Step, Verdict
 from .plain_values import Converter
 
 if TYPE_CHECKING:
@@ -121,6 +121,7 @@ class Result(_Reported, eq=True):
     witnesses: Mapping[str, tuple[TraceStep, ...]] = field(default_factory=_Witnesses)
     """The path to each expression of `reachable` that some state satisfies."""
     hunted_in: str | None = None
+    lemmas: LemmaFailure | None = None
 
     @property
     def passed(self) -> bool:
@@ -246,6 +247,7 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
         seed=result.seed,
         checked=result.checked,
         hunted_in=result.hunted_in,
+        lemmas=result.lemmas,
         witnesses=witnesses,
         untested=tuple(name for name, _ in result.untested),
         exit_code=result.exit_code,

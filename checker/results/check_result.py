@@ -80,6 +80,8 @@ class Counterexample(Struct, eq=True):
     """The value of each `--watch` expression with primes on the step from the last state back to `steps[loop]`."""
     constants: tuple[str, ...] = ()
     """The assignments by which its configuration differs from the model's, if one of the model's hunts found it."""
+    model: str | None = None
+    """The name of that hunt's model, if it is not the checked one."""
 
     @property
     def closing_step(self) -> Step | None:
@@ -276,9 +278,22 @@ class Checked(Struct, eq=True):
     symmetry_assumed: tuple[str, ...] = ()
     symmetry_doubt: str | None = None
     """The fields of `SymmetryUse`."""
+    sampled_modules: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    """The scopes of the hunts that use further specifications, by the names of those. They are not in `sampled`."""
 
     def __hash__(self) -> int:
         return hash((self.module, self.config))
+
+
+class LemmaFailure(Struct, eq=True):
+    """The lemmas that a check has found violated, and how far the check without lemmas got if it found no harm."""
+
+    violated: tuple[str, ...]
+    has_harm: bool
+    """True if a formula that is no lemma is violated too, and gives the verdict."""
+    checked: Checked | None = None
+    gap: str | None = None
+    """The reason why that check is incomplete."""
 
 
 class CheckResult(Struct, eq=True):
@@ -330,6 +345,28 @@ class CheckResult(Struct, eq=True):
     why_assumption: Explanation | None = None
     """The explanation of a FALSE assumption."""
     symmetry: SymmetryUse | None = None
+    lemmas: LemmaFailure | None = None
+    newer_warnings: tuple[str, ...] = ()
+    """Those of `warnings` whose kinds are newer than the model's suite. They are printed, but pass `--strict`."""
+
+    @property
+    def violates_only_lemmas(self) -> bool:
+        return self.lemmas is not None and not self.lemmas.has_harm
+
+    def with_reports_of(self, first: CheckResult) -> CheckResult:
+        """Return this failure of a later search, with the counts and the requested reports of the first search."""
+        warnings = [warning for warning in self.warnings if warning not in self.unchecked]
+        return replace(
+            self,
+            stats=first.stats,
+            engine=first.engine,
+            coverage=first.coverage,
+            why=first.why,
+            graph=first.graph,
+            warnings=tuple(dict.fromkeys([*first.warnings, *warnings])),
+            expected_warnings=first.expected_warnings,
+            unchecked=(),
+        )
 
     def with_counterexamples(self, change: Callable[[Counterexample], Counterexample]) -> CheckResult:
         """Return the result with each counterexample changed. Those that were one object stay one."""

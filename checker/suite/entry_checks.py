@@ -28,7 +28,6 @@ from ..results.exercised import Exercised
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
 from ..targets.expected_warnings import (
     RETIRED_IN_VERSION_2,
-    WARNINGS_VERSION,
     count_topics,
     expected_among,
     topics_table,
@@ -61,6 +60,8 @@ def _describe_verdict(result: CatalogModel | CatalogSearch | CheckResult) -> str
     # `witnesses` pairs each `reachable` predicate with a path to it, or with None.
     if isinstance(result, CheckResult) and (result.violated, None) in result.witnesses:
         return f"{result.violated} is unreachable"
+    if isinstance(result, CheckResult) and result.violates_only_lemmas:
+        return f"{result.verdict} {result.violated} violated (only a lemma)"
     return f"{result.verdict} {result.violated} violated" if result.violated else str(result.verdict)
 
 
@@ -72,7 +73,7 @@ def _describe_difference(expected: CatalogModel | CatalogSearch, result: CheckRe
     return f"{_describe_verdict(result)}; expected: {_describe_verdict(expected)}\n{report.getvalue()}"
 
 
-def check_model(model: CatalogModel, request: Request, *, records: bool, version: int = WARNINGS_VERSION) -> Finding:
+def check_model(model: CatalogModel, request: Request, *, records: bool) -> Finding:
     """Check a model, and compare the result with the expected one. Raise SpecError if the check ends in an error."""
     result, has_behaviours = _run_model(model, request)
     report = io.StringIO()
@@ -101,7 +102,7 @@ def check_model(model: CatalogModel, request: Request, *, records: bool, version
             result = replace(result, warnings=(*result.warnings, "the model checks no invariant, property or deadlock"))
         verdict += _describe_checks(model, checked)
     untested = tuple(name for name, _ in result.untested)
-    finding = _compare_warnings(model, result, verdict, records=records, version=version)
+    finding = _compare_warnings(model, result, verdict, records=records)
     return dataclasses.replace(finding, untested=untested)
 
 
@@ -128,13 +129,12 @@ def _describe_checks(model: CatalogModel, checked: Checked) -> str:
     properties = "1 property" if count == 1 else f"{count} properties"
     text = f" ({properties}, no deadlock)" if checked.deadlock else f" ({properties})"
     if model.hunts:
-        text += f", {len(checked.sampled)} of {quantity(len(model.hunts), 'hunt')}"
+        finished = len(checked.sampled) + sum(map(len, checked.sampled_modules.values()))
+        text += f", {finished} of {quantity(len(model.hunts), 'hunt')}"
     return text
 
 
-def _compare_warnings(
-    model: CatalogModel, result: CheckResult, verdict: str, *, records: bool, version: int
-) -> Finding:
+def _compare_warnings(model: CatalogModel, result: CheckResult, verdict: str, *, records: bool) -> Finding:
     """Return the finding of a model that has the expected verdict. Only unexpected warnings are passed on."""
     # If this warning were recorded, the model would pass without its hunts.
     unrecordable = tuple(warning for warning in result.warnings if kind_of(warning) is WarningKind.HUNTS_LEFT_OUT)
@@ -150,7 +150,7 @@ def _compare_warnings(
     expected = expected_among(result.warnings, model.warnings)
     new = [warning for warning in result.warnings if warning not in expected]
     missing = list(model.warnings - topics)
-    if version == 1:
+    if model.warnings_version == 1:
         missing = [(kind, name) for kind, name in missing if not RETIRED_IN_VERSION_2.match(name)]
     gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in missing]
     measured = {name: getattr(result.stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}

@@ -152,7 +152,7 @@ def _run(case: Case, options: RunOptions, threads: int) -> Finding:
             if not options.deadlock and entry.verdict is not Verdict.DEADLOCK:
                 entry = replace(entry, deadlock=False)
             request = Request(options.engine, 1 if entry.simulate else threads)
-            return check_model(entry, request, records=options.records, version=case.warnings_version)
+            return check_model(entry, request, records=options.records)
         case CatalogProof():
             return check_proof(entry, threads)
         case CatalogTrace():

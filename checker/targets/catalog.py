@@ -27,7 +27,7 @@ from ...model.structs import Struct, field, replace
 from ..control.interface import CHECK
 from ..control.notices import warn
 from ..results.check_result import Verdict
-from .expected_warnings import Topic, read_topics
+from .expected_warnings import WARNINGS_VERSION, Topic, read_topics
 from .other_commands import command_hint, hint_from_name
 
 if TYPE_CHECKING:
@@ -106,6 +106,8 @@ class CatalogHunt(Struct, eq=True):
 
     constants: tuple[str, ...]
     steps: int
+    model: str | None = None
+    """The name, within the suite, of another model to which the constants apply."""
 
 
 class CatalogModel(Struct, eq=True):
@@ -170,6 +172,10 @@ class CatalogModel(Struct, eq=True):
     """For each noun that describes a configuration, the TLA+ expression that gives its number or its presence."""
     symmetry: str = CHECK
     """The value of `--symmetry`."""
+    lemmas: tuple[str, ...] = ()
+    """The names of the formulas that are no safety properties; see `checker/lemmas.py`."""
+    warnings_version: int = WARNINGS_VERSION
+    """That of the model's suite."""
 
     @property
     def is_toolbox(self) -> bool:
@@ -351,6 +357,33 @@ class Target(Struct, eq=True):
     def with_constants(self, constants: tuple[str, ...]) -> Target:
         return replace(self, settings=self.settings.combined_with(Settings(constants)))
 
+    def of_hunt(self, hunt: CatalogHunt) -> Target:
+        """Return the model of one of this model's hunts, with the user's options but not yet the hunt's constants."""
+        model = self.model
+        if hunt.model is None or model is None:
+            return self
+        suite = bundled_suite(model.protocol) if model.root == specs_folder() else Suite(model.protocol, model.root)
+        other = next(entry for entry in suite.models if entry.name == f"{suite.name}/{hunt.model}")
+        listed = model.settings
+        settings = replace(
+            self.settings,
+            constants=self.changed_constants,
+            invariants=self.settings.invariants[len(listed.invariants) :],
+            properties=self.settings.properties[len(listed.properties) :],
+        )
+        library = tuple(folder for folder in self.library if folder not in model.library)
+        target = other.target(library, settings)
+        return target if self.check_deadlock else target.without_deadlock()
+
+    @property
+    def lemmas(self) -> tuple[str, ...]:
+        """The lemmas of a suite's model. One that the user asks for, or that the entry expects to fail, is none."""
+        model = self.model
+        if model is None or model.violated is not None or not self.has_own_config:
+            return ()
+        asked = {*self.settings.invariants, *self.settings.properties} - {model.invariant, model.temporal_property}
+        return tuple(name for name in model.lemmas if name not in asked)
+
     def without_overridden(self, constants: tuple[str, ...]) -> tuple[str, ...]:
         """Return those of the assignments `constants` for which the user has given no value."""
         overridden = set(map(assigned_name, self.changed_constants))
@@ -391,7 +424,8 @@ class Suite:
         self.folder = root / name
         self.is_bundled = root == specs_folder()
         self.file = SuiteFile(read_source(self.folder / MODELS))
-        self.models = [CatalogModel(**fields) for fields in self._entries("model")]
+        version = self.file.warnings_version
+        self.models = [CatalogModel(**fields, warnings_version=version) for fields in self._entries("model")]
         self.proofs = [CatalogProof(**fields) for fields in self._entries("proof")]
         self.traces = [CatalogTrace(**fields) for fields in self._entries("trace")]
         self.unused: list[str] = self.file.document.get("unused", [])
@@ -506,7 +540,7 @@ class Suite:
 
 def _read_hunt(table: dict[str, Any]) -> CatalogHunt:
     constants = tuple(assignment(name, value) for name, value in table["constants"].items())
-    return CatalogHunt(constants, table["steps"])
+    return CatalogHunt(constants, table["steps"], table.get("model"))
 
 
 @cache

@@ -65,6 +65,12 @@ def is_known_to(version: int, warning: str) -> bool:
     return kind.suite_version <= version or kind is WarningKind.HUNTS_LEFT_OUT
 
 
+def newer_than(version: int, warnings: Iterable[str]) -> tuple[str, ...]:
+    """Return the warnings that `check --strict` allows in a suite's model. It has always refused those of 0.6.0."""
+    known = max(version, SUITE_VERSIONS["0.6.0"])
+    return tuple(warning for warning in warnings if not is_known_to(known, warning))
+
+
 def _topic_or_text(warning: str) -> Topic:
     return topic_of(warning) or (OTHER, " ".join(PLACE.sub("", warning).split()))
 

@@ -63,7 +63,9 @@ def describe_entry(entry: CatalogModel | CatalogProof) -> dict[str, Any]:
     if isinstance(entry, CatalogProof):
         # A search of a proof's model is restored as that of a plain model.
         return fields | {"verdict": Verdict.PASS, "default": False, "deadlock": False}
-    fields["hunts"] = [{"constants": list(hunt.constants), "steps": hunt.steps} for hunt in entry.hunts]
+    # A checkpoint lacks the files of other models, and later versions of those need not fit its own.
+    hunts = [hunt for hunt in entry.hunts if hunt.model is None]
+    fields["hunts"] = [{"constants": list(hunt.constants), "steps": hunt.steps} for hunt in hunts]
     return fields | {name: getattr(entry, name) for name in MODEL_FIELDS}
 
 

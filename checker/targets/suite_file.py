@@ -84,7 +84,7 @@ RUN = dict.fromkeys(("generated", "distinct", "depth"), COUNT) | {
     "quick": FLAG,
 }
 """The fields for which a twin has values of its own."""
-HUNT = {"constants": CONFIGURED["constants"], "steps": POSITIVE}
+HUNT = {"constants": CONFIGURED["constants"], "steps": POSITIVE, "model": ENTRY["name"]}
 WALKS = {key: CONFIGURED[key] for key in ("module", "config", "constants")} | {
     "reachable": Shape("a list of at least one state predicate", lambda value: value and TEXTS.accepts(value)),
 }
@@ -102,6 +102,7 @@ FIELDS: dict[str, Mapping[str, Any]] = {
         "check_default": FLAG,
         "deadlock": FLAG,
         "reachable": TEXTS,
+        "lemmas": TEXTS,
         "symmetry": _one_of(*SYMMETRIES),
         "hunts": Shape("a list such as [{ steps = 100_000, constants = { N = 5 } }]", _is_array),
         "scope": Shape('a table of TLA+ texts, such as { node = "Cardinality(Node)" }', _is_scope),
@@ -150,7 +151,7 @@ REQUIRED = {
     "simulate": ("num", "depth", "seed"),
     "walks": ("reachable",),
 }
-DEFAULTS = ("module", "config", "library", "constants", "deadlock", "source")
+DEFAULTS = ("module", "config", "library", "constants", "deadlock", "source", "lemmas")
 """The fields that may stand above the first entry, as defaults. A proof of another module does not get them."""
 
 
@@ -172,6 +173,7 @@ class SuiteFile:
             for index, table in enumerate(self.document.get(kind, ())):
                 self.entries += [((kind, index), entry) for entry in self._read((kind, index), table)]
         self._require_unique()
+        self._require_hunted_models()
 
     def line(self, address: Address | None, key: str = "") -> int:
         """Return the number of the line of a field, or else that of its entry."""
@@ -226,9 +228,11 @@ class SuiteFile:
         self._check(entry, FIELDS[kind], REQUIRED[kind], address)
         if "constants" in entry:
             entry["constants"] = _as_texts(defaults.get("constants", {}) | entry["constants"])
+        if "lemmas" in table:
+            entry["lemmas"] = [*defaults.get("lemmas", ()), *table["lemmas"]]
         for hunt in entry.get("hunts", ()):
-            self._check(hunt, HUNT, tuple(HUNT), address, "hunts")
-            hunt["constants"] = _as_texts(hunt["constants"])
+            self._check(hunt, HUNT, ("steps",) if "model" in hunt else ("constants", "steps"), address, "hunts")
+            hunt["constants"] = _as_texts(hunt.get("constants", {}))
         if "walks" in entry:
             entry["walks"]["constants"] = _as_texts(entry["walks"].get("constants", {}))
 
@@ -255,6 +259,17 @@ class SuiteFile:
         if str(table.get("module", module)).endswith(".launch"):
             defaults.pop("config", None)
         return defaults
+
+    def _require_hunted_models(self) -> None:
+        models = {entry["name"]: entry for (kind, _), entry in self.entries if kind == "model"}
+        for address, entry in self.entries:
+            for name in (hunt["model"] for hunt in entry.get("hunts", ()) if "model" in hunt):
+                if name not in models:
+                    hint = did_you_mean(name, models)
+                    raise ConfigError(f"there is no model `{name}` to hunt in", self.place(address, "hunts"), hint=hint)
+                if {entry.get("verdict"), models[name].get("verdict")} - {None, "pass", "incomplete"}:
+                    message = f"a hunt in the model `{name}` needs both entries to expect no violation"
+                    raise ConfigError(message, self.place(address, "hunts"))
 
     def _require_unique(self) -> None:
         seen: set[tuple[str, str]] = set()
@@ -321,7 +336,7 @@ def _twin_entry(bug: Table, run: Table) -> Table:
     The twin checks everything in its configuration, and the property that the bug violates. `run` holds its counts.
     """
     shared = "module", "config", "deadlock", "simulate", "library", "undecided", "skip", "hunts", "scope", "symmetry"
-    entry = {key: bug[key] for key in shared if key in bug} | run
+    entry = {key: bug[key] for key in (*shared, "lemmas") if key in bug} | run
     restored_guards = {name: "{}" for name in bug["constants"] if name in DROPPED}
     formula_field = "invariant" if bug.get("verdict") == "invariant" else "temporal_property"
     return entry | {

@@ -21,7 +21,7 @@ MCResult    == 1..MaxSeqno
 Symmetry == Permutations(Operation)
 
 Core == INSTANCE PBFTCore WITH
-  Value      <- {<<r>> : r \in Request},
+  Value      <- Batch \ {Null},
   Checkpoint <- {n \in Seqno : n % Interval = 0},
   votes      <- coreVotes,
   commits    <- coreCommits,

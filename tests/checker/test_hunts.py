@@ -168,6 +168,7 @@ def test_an_interrupted_hunt_is_no_pass(compiler):
     ("old", "new", "line", "message"),
     [
         ("steps =", "step =", 10, "unknown field `step`"),
+        ("steps =", 'model = "tinny"\nsteps =', 10, "did you mean `tiny`"),
         ("steps = 2_000", "", 10, "`steps` is missing"),
         ('Node = "{a, b', 'Nodes = "{a, b', 10, "no constant `Nodes`"),
         ("Cardinality(Node)", "Node", 9, "a number or a Boolean"),
@@ -182,3 +183,45 @@ def test_a_mistake_is_located_before_the_search(old, new, line, message):
     assert not result.stdout
     assert f"models.toml:{line}:" in result.stderr
     assert message in result.stderr
+
+
+@pytest.fixture
+def second_specification():
+    """Let the hunt run in a module that has no constant `Margin`, calls its variable `cast`, and allows ties."""
+    module = MODULE.replace("MODULE Vote", "MODULE Ballots").replace("Margin", "Lead").replace("vote", "cast")
+    Path("vote/Ballots.tla").write_text(module)
+    Path("vote/Ballots.cfg").write_text(CONFIG.replace("Margin = 1", "Lead = 0"))
+    entry = '[[model]]\nname = "ballots"\nmodule = "Ballots.tla"\nscope = { voter = "Cardinality(Node)" }\n'
+    Path("vote/models.toml").write_text(f'{SUITE}model = "ballots"\n{entry}')
+
+
+@pytest.mark.slow
+def test_a_hunt_in_another_model_gives_a_verdict_that_can_be_replayed(compiler, second_specification):
+    result = run("check", "vote", "--json", "a.json", "--html", "a.html", "--reachable", "vote = vote")
+    assert result.exit_code == 12
+    assert "4 voters\n  that is the model vote/ballots with --constant 'Node={a, b, c, d}'" in result.stdout
+    assert run("replay", "vote", "a.json").exit_code == 12
+    assert run("replay", "vote/ballots", "a.json", "--constant", "Node={a, b, c, d}").exit_code == 12
+    assert "replay it in the model vote/ballots" in run("replay", "vote/tiny", "a.json").stderr
+
+
+@pytest.mark.slow
+def test_a_constant_applies_to_another_model(compiler, second_specification):
+    result = run("check", "vote", "--constant", "Node={a}")
+    assert "  only sampled, in Ballots: 1 voter\n" in result.stdout
+    assert "not checked" not in result.stdout
+
+
+@pytest.mark.parametrize("option", ["--constant=Margin=1", "--invariant=DOMAIN vote # {}", "--watch=vote"])
+def test_a_model_that_lacks_a_name_of_the_user_is_left_out(compiler, second_specification, option):
+    result = run("check", "vote", option, "--strict")
+    assert result.exit_code == 0
+    assert "  left out: vote/ballots (" in result.stdout
+    assert "  not checked: Ballots;" in result.stdout
+
+
+def test_an_option_does_not_hide_a_mistake_in_another_model(second_specification):
+    Path("vote/Ballots.cfg").write_text("INIT Init NEXT Nxt CONSTANTS Node = {a} Lead = 1")
+    result = run("check", "vote", "--constant", "Margin=1")
+    assert result.exit_code != 0
+    assert "Nxt" in result.stderr

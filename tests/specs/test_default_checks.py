@@ -4,6 +4,7 @@ import shutil
 
 import comitia
 import pytest
+from comitia.checker import lemmas
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
 from comitia.checker.targets.catalog import specs_folder
 
@@ -37,6 +38,16 @@ GUARDS = {
     "tendermint": ("Lock PolkaFirst PrecommitQuorum PrevoteOnce PrevoteQuorum StayInRound"),
     "hotstuff": ("ParentCertified Quorum StayInView VoteOnce"),
 }
+FOLLOWED_BY_THE_CODE = {
+    "raft": "RaftExtended",
+    "pbft": "PBFT",
+    "paxos": "PaxosReads",
+    "multipaxos": "MultiPaxosReads",
+    "zab": "ZabReads",
+    "epaxos": "EPaxosReads",
+    "tendermint": "Tendermint",
+    "hotstuff": "HotStuff",
+}
 IN_THE_GATE = ("MatchPrevious", "NoGap", "VoteOnce")
 """These need a second log entry, or a faulty primary."""
 WITNESSES = {
@@ -56,12 +67,24 @@ def optimised(compiler, monkeypatch):
     monkeypatch.delenv(FLAGS_VARIABLE)
 
 
+@pytest.fixture
+def stops_at_a_lemma(monkeypatch):
+    """A violated lemma settles that a bug is noticed, and the search for its harm takes most of the time."""
+    monkeypatch.setattr(lemmas, "look_for_harm", lambda failed, _: failed)
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("protocol", GUARDS)
 def test_the_protocol_passes(protocol):
     result = comitia.check(protocol)
     assert result.passed
-    assert any(int(scope.split()[0]) % 2 == 0 for scope in result.checked.sampled)
+    assert not result.checked.left_out
+    ((modules, further_scopes),) = result.checked.sampled_modules.items()
+    assert FOLLOWED_BY_THE_CODE[protocol] in modules.split(", ")
+    for scopes in (result.checked.sampled, further_scopes):
+        sizes = {int(scope.split()[0]) for scope in scopes}
+        assert 5 in sizes
+        assert any(size % 2 == 0 for size in sizes)
     assert str(specs_folder()) not in result.report
 
 
@@ -79,7 +102,7 @@ def test_the_complete_search_decides_something(protocol, witness):
         for guard in guards.split()
     ],
 )
-def test_a_dropped_guard_is_noticed(protocol, guard):
+def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
     result = comitia.check(protocol, constants={"DroppedGuards": f'{{"{guard}"}}'})
     assert result.verdict in ("invariant", "action")
 
@@ -101,7 +124,7 @@ def test_a_dropped_guard_is_noticed(protocol, guard):
         "fast-majority",
     ],
 )
-def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path):
+def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_at_a_lemma):
     module = tmp_path / file
     shutil.copytree(specs_folder() / module.parent.name, module.parent, copy_function=shutil.copyfile)
     before, after = module.read_text().split(definition, 1)

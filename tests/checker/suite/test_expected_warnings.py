@@ -101,9 +101,10 @@ def test_a_kind_of_a_later_release_fails_no_strict_suite(counter, monkeypatch, r
     counter.with_name("models.toml").write_text(suite)
     monkeypatch.setattr(WarningKind.OMITTED, "suite_version", WARNINGS_VERSION + releases_later)
     monkeypatch.setattr(run_results, "omitted_actions", lambda _: [Notice(WarningKind.OMITTED, "a new text", "x")])
-    result = CliRunner().invoke(main, ["test", str(counter.parent), "--strict"])
-    assert "a new text" in result.stdout
-    assert result.exit_code == exit_code
+    for command, target in (("test", counter.parent), ("check", counter.with_name("m"))):
+        result = CliRunner().invoke(main, [command, str(target), "--strict"])
+        assert "a new text" in result.output
+        assert result.exit_code == exit_code
 
 
 def test_an_expression_is_recorded_as_in_0_6_0(counter):

@@ -1,0 +1,24 @@
+----------------------------- MODULE MCRaftTours ----------------------------
+(*****************************************************************************)
+(* The model in which `comitia check raft' samples long behaviours of        *)
+(* RaftExtended. Any server may lead, and the membership goes through a      *)
+(* plan. Walks get far, because MCRaftExchanges leaves out most              *)
+(* interleavings.                                                            *)
+(*****************************************************************************)
+EXTENDS MCRaftExchanges
+
+CONSTANT MaxTerm
+
+ASSUME /\ \A k \in DOMAIN Plan : Members(Plan[k]) \subseteq Server
+       /\ Joiners \subseteq Server
+
+Anyone == [term \in 1..MaxTerm |-> Server]
+
+(*****************************************************************************)
+(* Replacements for Plan. In the first, s1 leaves, may lose its disk, and    *)
+(* returns. The second has an odd and an even number of voters.              *)
+(*****************************************************************************)
+Rotate == <<Group(Server, {}), Group({s2}, {s3}), Group({s1, s2}, {}),
+            Group({s2, s3}, {})>>
+LoseOne == <<Group(Server, {}), Group(Server \ {s1}, {s1})>>
+=============================================================================
