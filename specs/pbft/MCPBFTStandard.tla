@@ -29,6 +29,8 @@ CanWork(S) == ENABLED /\ CoreNext
 QuorumIsNotStuck ==
   \A v \in View :
      LET members == {i \in Correct : view[i] = v}
-     IN  Primary(v) \in members /\ Cardinality(members \cup Byzantine) >= Quorum
+         needed  == MaxOf({PrepareQuorumSize, CommitQuorumSize,
+                           ViewChangeQuorumSize})
+     IN  Primary(v) \in members /\ Cardinality(members \cup Byzantine) >= needed
            => Settled(MaxSeqno) \/ CanWork(members)
 =============================================================================

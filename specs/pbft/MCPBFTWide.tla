@@ -14,6 +14,6 @@ Forgeries(v) ==
 FewProofs(v) ==
   LET sent == {m \in messages : m.type = "VIEW-CHANGE" /\ m.view = v}
   IN  {V \in {C \cup B : C \in SUBSET sent, B \in Forgeries(v)} :
-         /\ Cardinality(V) = Quorum
-         /\ Cardinality({m.sender : m \in V}) = Quorum}
+         /\ Cardinality(V) = ViewChangeQuorumSize
+         /\ Cardinality({m.sender : m \in V}) = ViewChangeQuorumSize}
 =============================================================================

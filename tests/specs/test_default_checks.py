@@ -7,6 +7,7 @@ import pytest
 from comitia.checker import lemmas
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
 from comitia.checker.targets.catalog import specs_folder
+from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
 pytestmark = pytest.mark.slow
 
@@ -37,16 +38,6 @@ GUARDS = {
     ),
     "tendermint": ("Lock PolkaFirst PrecommitQuorum PrevoteOnce PrevoteQuorum StayInRound"),
     "hotstuff": ("ParentCertified Quorum StayInView VoteOnce"),
-}
-FOLLOWED_BY_THE_CODE = {
-    "raft": "RaftExtended",
-    "pbft": "PBFT",
-    "paxos": "PaxosReads",
-    "multipaxos": "MultiPaxosReads",
-    "zab": "ZabReads",
-    "epaxos": "EPaxosReads",
-    "tendermint": "Tendermint",
-    "hotstuff": "HotStuff",
 }
 IN_THE_GATE = ("MatchPrevious", "NoGap", "VoteOnce")
 """These need a second log entry, or a faulty primary."""
@@ -80,7 +71,7 @@ def test_the_protocol_passes(protocol):
     assert result.passed
     assert not result.checked.left_out
     ((modules, further_scopes),) = result.checked.sampled_modules.items()
-    assert FOLLOWED_BY_THE_CODE[protocol] in modules.split(", ")
+    assert FOLLOWED_MODULES[protocol] in modules.split(", ")
     for scopes in (result.checked.sampled, further_scopes):
         sizes = {int(scope.split()[0]) for scope in scopes}
         assert 5 in sizes
