@@ -84,14 +84,19 @@ IsQuorum(Q) == IF Dropped("Majority")
                  ELSE 2 * Cardinality(Q) >  Cardinality(Server)
 
 (*****************************************************************************)
-(* The two quorum rules, which RaftPipelined and RaftExtended follow too.    *)
-(* Each says if Q, a subset of the voters, is enough. isMajority is TRUE if  *)
-(* Q is a majority of them.                                                  *)
+(* A candidate needs the votes of an election quorum.                        *)
 (*                                                                           *)
-(* Safety needs only that each election quorum meets every other election    *)
-(* quorum, and every commit quorum. A superset of a quorum must be a quorum. *)
+(* Q is a subset of the voters, and isMajority is TRUE if it is a majority   *)
+(* of them. RaftPipelined and RaftExtended follow this rule and the next.    *)
 (*****************************************************************************)
 ElectionQuorumRule(voters, Q, isMajority) == isMajority
+
+(*****************************************************************************)
+(* A leader needs the answers of a commit quorum.                            *)
+(*                                                                           *)
+(* For safety, each election quorum must meet every quorum of both kinds. A  *)
+(* superset of a quorum must be a quorum.                                    *)
+(*****************************************************************************)
 CommitQuorumRule(voters, Q, isMajority) == isMajority
 
 SatisfiesQuorumRule(rule(_, _, _), Q) ==
