@@ -1,12 +1,29 @@
 # Sourced by .ci/run and .ci/full: provides a temporary folder, $scratch, and installs the tools for development.
 scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
+trap finish EXIT
 # Hundreds of tests start the command, which would otherwise compile its sources each time.
 unset PYTHONDONTWRITEBYTECODE
 
+# Run a command, and note its time for `finish`.
 step() {
-    printf '== %s\n' "$*"
-    "$@"
+    local start=$SECONDS status=0 text="$*"
+    printf '== %s\n' "$text"
+    "$@" || status=$?
+    printf '%6d s  exit %d  %.110s\n' $((SECONDS - start)) "$status" "${text//"$scratch"\//}" >>"$scratch/times"
+    return "$status"
+}
+
+finish() {
+    wait # a step in the background still uses $scratch
+    printf '%6d s  in all\n' "$SECONDS" >>"$scratch/times"
+    echo '== Times'
+    cat "$scratch/times"
+    rm -rf "$scratch"
+}
+
+# Tests of real clusters spend much of their time waiting, so one more worker keeps the processors busy.
+count_workers() {
+    "$bin/python" -c 'from comitia.checker.control.workers import processors; print(processors() + 1)'
 }
 
 install_package() {
@@ -22,6 +39,9 @@ install_dev() {
     # uv unpacks the large wheels in parallel, where pip takes minutes.
     step "$bin/pip" install --quiet --disable-pip-version-check uv
     step "$bin/uv" pip install --quiet --python "$bin/python" -e '.[dev]'
+}
+
+install_programs() {
     # The tests of the HTML page drive the system's browser.
     if ! command -v chromium google-chrome >/dev/null && [ ! -d '/Applications/Google Chrome.app' ]; then
         install_package chromium

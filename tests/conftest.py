@@ -18,9 +18,10 @@ from comitia.checker.runs.run import Engine
 from comitia.model.verifying import VERIFY_VARIABLE
 
 from .imports import ROOT, module_name
+from .sampling import FULL_EXAMPLES, GATE_EXAMPLES
 
 pytest_plugins = [
-    f"tests.plugins.{name}" for name in ("tiers", "shards", "skips", "time_limit", "garbage", "compiler_cache")
+    f"tests.plugins.{name}" for name in ("tiers", "jobs", "skips", "time_limit", "garbage", "compiler_cache")
 ]
 
 # Let a failed assertion in a shared helper show its values, as one in a test does.
@@ -100,6 +101,7 @@ def pytest_configure(config: pytest.Config) -> None:
     hypothesis.settings.register_profile(
         "comitia",
         derandomize=not config.getoption("--all-cases"),
+        max_examples=FULL_EXAMPLES if config.getoption("--all-cases") else GATE_EXAMPLES,
         database=None,
         deadline=None,
         print_blob=True,

@@ -269,4 +269,4 @@ def test_the_top_level_has_no_stray_files():
 
 def test_the_gate_runs_the_readme_before_it_installs_more():
     gate = (ROOT / ".ci" / "run").read_text(encoding="utf-8")
-    assert gate.index("run_from_readme pytest") < gate.index("install_dev")
+    assert gate.index("run_from_readme pytest") < gate.index('install_dev "$PWD/.venv"')

@@ -9,6 +9,10 @@ on:
   pull_request:
     paths: ["specs/**", "!specs/**.md"]
   workflow_call:
+    inputs:
+      fresh:
+        description: Also run the tests that have passed with the same inputs
+        type: boolean
   workflow_dispatch:
 
 permissions:
@@ -19,38 +23,41 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  shard:
+  test:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+        job: [code, epaxos, hotstuff, multipaxos, paxos, pbft, raft, replacement, service, tendermint, zab]
+        python: ["3.11"]
+        include:
+          - { job: code, python: "3.15" }
     runs-on: ubuntu-latest
     timeout-minutes: 300
     env:
-      KEY: full-${{ github.run_id }}-${{ matrix.shard }}
+      KEY: full-${{ matrix.job }}-${{ matrix.python }}
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the upgrade tests run earlier releases
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: ${{ matrix.python }}
           cache: pip
           cache-dependency-path: pyproject.toml
       # It installs the Python that runs under Wine.
       - uses: mamba-org/setup-micromamba@v2
       # The distributed search is tested in network namespaces.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      # A job that is run again resumes from the log of its last attempt.
+      # The log of the last run has the inputs with which each test has passed.
       - uses: actions/cache/restore@v5
         with:
-          path: build/full.jsonl
-          key: ${{ env.KEY }}-${{ github.run_attempt }}
+          path: build/full
+          key: ${{ env.KEY }}-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: ${{ env.KEY }}-
-      - run: .ci/full --shard=${{ matrix.shard }}/${{ strategy.job-total }} --out=build/full.jsonl
+      - run: .ci/full ${{ inputs.fresh && '--fresh' || '' }} ${{ matrix.job }}
         timeout-minutes: 285
       - uses: actions/cache/save@v5
-        if: failure()
+        if: always()
         with:
-          path: build/full.jsonl
-          key: ${{ env.KEY }}-${{ github.run_attempt }}
+          path: build/full
+          key: ${{ env.KEY }}-${{ github.run_id }}-${{ github.run_attempt }}

@@ -10,6 +10,8 @@ permissions:
 jobs:
   full:
     uses: ./.github/workflows/full.yml
+    with:
+      fresh: true
 
   source:
     runs-on: ubuntu-latest
@@ -45,7 +47,7 @@ jobs:
       - run: wheel tags --remove --platform-tag ${{ matrix.tag }} dist/*.whl
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - run: pip install dist/*.whl && cd "$RUNNER_TEMP" && comitia check raft --engine compiled
       - uses: actions/upload-artifact@v7
         with:

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from comitia.checker.api import Request, run_check
 from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.commands.export import files_for_tlc
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.targets.catalog import CatalogModel, catalog, find_target
@@ -20,6 +21,7 @@ from comitia.checker.targets.expected_warnings import count_topics
 
 from ..conftest import JAVA_OPTIONS
 from .support import run_in_tlc, verdict_and_counts
+from .tlc_answers import assert_tlc_answers
 
 GATE_MODELS = [
     "epaxos/wide-reads",
@@ -28,6 +30,7 @@ GATE_MODELS = [
     "hotstuff/views",
     "multipaxos/refinement-without-refuse-old-accept",
     "multipaxos/without-promise-fetched",
+    "paxos/small",
     "paxos/with-majority",
     "paxos/without-count-promises-of-ballot",
     "pbft/checkpoint-witness-base",
@@ -42,7 +45,7 @@ GATE_MODELS = [
     "tendermint/lemmas-two-heights",
     "zab/with-ack-epoch-once",
 ]
-"""Some small models of each specification, which the gate checks beside the defaults."""
+"""Some small models of each specification, which the gate checks."""
 OPTIMISED_STATES = 200_000
 """Models that generate more states than this are compiled with optimisation, and their tests are started first."""
 UNCONFIRMED_STATES = 200_000
@@ -58,24 +61,23 @@ pytestmark = pytest.mark.usefixtures("tlc_installed")
 
 
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
-    """Put the default models that need no optimisation into the gate, and those of `GATE_MODELS`."""
+    """Put only `GATE_MODELS` into the gate."""
     size = model.generated or 0
     if size > OPTIMISED_STATES:
         return [pytest.mark.long, pytest.mark.full]
-    if model.default:
-        return []
     return [pytest.mark.full(except_for=GATE_MODELS)]
 
 
+@pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.parametrize("model", [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()])
 def test_a_model_matches_tlc(
-    model: CatalogModel, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    model: CatalogModel, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, request
 ) -> None:
     if (model.generated or 0) > QUICK_STATES:
         monkeypatch.delenv(JAVA_OPTIONS, raising=False)
     if (model.generated or 0) > OPTIMISED_STATES:
-        monkeypatch.setenv(FLAGS_VARIABLE, "-O1")
+        monkeypatch.delenv(FLAGS_VARIABLE)
     engine = "interpreted" if (model.generated or 0) < INTERPRETED_STATES else "compiled"
     ours = run_check(find_target(model.name), Request(engine, hunts=False))
     assert verdict_and_counts(ours)[2:] == (model.generated, model.distinct, model.depth), "the catalog is out of date"
@@ -87,13 +89,25 @@ def test_a_model_matches_tlc(
     limit = tlc_states if (model.source or "").startswith("TLC") else max(tlc_states, UNCONFIRMED_STATES)
     if tlc_states and (model.generated or 0) > limit:
         return
-    theirs = run_in_tlc(model, tmp_path)
+    length = len(ours.counterexample.steps) if ours.counterexample else None
+    expected = comparable(*verdict_and_counts(ours), length)
+
+    def ask_tlc():
+        theirs = run_in_tlc(model, tmp_path / "run")
+        repeated = 0 if tlc.installation().is_old else REPEATED_STATES.get(model.name, 0)
+        generated = theirs.generated and theirs.generated - repeated
+        return comparable(theirs.verdict, theirs.violated, generated, theirs.distinct, theirs.depth, len(theirs.states))
+
+    target = find_target(model.name)
+    module, config = files_for_tlc(target, tmp_path / "key")
+    modules = [path for folder in (*target.library, module.parent) for path in sorted(folder.glob("*.tla"))]
+    assert_tlc_answers(request, expected, ask_tlc, [module, config, *modules], target.check_deadlock)
+
+
+def comparable(verdict, violated, generated, distinct, depth, counterexample_length):
+    """Return the parts of a result on which Comitia and TLC must agree."""
     # TLC checks liveness during the search and stops at a violation, so its state counts are partial.
-    if ours.verdict is Verdict.PROPERTY:
-        assert theirs.verdict is ours.verdict
-    else:
-        generated = theirs.generated - (0 if tlc.installation().is_old else REPEATED_STATES.get(model.name, 0))
-        assert verdict_and_counts(ours) == (theirs.verdict, theirs.violated, generated, theirs.distinct, theirs.depth)
-    if theirs.verdict in (Verdict.INVARIANT, Verdict.DEADLOCK):
-        assert ours.counterexample is not None
-        assert len(ours.counterexample.steps) == len(theirs.states), "TLC's counterexample has another length"
+    if verdict is Verdict.PROPERTY:
+        return [verdict]
+    is_shortest = verdict in (Verdict.INVARIANT, Verdict.DEADLOCK)
+    return [verdict, violated, generated, distinct, depth, counterexample_length if is_shortest else None]

@@ -1,4 +1,4 @@
-"""TLC still gives the exit codes that are recorded in tests/testdata/diagnostics (checked on a sample)."""
+"""TLC still gives the exit codes that are recorded in tests/testdata/diagnostics."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from comitia.checker.commands import tlc_runner as tlc
 from comitia.model.diagnostics import InputError
 
 from ..archive import read_archive
+from .tlc_answers import assert_tlc_answers
 from .tlc_exit_codes import tlc_exit_code
 
 CASES = sorted((Path(__file__).parent.parent / "testdata" / "diagnostics").rglob("*.txt"))
@@ -35,6 +36,6 @@ def old_tlc() -> None:
     ]
 )
 @pytest.mark.parametrize("path", CASES, ids=lambda path: f"{path.parent.name}/{path.stem}")
-def test_the_exit_code(path: Path) -> None:
+def test_the_exit_code(path: Path, request: pytest.FixtureRequest) -> None:
     case = read_archive(path)
-    assert tlc_exit_code(case) == case.files.get("tlc")
+    assert_tlc_answers(request, case.files.get("tlc"), lambda: tlc_exit_code(case), [path])

@@ -25,6 +25,7 @@ from comitia.checker.targets.loading import load_problem
 from comitia.model import values
 from comitia.model.diagnostics import SpecError
 
+from ..bundled_models import one_for_each_module
 from ..checker.liveness.support import lasso_of, results
 from .found_expressions import FOUND
 from .generator.filters import filter_use
@@ -62,9 +63,7 @@ LARGEST = 2_000
 `test_catalog` compares the larger models with TLC instead. It also covers the models with injected bugs, which differ
 from a correct model by just one protocol rule each.
 """
-MODELS = [
-    model.name for model in catalog() if not (model.bug or model.twin_of) and (model.distinct or LARGEST) < LARGEST
-]
+MODELS = [model for model in catalog() if not (model.bug or model.twin_of) and (model.distinct or LARGEST) < LARGEST]
 
 
 def compare(module: str, workers: int) -> None:
@@ -74,11 +73,13 @@ def compare(module: str, workers: int) -> None:
     assert comparable_fields(ours) == comparable_fields(theirs)
 
 
+GATE_MODELS = ["pbft/messages-witness-collection", "raft/open-needs-promised-vote"]
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("name", MODELS)
-@pytest.mark.full(except_for=["pbft/messages-witness-collection", "raft/open-needs-promised-vote"])
-def test_a_model_of_the_catalog(name: str) -> None:
-    compare(name, workers=1)
+@pytest.mark.parametrize("model", one_for_each_module(MODELS, GATE_MODELS))
+def test_a_model_of_the_catalog(model) -> None:
+    compare(model.name, workers=1)
 
 
 @pytest.mark.slow(quick=1)
@@ -89,7 +90,7 @@ def test_a_spec(module: Path) -> None:
     compare(str(module), workers=2)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
@@ -195,7 +196,7 @@ Next == (Below(x) /\ x' \in {{}, x}) \/ Below(x')
     compare(str(module), workers=2)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

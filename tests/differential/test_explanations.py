@@ -10,9 +10,10 @@ from comitia.checker.control.interface import Simulation
 from comitia.checker.explain import predicates
 from comitia.checker.targets.catalog import catalog
 
+from ..bundled_models import one_for_each_module
 from ..campaigns.explanations import audit, audit_seed
 
-SMALL_BUGS = [model.name for model in catalog() if model.bug and model.violated and 0 < (model.generated or 0) < 1_000]
+SMALL_BUGS = [model for model in catalog() if model.bug and model.violated and 0 < (model.generated or 0) < 1_000]
 FOUND_BEFORE = (114, 122, 142, 150, 186)
 """Seeds with IF or fairness in a temporal property, which once had no explanation."""
 
@@ -25,18 +26,18 @@ def test_generated_specs(seeds: range, tmp_path: Path) -> None:
     assert tally["formulas checked"] >= len(seeds)
 
 
+GATE_MODELS = [
+    "hotstuff/basic-views-without-newer-than-lock",
+    "pbft/core-without-quorum-of-all",
+    "service/without-expiry",
+]
+
+
 @pytest.mark.slow
-@pytest.mark.full(
-    except_for=[
-        "hotstuff/basic-views-without-newer-than-lock",
-        "pbft/core-without-quorum-of-all",
-        "service/without-expiry",
-    ]
-)
-@pytest.mark.parametrize("name", SMALL_BUGS)
-def test_seeded_bugs(name: str) -> None:
+@pytest.mark.parametrize("model", one_for_each_module(SMALL_BUGS, GATE_MODELS))
+def test_seeded_bugs(model) -> None:
     tally: Counter[str] = Counter()
-    assert audit(name, tally) == []
+    assert audit(model.name, tally) == []
     assert tally["formulas checked"] + tally["formulas skipped"] > 0
 
 

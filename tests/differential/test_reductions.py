@@ -52,7 +52,7 @@ def test_a_generated_spec(tmp_path: Path, switch: str, seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(10)
+@pytest.mark.sampled(15)
 @pytest.mark.parametrize(("switch", "seed"), [(switch, seed) for switch in FAMILIES for seed in range(30)])
 def test_a_generated_spec_compiled(tmp_path: Path, switch: str, seed: int) -> None:
     compare(tmp_path, switch, seed, CompiledEngine(2))

@@ -1,6 +1,6 @@
 """Rewriting a bundled, random or public model does not change its verdict or state counts.
 
-    pytest tests/differential/test_rewritings.py --rewritings 5000 --examples ../Examples
+    pytest tests/differential/test_rewritings.py --all-seeds --rewritings 5000 --examples ../Examples
 
 This rewrites 5,000 bundled and random models, and every public model with a short recorded TLC time.
 """
@@ -73,7 +73,7 @@ def checking(seed: int) -> Check:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(14)
 def test_a_rewritten_model_gives_the_same_result(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
     random = Random(seed)
     files = random_files(seed, tmp_path) if seed % 2 else catalog_files(random.choice(small_models()).name)

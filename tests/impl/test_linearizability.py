@@ -9,6 +9,8 @@ from comitia.impl.linearizability import Operation, is_linearizable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ..sampling import sample_size
+
 
 def register(state, operation):
     """A register: ("write", value) and ("read",)."""
@@ -51,7 +53,7 @@ def histories(draw):
 
 
 @pytest.mark.slow
-@settings(max_examples=400, deadline=None)
+@settings(max_examples=sample_size(400), deadline=None)
 @given(histories())
 def test_it_agrees_with_the_definition(operations):
     assert is_linearizable(operations, 0, register) == some_order_explains(operations)

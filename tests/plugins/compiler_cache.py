@@ -15,21 +15,29 @@ from comitia.model.cache_limit import note_write, scratch_folder
 from comitia.model.caching import CACHE_VARIABLE
 
 DEFAULT_STORE = "build/compiled"
+SHARED_PARTS = (RUNTIME_OBJECT, COMPILED_HEADER)
+OUTPUTS = (PROGRAM, *SHARED_PARTS)
+RUN_FOLDER = pytest.StashKey[Path]()
 
 
 def pytest_addoption(parser):
     parser.addoption("--compiler-cache", type=Path, metavar="DIR", help=f"keep compiled C++ in DIR ({DEFAULT_STORE})")
 
 
-def link_outputs(source, target):
+def link_outputs(source, target, suffixes):
     """Link the compiler's outputs that `target` lacks, and return the new paths with their sizes."""
     sizes = {}
-    for path in source.iterdir():
-        if path.name.endswith((PROGRAM, RUNTIME_OBJECT, COMPILED_HEADER)):
+    for name in os.listdir(source):
+        if name.endswith(suffixes):
             with suppress(FileExistsError, FileNotFoundError):  # another run may add or prune the file
-                os.link(path, target / path.name)
-                sizes[target / path.name] = path.stat().st_size
+                os.link(source / name, target / name)
+                sizes[target / name] = (source / name).stat().st_size
     return sizes
+
+
+def keep_outputs(folder, store, suffixes):
+    for path, size in link_outputs(folder, store, suffixes).items():
+        note_write(path, size)
 
 
 @contextmanager
@@ -37,17 +45,25 @@ def run_folder(store):
     """Yield a new cache folder. Afterwards, add the compiler's outputs to `store`, within the cache's size limit."""
     store.mkdir(parents=True, exist_ok=True)
     with scratch_folder(store) as folder:
-        link_outputs(store, folder)
+        link_outputs(store, folder, OUTPUTS)
         yield folder
-        for path, size in link_outputs(folder, store).items():
-            note_write(path, size)
+        keep_outputs(folder, store, OUTPUTS)
 
 
 def pytest_configure(config):
     if hasattr(config, "workerinput"):  # a worker of xdist inherits the variable
+        config.stash[RUN_FOLDER] = Path(os.environ[CACHE_VARIABLE])
         return
     store = config.getoption("--compiler-cache") or config.rootpath / DEFAULT_STORE
     stack = ExitStack()
     config.add_cleanup(stack.close)
-    folder = stack.enter_context(run_folder(store.absolute()))
+    folder = config.stash[RUN_FOLDER] = stack.enter_context(run_folder(store.absolute()))
     stack.enter_context(pytest.MonkeyPatch.context()).setenv(CACHE_VARIABLE, str(folder))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def restored_runtimes(pytestconfig):
+    """Keep the runtimes in both folders. A long run fills its cache, which would drop those that few tests need."""
+    folder = pytestconfig.stash[RUN_FOLDER]
+    keep_outputs(folder, folder.parent, SHARED_PARTS)
+    link_outputs(folder.parent, folder, SHARED_PARTS)

@@ -27,6 +27,16 @@ def test_sampled(seed, engine): pass
 @pytest.mark.parametrize("case", ["costly", "cheap"])
 def test_written(case): pass
 """
+JOBS = """
+@pytest.mark.protocol
+@pytest.mark.full(except_for=["raft/small"])
+@pytest.mark.parametrize("name", ["raft/small", "raft/large", "other"])
+def test_model(name): pass
+
+@pytest.mark.protocol("zab")
+@pytest.mark.full
+def test_proof(): pass
+"""
 FAILURES = """
 @pytest.fixture
 def broken():
@@ -89,14 +99,19 @@ class Project:
         }
 
 
-def test_the_gate_is_fixed_and_the_shards_cover_all_cases(tmp_path):
+def test_the_gate_is_fixed_and_the_full_tier_has_the_rest(tmp_path):
     project = Project(tmp_path, CASES)
     assert project.run() == {"plain", "sampled[a-0]", "written[cheap]"}
     project.file.rename(project.file.with_name("test_moved.py"))
     assert project.run("--tier=slow") == {"sampled[b-0]"}
     assert "Cases in other tiers: 9." in project.output
-    first, second = (project.run("--tier=all", "--all-cases", f"--shard={index}/2") for index in (1, 2))
-    assert len(first) + len(second) == len(first | second) == 10
+    assert len(project.run("--all-cases")) == 10
+
+
+def test_further_seeds_run_only_on_request(tmp_path):
+    project = Project(tmp_path, CASES.replace("sampled(3)", "sampled(12)").replace("range(3)", "range(12)"))
+    further = project.run("--all-seeds") - project.run("--all-cases")
+    assert further == {f"sampled[{engine}-{seed}]" for engine in "ab" for seed in (10, 11)}
 
 
 def test_a_named_test_runs_with_all_its_cases(tmp_path):
@@ -124,29 +139,39 @@ def test_a_run_resumes_after_the_tests_that_passed_on_the_same_tree(tmp_path, wo
     assert project.run(*words, FIXED="1") == {"call", "teardown"}
     assert project.run(*words) == set()
     project.file.write_text(project.file.read_text() + "\n")
-    project.run(*words, code=2)
-    assert "has results for tree" in project.output
+    assert project.run(*words, FIXED="1") == {"plain", "call", "teardown"}
+
+
+def test_a_file_that_is_no_log_stays_as_it_is(tmp_path):
+    project = Project(tmp_path, CASES)
+    project.run(f"--out={project.file}", code=4)
+    assert "is not a log of tests" in project.output
+    assert project.file.read_text().endswith(CASES)
+
+
+def test_a_job_runs_again_when_one_of_its_inputs_changes(tmp_path):
+    project = Project(tmp_path, JOBS)
+    words = "--all-cases", "--out=log"
+    assert project.run(*words, "--job=code") == {"model[raft/small]", "model[other]"}
+    assert project.run(*words, "--job=raft") == {"model[raft/large]"}
+    assert project.run(*words, "--job=protocols") == {"proof"}
+    assert "Job zab: 1 tests took" in project.output
+
+    (tmp_path / "specs" / "zab").mkdir(parents=True)
+    (tmp_path / "specs" / "zab" / "Zab.tla").touch()
+    assert project.run(*words, "--job=protocols") == {"proof"}
+    project.file.write_text(project.file.read_text() + "\n")
+    assert project.run(*words, "--job=zab") == {"proof"}
+    (tmp_path / "solver-2.dist-info").mkdir()
+    (tmp_path / "solver-2.dist-info" / "METADATA").write_text("Name: solver\nVersion: 2\n")
+    assert project.run(*words, "--job=zab") == {"proof"}
 
 
 @pytest.mark.parametrize("words", [(), pytest.param(XDIST, marks=pytest.mark.full)], ids=["alone", "xdist"])
-def test_an_empty_shard_passes_unless_all_shards_are_empty(tmp_path, words):
+def test_an_empty_job_passes_unless_all_jobs_are_empty(tmp_path, words):
     project = Project(tmp_path, CASES)
-    assert project.run(*words, "--shard=1/1000") == set()
-    project.run(*words, "--shard=1/1000", "-k", "misspelt", code=5)
-
-
-def test_a_log_outside_the_project_keeps_the_names_that_decide_the_shards(tmp_path):
-    folder, log = tmp_path / "project", tmp_path / "log"
-    (folder / ".ci").mkdir(parents=True)
-    for name in (".ci/full", "pyproject.toml"):
-        (folder / name).write_bytes((ROOT / name).read_bytes())
-    stubs = 'scratch=; install_dev() { bin=; }; install_emulators() { :; }; step() { "$PYTHON" "${@:2}"; }'
-    (folder / ".ci" / "install.sh").write_text(stubs)
-    (folder / "test_one.py").write_text("def test_plain(): pass")
-    variables = os.environ | {"PYTHONPATH": str(ROOT), "PYTHON": sys.executable}
-    command = ["bash", folder / ".ci" / "full", "-p", "tests.conftest", "-n", "1", "--out", log]
-    subprocess.run(command, env=variables, check=True)
-    assert '["test_one.py::test_plain"' in log.read_text()
+    assert project.run(*words, "--job=raft") == set()
+    project.run(*words, "--job=raft", "-k", "misspelt", code=5)
 
 
 def test_an_unexpected_skip_fails(tmp_path):

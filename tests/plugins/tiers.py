@@ -6,7 +6,7 @@ the full one.
 - `slow` moves a test to the slow tier. `slow(quick=N)` leaves its first N cases in the quick tier.
 - `full` moves a test to the full tier. `full(except_for=[ID, ...])` leaves the cases with these ids in the gate.
 - `sampled(N)` leaves the first Nth of a test's seeds in the gate, for each combination of its other parameters. So it
-  never drops a case that somebody wrote.
+  never drops a case that somebody wrote. The full tier has a few more, and `--all-seeds` adds the rest.
 
 A test that is named on the command line, as `FILE::NAME` or `FILE::NAME[ID]`, runs whatever its tier is.
 """
@@ -19,11 +19,15 @@ import pytest
 TIER = pytest.StashKey[str]()
 OMITTED_COUNT = pytest.StashKey[int]()
 SEED_PARAMETERS = {"seed", "seeds"}
+FULL_SEEDS_FACTOR = 3
+MIN_FULL_SEEDS = 10
+"""`--all-cases` runs so many times the gate's seeds, and at least so many seeds."""
 
 
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=("quick", "slow", "all"), help="default: quick, or all if test files are named")
-    parser.addoption("--all-cases", action="store_true", help="also run the cases that `sampled` and `full` leave out")
+    parser.addoption("--all-cases", action="store_true", help="also run the full tier")
+    parser.addoption("--all-seeds", action="store_true", help="run every seed of the tests marked `sampled`")
 
 
 def case_id(case):
@@ -45,7 +49,7 @@ def find_full_cases(cases):
 
 
 def find_unsampled_cases(cases):
-    """Return the cases of one test that `sampled` takes out of the gate."""
+    """Return the cases of one test that `sampled` takes out of the gate, each with its tier."""
     groups = defaultdict(list)
     for case in cases:
         if not case.get_closest_marker("sampled"):
@@ -56,22 +60,24 @@ def find_unsampled_cases(cases):
         other_values = [value for name, value in parameters.items() if name not in SEED_PARAMETERS]
         groups[repr(other_values)].append(case)
 
-    unsampled = set()
+    unsampled = {}
     for group in groups.values():
         (divisor,) = group[0].get_closest_marker("sampled").args
         sample_size = math.ceil(len(group) / divisor)
-        unsampled.update(group[sample_size:])
+        full_size = max(FULL_SEEDS_FACTOR * sample_size, MIN_FULL_SEEDS)
+        unsampled |= dict.fromkeys(group[sample_size:full_size], "full")
+        unsampled |= dict.fromkeys(group[full_size:], "campaign")
     return unsampled
 
 
 def assign_tiers(cases):
     """Store the tier of each case of one test."""
-    outside_gate = find_full_cases(cases) | find_unsampled_cases(cases)
+    outside_gate = dict.fromkeys(find_full_cases(cases), "full") | find_unsampled_cases(cases)
     quick_count = 0
     for case in cases:
         slow = case.get_closest_marker("slow")
         if case in outside_gate:
-            case.stash[TIER] = "full"
+            case.stash[TIER] = outside_gate[case]
         elif slow and quick_count >= slow.kwargs.get("quick", 0):
             case.stash[TIER] = "slow"
         else:
@@ -126,6 +132,8 @@ def pytest_collection_modifyitems(config, items):
     tiers = select_tiers(config)
     omitted = {item for item in items if item.stash.get(TIER, "quick") not in tiers}
     omitted -= find_named_cases(config, items)
+    if config.getoption("--all-seeds"):
+        omitted = {item for item in omitted if not item.get_closest_marker("sampled")}
     deselect(config, items, omitted)
     config.stash[OMITTED_COUNT] = len(omitted)
     # Start the longest tests first, so that the run does not end with one worker on a long test while the others idle.
@@ -134,4 +142,6 @@ def pytest_collection_modifyitems(config, items):
 
 def pytest_terminal_summary(terminalreporter, config):
     if count := config.stash.get(OMITTED_COUNT, 0):
-        terminalreporter.write_line(f"Cases in other tiers: {count}. To run them, add `--tier all --all-cases`.")
+        terminalreporter.write_line(
+            f"Cases in other tiers: {count}. To run them, add `--tier all --all-cases --all-seeds`."
+        )

@@ -76,6 +76,7 @@ def changed(value: Any) -> Any:
     return value + 1 if type(value) is int else value + "x"
 
 
-def split_seeds(count: int, parts: int) -> list[range]:
-    """Divide the first `count` seeds into consecutive ranges."""
-    return [range(part * count // parts, (part + 1) * count // parts) for part in range(parts)]
+def split_seeds(protocol: str, count: int) -> list[range]:
+    """Divide the first `count` seeds into one for each attack, and the rest."""
+    attacks = len(SIMULATORS[protocol].attacks)
+    return [range(attacks), range(attacks, count)]

@@ -8,6 +8,8 @@ from comitia.impl.epaxos import PROTOCOL
 from ..impl.epaxos.seeded import SEEDED
 from .services import find_failure
 
+pytestmark = pytest.mark.protocol("epaxos")
+
 
 @pytest.mark.full
 @pytest.mark.parametrize("bug", SEEDED)

@@ -10,12 +10,14 @@ from .attacks import assert_all_conform, assert_changes_are_refused, assert_publ
 from .runs import run_seed
 from .support import hotstuff_validator
 
+pytestmark = pytest.mark.protocol("hotstuff")
+
 RUNS, BASIC_RUNS = 78, 22
 ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit", "Restart"}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", split_seeds(RUNS, 2))
+@pytest.mark.parametrize("seeds", split_seeds("hotstuff", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
     counts, actions = assert_all_conform("hotstuff", seeds)

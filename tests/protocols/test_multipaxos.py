@@ -15,6 +15,8 @@ from ..impl.multipaxos.seeded import SEEDED
 from .scripts import ELECTION, SILENCE, Script
 from .services import find_failure
 
+pytestmark = pytest.mark.protocol("multipaxos")
+
 
 def leave_gap(script: Script) -> None:
     """Leave a gap in the log: leader `a` proposes two commands, and only the second reaches `c`. Then `c` takes

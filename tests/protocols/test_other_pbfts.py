@@ -235,6 +235,7 @@ def test_the_proof_holds_without_the_other_rules(tmp_path):
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.protocol("pbft")
 @pytest.mark.full
 @pytest.mark.parametrize("rule", FORKS)
 def test_the_proof_fails_without_the_rule(tmp_path, rule, monkeypatch):
@@ -249,6 +250,7 @@ def test_the_reference_says_which_rules_the_proof_needs():
     assert re.findall(r"\| `(\w+)` .* the proof holds \|", text) == list(NOT_FOR_AGREEMENT)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_our_core_conforms(seed):

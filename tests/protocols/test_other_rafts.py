@@ -187,6 +187,7 @@ def test_the_readme_says_of_each_rule_whether_the_proof_needs_it() -> None:
     assert sorted([*NEEDED, *NOT_NEEDED]) == sorted({rule for _, rule in REFUSED.values()})
 
 
+@pytest.mark.protocol("raft")
 @pytest.mark.full
 @pytest.mark.long
 @pytest.mark.parametrize("rule", NEEDED)
@@ -197,6 +198,7 @@ def test_a_lemma_needs_the_rule(rule: str, tmp_path: Path, monkeypatch: pytest.M
     assert NEEDED[rule] in {one["lemma"] for one in unproved if one["goal"] != "evaluation"}, result.report
 
 
+@pytest.mark.protocol("raft")
 @pytest.mark.full
 @pytest.mark.long
 def test_the_proof_needs_no_other_rule(tmp_path: Path) -> None:

@@ -14,8 +14,11 @@ from comitia.impl.simulator import OracleViolation
 from comitia.impl.simulator.paxos import SCENARIOS, simulate
 
 from ..impl.paxos.seeded import SEEDED
+from ..sampling import sample_size
 from .services import find_failure
 from .support import SPECS, replay
+
+pytestmark = pytest.mark.protocol("paxos")
 
 RUNS = 60
 MAX_SEEDS = 500
@@ -41,7 +44,7 @@ def run(validator: Validator, seeds: range) -> None:
 
 @pytest.mark.slow
 def test_runs_agree_and_conform(validator: Validator) -> None:
-    run(validator, range(RUNS))
+    run(validator, range(sample_size(RUNS)))
 
 
 @pytest.mark.full(except_for=["forgets its promise"])

@@ -16,8 +16,9 @@ from .attacks import assert_all_conform, assert_changes_are_refused, assert_publ
 from .runs import unexpected_warnings
 from .support import pbft_validator, replay
 
+pytestmark = pytest.mark.protocol("pbft")
+
 RUNS = 100
-CHUNKS = 5
 ACTIONS = {
     *("SendRequest", "AcceptReply", "AcceptRequest", "SendPrePrepare", "AcceptPrePrepare", "SendCommit", "Execute"),
     *("TakeCheckpoint", "CollectGarbage", "TransferState", "Restart"),
@@ -26,8 +27,8 @@ ACTIONS = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", split_seeds(RUNS, CHUNKS))
-@pytest.mark.sampled(5)
+@pytest.mark.parametrize("seeds", split_seeds("pbft", RUNS))
+@pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
     counts, _ = assert_all_conform("pbft", seeds)
     assert counts["views"] > len(seeds), "views do change"

@@ -21,8 +21,11 @@ from comitia.model.modules.loader import load_module
 
 from ..impl.raft.seeded import SEEDED_BUGS, SeededBug
 from ..impl.raft.seeded_service import SERVICE_BUGS
+from ..sampling import sample_size
 from .runs import assert_all_pass, run_seeds
 from .support import RAFT, extended_raft_validator, raft_validator, replay
+
+pytestmark = pytest.mark.protocol("raft")
 
 SEEDS = 8
 SERVICE_SEEDS = 3
@@ -56,7 +59,7 @@ SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario,
 @pytest.mark.full(except_for=["hand-over", "lossy"])
 def test_runs_conform(scenario: str) -> None:
     validator = raft_validator()
-    for seed in range(SEEDS):
+    for seed in range(sample_size(SEEDS)):
         run = simulate(seed, scenario)
         result = replay(validator, run.trace_lines, f"{scenario}-{seed}")
         assert result.verdict is Verdict.CONFORMS, text_report(result)

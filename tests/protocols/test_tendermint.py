@@ -11,12 +11,14 @@ from .attacks import assert_all_conform, assert_changes_are_refused, assert_publ
 from .runs import run_seed
 from .support import tendermint_validator
 
+pytestmark = pytest.mark.protocol("tendermint")
+
 RUNS = 100
 ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnPolka", "Decide", "Restart"}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", split_seeds(RUNS, 2))
+@pytest.mark.parametrize("seeds", split_seeds("tendermint", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
     counts, actions = assert_all_conform("tendermint", seeds)

@@ -8,6 +8,8 @@ from comitia.impl.zab import PROTOCOL
 from ..impl.zab.seeded import SEEDED
 from .services import find_failure
 
+pytestmark = pytest.mark.protocol("zab")
+
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("bug", SEEDED)

@@ -9,7 +9,7 @@ from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
 from comitia.checker.targets.catalog import specs_folder
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.protocol]
 
 GUARDS = {
     "raft": (

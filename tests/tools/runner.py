@@ -33,15 +33,20 @@ _jobs: Sequence[Job] = ()
 """The workers inherit the jobs, which therefore need not be picklable."""
 
 
-def tree_hash(root: Path = ROOT) -> str:
-    """Hash the names and contents of the project's files, whether they are committed or not."""
+def project_files(root: Path) -> list[Path]:
+    """List the project's files, whether they are committed or not."""
     paths = [path for path in root.iterdir() if path.suffix in TOP_LEVEL_SUFFIXES]
     for folder in FOLDERS:
         for parent, children, names in os.walk(root / folder):
             children[:] = [name for name in children if not name.startswith((".", "__pycache__"))]
             paths += [Path(parent, name) for name in names if not name.startswith(".")]
+    return sorted(filter(Path.is_file, paths), key=str)
+
+
+def tree_hash(root: Path = ROOT) -> str:
+    """Hash the names and contents of the project's files."""
     digest = hashlib.sha256()
-    for path in sorted(filter(Path.is_file, paths), key=str):
+    for path in project_files(root):
         digest.update(bytes(path.relative_to(root)) + b"\0" + hashlib.sha256(path.read_bytes()).digest())
     return digest.hexdigest()[:16]
 

@@ -59,14 +59,21 @@ def find_first(folders: Iterable[Path], key: str, suffix: str) -> Path | None:
     return None
 
 
-def find_in(folder: Path, key: str, suffix: str) -> Path | None:
-    """Return the file for `key` in one folder if it is intact. Delete it if it is damaged."""
+def names_in(folder: Path, suffix: str) -> list[str]:
+    """Return the names with a suffix in a folder, which may be missing."""
     try:
-        names = os.listdir(folder)
+        return [name for name in os.listdir(folder) if name.endswith(suffix)]
     except OSError:
-        return None
-    for name in names:
-        if not (name.startswith(f"{key}-") and name.endswith(suffix)):
+        return []
+
+
+def find_in(folder: Path, key: str, suffix: str, names: Iterable[str] | None = None) -> Path | None:
+    """Return the file for `key` in one folder if it is intact. Delete it if it is damaged.
+
+    Listing a full cache takes milliseconds, so several look-ups may share the result of `names_in`.
+    """
+    for name in names_in(folder, suffix) if names is None else names:
+        if not name.startswith(f"{key}-"):
             continue
         path = folder / name
         with suppress(OSError):

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ....model.caching import cache_folders, write_whole
 from . import compilers
-from .cache import Make, find_first, find_in, find_or_make, make_in
+from .cache import Make, find_first, find_in, find_or_make, make_in, names_in
 from .cache_keys import RUNTIME, runtime_key, specification_key
 from .compilers import (
     RUNTIME_OPTIMISATION,
@@ -67,13 +67,13 @@ def has_runtime(compiler: Compiler) -> bool:
 
 
 def find_runtime(compiler: Compiler) -> list[Path] | None:
-    objects: list[Path] = []
-    for unit in RUNTIME_UNITS:
-        path = _installed_or_cached(runtime_key(compiler, unit), RUNTIME_OBJECT)
-        if path is None:
-            return None
-        objects.append(path)
-    return objects
+    objects: dict[str, Path | None] = {runtime_key(compiler, unit): None for unit in RUNTIME_UNITS}
+    for folder in chain([PREBUILT], cache_folders()):
+        names = names_in(folder, RUNTIME_OBJECT)
+        objects = {key: path or find_in(folder, key, RUNTIME_OBJECT, names) for key, path in objects.items()}
+        if all(objects.values()):
+            return list(filter(None, objects.values()))
+    return None
 
 
 def _objects(compiler: Compiler, units: Sequence[Path], obtain: Obtain, flags: Sequence[str] = ()) -> list[Path]:

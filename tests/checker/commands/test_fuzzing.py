@@ -185,7 +185,7 @@ def error_of(target: Target) -> SpecError | None:
         return error
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(6)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_mutant_gives_a_verdict_or_an_error_message(seed: int, tmp_path: Path, mutants: int) -> None:

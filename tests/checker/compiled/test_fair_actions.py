@@ -147,6 +147,7 @@ def told(result):
     )
 
 
+@pytest.mark.sampled(15)
 @pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.full

@@ -172,6 +172,7 @@ def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
     assert "a hunt cannot repeat the effect of `RandomElement`" in run("INIT Init NEXT Drawing").stderr
 
 
+@pytest.mark.protocol("raft")
 @pytest.mark.full
 def test_a_hunt_finds_figure_8_of_raft_from_the_initial_state():
     constants = {"DroppedGuards": '{"CommitOwnTerm"}', "MaxTerm": 4}

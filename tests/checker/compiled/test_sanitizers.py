@@ -18,6 +18,7 @@ from comitia.checker.compiled.toolchain import build, cache_keys, compilers
 from comitia.checker.control.interface import Limits
 from comitia.checker.targets.catalog import CatalogModel, catalog
 
+from ...bundled_models import one_for_each_module
 from ...campaigns.disk_search import in_files, on_disk
 from ..interpreted.models import write_model
 from .support import RING
@@ -112,8 +113,7 @@ MAX_STATES = 20_000
 MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < MAX_STATES]
 
 
-@pytest.mark.full
-@pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
+@pytest.mark.parametrize("model", one_for_each_module(MODELS))
 def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
     # A small model may have hunts of millions of steps, which take over ten minutes with a sanitizer.
     monkeypatch.setattr(hunts, "Limits", lambda steps: Limits(min(steps, MAX_STATES)))

@@ -199,6 +199,7 @@ def summarise(result: CheckResult) -> str:
     return repr((result.verdict, result.violated, error, counts, result.warnings, result.counterexample))
 
 
+@pytest.mark.sampled(10)
 @pytest.mark.full
 @pytest.mark.parametrize("seed", range(20))
 def test_random_edits(project: Project, seed: int, capfd: pytest.CaptureFixture[str]) -> None:

@@ -20,6 +20,7 @@ from comitia.model.modules.loader import load_module
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ...sampling import sample_size
 from .support import COURIER, event, mapping_of, parcel, trace_of
 
 OPEN = event("Open", {"door[ann]": "open"}, c="ann")
@@ -42,7 +43,7 @@ def follow(text: str, *arguments: str) -> Result:
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(st.lists(st.sampled_from([OPEN, SHUT, SEND, DELIVER]), min_size=1, max_size=9), st.sampled_from(MAPPINGS))
 def test_the_verdict_equals_that_of_the_finished_trace(events: list[dict[str, object]], mapping: str) -> None:
     trace = trace_of(*events)

@@ -21,6 +21,7 @@ from comitia.model.values import LazyFunction, function, sequence, set_string_or
 from hypothesis import given, reject, settings
 from hypothesis import strategies as st
 
+from ...sampling import sample_size
 from .support import problem_of
 
 FORMULAS = r"""
@@ -122,7 +123,7 @@ def _taking_two(function: Callable[..., object], arity: int) -> Callable[..., ob
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(st.tuples(_inner, _inner), st.lists(st.integers(0, 5), min_size=3, max_size=3), st.integers(1, 5))
 def test_results_do_not_depend_on_earlier_evaluations(
     operations: Operations, trees: tuple[object, object], forms: list[int], other: int

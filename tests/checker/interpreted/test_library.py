@@ -13,6 +13,7 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from ...differential.library_expressions import APPLICATIONS, application
+from ...sampling import sample_size
 from .support import expressions_of, value_of
 
 pytestmark = pytest.mark.filterwarnings("ignore:The recursion limit will not be reset")
@@ -55,7 +56,7 @@ def without_native(*keys: tuple[str, str]) -> Iterator[None]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("module", APPLICATIONS)
-@settings(max_examples=12, deadline=None)
+@settings(max_examples=sample_size(12), deadline=None)
 @given(seed=st.integers(0, 2**32))
 def test_native_operators_match_their_definitions(module: str, seed: int) -> None:
     random = Random(seed)
@@ -87,7 +88,7 @@ def community(corpus: list[Path]) -> Path:
 
 
 @pytest.mark.parametrize("module", APPLICATIONS)
-@settings(max_examples=6, deadline=None, phases=[Phase.generate])
+@settings(max_examples=sample_size(6), deadline=None, phases=[Phase.generate])
 @given(seed=st.integers(0, 2**32))
 def test_operators_match_the_community_modules(module: str, community: Path, seed: int) -> None:
     """Compare Comitia's operators with their definitions in a CommunityModules checkout, evaluated as ordinary TLA+."""

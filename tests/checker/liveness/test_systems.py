@@ -32,14 +32,14 @@ WALKS random lassos.
 """
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(8)
 @pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_that_tlc_handles(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=False)
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(8)
 @pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:

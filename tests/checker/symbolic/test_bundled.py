@@ -104,6 +104,7 @@ def case_of(proof: CatalogProof, *bugs: CatalogModel) -> object:
     return pytest.param(proof, *bugs, marks=[pytest.mark.full, pytest.mark.long] * is_long)
 
 
+@pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.full(except_for=["hotstuff/basic-agreement", "paxos/agreement-any-size", "pbft/core-agreement-two-seqnos"])
 @pytest.mark.parametrize("proof", [case_of(proof) for proof in proofs()], ids=name_of)
@@ -114,6 +115,7 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
 
 
+@pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.full(
     except_for=[
@@ -137,6 +139,7 @@ def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, m
         assert proof.any_size and result.verdict in ("undecided", "refuted"), result.report
 
 
+@pytest.mark.protocol
 @pytest.mark.usefixtures("without_cross_check")
 @pytest.mark.parametrize(
     ("proof", "bug"),
@@ -164,6 +167,7 @@ def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_p
     assert [one["action"] for one in result.details["obligations"] if one["answer"] != "proved"] == ["CrashCommitted"]
 
 
+@pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.full(except_for=["epaxos/visibility", "hotstuff/basic-agreement", "raft/safety-any-size"])
 @pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in OPEN_SPEC], ids=name_of)

@@ -13,7 +13,7 @@ MODELS = {model.module: model.name for model in reversed(catalog()) if model.ver
 """The first passing model of each module."""
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(6)
 @pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(12))
 def test_random_expressions_over_unknown_values(seed, tmp_path):

@@ -9,7 +9,7 @@ from ...campaigns.symbolic.outcomes import AGREES
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("seed", [0, 1, 3, 4, 5, 6, 7, 8, 9, 12])
 @pytest.mark.parametrize("outcome", OUTCOMES.values())
 def test_a_generated_spec_gets_the_answer_of_the_interpreter(outcome, seed):

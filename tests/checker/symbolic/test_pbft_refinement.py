@@ -50,6 +50,7 @@ def test_an_edit_has_one_place(name):
     assert (PBFT / "PBFT.tla").read_text(encoding="utf-8").count(EDITS[name][0]) == 1
 
 
+@pytest.mark.protocol("pbft")
 @pytest.mark.full
 @pytest.mark.long
 @pytest.mark.parametrize("name", EDITS)

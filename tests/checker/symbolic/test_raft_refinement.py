@@ -56,6 +56,7 @@ def test_an_edit_has_one_place(name):
     assert (RAFT / "RaftExtended.tla").read_text(encoding="utf-8").count(EDITS[name][0]) == 1
 
 
+@pytest.mark.protocol("raft")
 @pytest.mark.full
 @pytest.mark.long
 @pytest.mark.usefixtures("without_cross_check")

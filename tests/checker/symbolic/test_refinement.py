@@ -171,7 +171,7 @@ def test_a_claim_that_the_steps_cannot_show_is_refused(clients, changes, refined
         comitia.prove_inductive(clients(**changes), "Inv", refines=refined, any_size=True)
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(10)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(30))
 def test_a_generated_pair_is_proved_only_if_it_is_a_refinement(seed):

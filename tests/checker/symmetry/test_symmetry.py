@@ -202,7 +202,7 @@ def test_strings_and_integers_get_advice_if_they_are_only_compared(tmp_path, nod
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(20)
+@pytest.mark.sampled(30)
 @pytest.mark.parametrize("seed", range(200))
 def test_a_generated_spec_gets_the_unreduced_verdict(seed):
     assert not run_case(seed).startswith(WRONG)

@@ -21,6 +21,7 @@ def test_each_protocol_has_one_default_model():
     assert sorted(model.protocol for model in MODELS.values() if model.default) == sorted(PROTOCOLS)
 
 
+@pytest.mark.protocol
 @pytest.mark.full(except_for=["hotstuff/small", "paxos/reads", "pbft/checkpoints", "raft/join"])
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=pytest.mark.slow if name in CHEAP else pytest.mark.full) for name in MODELS]
@@ -30,6 +31,7 @@ def test_a_model_passes_with_its_recorded_states(name):
     assert result and not result.warnings and result.distinct == MODELS[name].distinct
 
 
+@pytest.mark.protocol
 @pytest.mark.full
 @pytest.mark.parametrize("name", MODELS)
 def test_the_cores_deserve_to_be_trusted(name):
@@ -59,6 +61,7 @@ KILLERS = {
 }
 
 
+@pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.full(
     except_for=["multipaxos-acknowledges-a-gap", "pbft-new-view-drops-certificate", "raft-keeps-truncated-membership"]
@@ -88,6 +91,7 @@ REPORTED_KILLERS = {
 """The reported bugs that a small model finds. A hunt finds the others."""
 
 
+@pytest.mark.protocol
 @pytest.mark.full
 @pytest.mark.parametrize("bug", REPORTED)
 def test_a_reported_bug_is_found(bug, monkeypatch):

@@ -182,6 +182,7 @@ def test_options_that_do_not_go_together_are_refused(options):
         comitia.verify(SYSTEM, **options)
 
 
+@pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.full(except_for=["pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
@@ -190,6 +191,7 @@ def test_an_unchanged_core_survives_a_few_walks(protocol):
     assert result.verdict == "incomplete" and f"{protocol}/wide" in result.report and "made progress" in result.report
 
 
+@pytest.mark.protocol
 @pytest.mark.full
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("protocol", PROTOCOLS)

@@ -15,7 +15,7 @@ MAX_STATES = 200
 
 
 @pytest.mark.slow(quick=1)
-@pytest.mark.sampled(16)
+@pytest.mark.sampled(30)
 @pytest.mark.parametrize("seed", range(200))
 def test_states_and_verdicts_equal_those_of_a_naive_search(seed, monkeypatch):
     monkeypatch.setattr(search, "BATCH", 16)

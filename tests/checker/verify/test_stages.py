@@ -52,6 +52,7 @@ class Counting(PbftCore):
         return super().step(message)
 
 
+@pytest.mark.protocol
 @pytest.mark.full
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_each_protocol_passes_all_stages(protocol):
@@ -183,6 +184,7 @@ def test_the_stages_notice_a_needless_view_change(bug):
             simulate_pbft(seed, "rotation")
 
 
+@pytest.mark.protocol
 @pytest.mark.full
 @pytest.mark.parametrize("bug", HELD_OUT)
 def test_a_held_out_bug_is_found(bug):

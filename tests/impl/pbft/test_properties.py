@@ -35,6 +35,7 @@ from comitia.impl.pbft.view_change import make_plan
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ...sampling import sample_size
 from .messages import prepared, request, votes
 from .support import Counter, keys, make_config
 
@@ -194,14 +195,14 @@ def run(steps: list[Step], check: Callable[[Replica], None] = lambda replica: No
 
 
 @pytest.mark.slow
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_no_input_raises_and_the_same_inputs_have_the_same_effects(steps: list[Step]) -> None:
     assert run(steps) == run(steps)
 
 
 @pytest.mark.slow
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_nothing_grows_beyond_its_bounds(steps: list[Step]) -> None:
     def check(replica: Replica) -> None:
@@ -224,7 +225,7 @@ def test_nothing_grows_beyond_its_bounds(steps: list[Step]) -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_it_votes_once_for_each_number_in_a_view_and_never_in_a_view_that_it_has_left(steps: list[Step]) -> None:
     votes: dict[tuple[type, int, int], bytes] = {}
@@ -247,7 +248,7 @@ def test_it_votes_once_for_each_number_in_a_view_and_never_in_a_view_that_it_has
 
 
 @pytest.mark.slow
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_numbers_are_executed_in_order_and_no_request_twice(steps: list[Step]) -> None:
     replica = Replica()
@@ -287,7 +288,7 @@ def mangled(value: Any, path: list[int], junk: Any) -> Any:
 
 
 @pytest.mark.slow
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=sample_size(300), deadline=None)
 @given(MESSAGES, st.lists(st.integers(0, 9), min_size=0, max_size=6), JUNK, st.sampled_from(Scheme))
 def test_a_mangled_message_is_refused_and_never_raises(
     message: Any, path: list[int], junk: Any, scheme: Scheme

@@ -28,6 +28,8 @@ from comitia.impl.raft.inputs import Change, Compaction, Input, Proposal, Read, 
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ...sampling import sample_size
+
 TICKS = 4
 CONFIG = Config.service(heartbeat_ticks=1, election_ticks=TICKS, lease_ticks=2)
 TERMS = st.integers(0, 5)
@@ -92,7 +94,7 @@ def inputs_of(step: Any, core: RaftCore) -> list[Input]:
 
 
 @pytest.mark.slow
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=sample_size(200), deadline=None)
 @given(st.lists(STEPS, max_size=25))
 def test_no_message_makes_a_core_raise_or_go_back(steps: list[Any]) -> None:
     durable = DurableState()

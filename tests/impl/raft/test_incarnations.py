@@ -310,6 +310,7 @@ def disturb(cluster, seed, steps=60):
                 cluster.wait(cluster.names, passes, ticks=6)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 @pytest.mark.parametrize("tracer", [Tracer, IncarnationTracer])

@@ -21,6 +21,8 @@ from comitia.impl.raft import (
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ...sampling import sample_size
+
 Step: TypeAlias = tuple[str, object]
 
 TERMS = st.integers(0, 6)
@@ -83,14 +85,14 @@ def run(steps: list[Step], check: Callable[[RaftCore, Effects], None]) -> list[E
 
 
 @pytest.mark.slow
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_no_input_raises_and_the_same_inputs_have_the_same_effects(steps: list[Step]) -> None:
     assert run(steps, lambda core, effects: None) == run(steps, lambda core, effects: None)
 
 
 @pytest.mark.slow
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_terms_do_not_decrease_and_a_term_has_at_most_one_vote_over_restarts_too(steps: list[Step]) -> None:
     latest = 0
@@ -110,7 +112,7 @@ def test_terms_do_not_decrease_and_a_term_has_at_most_one_vote_over_restarts_too
 
 
 @pytest.mark.slow
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_the_commit_index_stays_within_the_log_and_committed_entries_stay(steps: list[Step]) -> None:
     lives: list[RaftCore] = []
@@ -131,7 +133,7 @@ def test_the_commit_index_stays_within_the_log_and_committed_entries_stay(steps:
 
 
 @pytest.mark.slow
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_only_a_candidate_counts_votes_and_only_a_leader_keeps_an_account_of_the_others(steps: list[Step]) -> None:
     def check(core: RaftCore, effects: Effects) -> None:

@@ -14,10 +14,11 @@ from comitia.model.types.widening import limit_depth, widen
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ...sampling import sample_size
 from .strategies import TAGGED_VALUES, TYPES, exact_type, tags_of
 
 VALUE_LISTS = st.lists(TAGGED_VALUES, min_size=1, max_size=6)
-many = settings(max_examples=200)
+many = settings(max_examples=sample_size(200))
 
 
 @pytest.mark.slow

@@ -26,6 +26,7 @@ from comitia.model.problem import Problem
 from comitia.model.source import Source
 from comitia.model.types import belongs, infer_types, show
 
+from ...bundled_models import one_for_each_module
 from ...differential.corner_cases import ASSIGNMENTS
 from ...differential.examples import Example, examples
 from ...differential.generator.specs import generate
@@ -88,7 +89,7 @@ def test_applications_of_community_operators(module: str, tmp_path: Path) -> Non
 # --- models ----------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(6)
 @pytest.mark.slow(quick=7)
 @pytest.mark.parametrize("seed", range(60))
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
@@ -136,18 +137,18 @@ def test_next_values_read_through_other_names(action: str, tmp_path: Path) -> No
     assert wrong == []
 
 
+GATE_MODELS = [
+    "epaxos/small",
+    "hotstuff/basic-views-with-newer-than-lock",
+    "multipaxos/live",
+    "pbft/checkpoint-one-view",
+    "raft/witness-follower-commit",
+    "service/wide-edits",
+]
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("model", catalog(), ids=lambda model: model.name)
-@pytest.mark.full(
-    except_for=[
-        "epaxos/small",
-        "hotstuff/basic-views-with-newer-than-lock",
-        "multipaxos/live",
-        "pbft/checkpoint-one-view",
-        "raft/witness-follower-commit",
-        "service/wide-edits",
-    ]
-)
+@pytest.mark.parametrize("model", one_for_each_module(catalog(), GATE_MODELS))
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)
     assert wrong == []

@@ -17,6 +17,7 @@ from comitia.impl.raft import RaftCore
 from comitia.impl.simulator import LinkConditions, OracleViolation
 from comitia.impl.simulator.raft import SCENARIOS, simulate
 
+from ....sampling import sample_size
 from ...raft.seeded import WithoutOneVotePerTerm
 
 SEEDS_OF_DEFAULT = range(100)
@@ -54,7 +55,8 @@ def test_another_seed_gives_another_run() -> None:
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.full(except_for=["reordering", "service", "slow-link"])
 def test_every_seed_keeps_every_guarantee(scenario: str) -> None:
-    for seed in SEEDS_OF_DEFAULT if scenario == "default" else SEEDS_OF_OTHERS:
+    seeds = SEEDS_OF_DEFAULT if scenario == "default" else SEEDS_OF_OTHERS
+    for seed in seeds[: sample_size(len(seeds))]:
         assert simulate(seed, scenario).acknowledged >= 1
 
 
