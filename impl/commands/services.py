@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import atexit
 import gc
 import io
 import os
@@ -131,15 +130,10 @@ def node(
             return await _serve(replica, file, metrics, stop_with_input)
 
         if run(serve()):
-            _start_again(home, environment)
-
-
-def _start_again(home: Path, environment: dict[str, str]) -> None:
-    """Replace this process by a new one, which releases the port of the metrics and resets the machine's modules."""
-    # The machine may release a lock or a temporary folder at exit, and `execve` runs no such handler.
-    atexit._run_exitfuncs()
-    os.chdir(home)
-    os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
+            # A new process also releases the port of the metrics, and resets the machine's modules. Exit handlers do
+            # not run, because they may wait for a thread or a worker for ever.
+            os.chdir(home)
+            os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
 
 
 def _prefer_throughput() -> None:

@@ -27,7 +27,7 @@ from collections.abc import Callable
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from .classes.dialects import Dialect, in_each_dialect
+from .classes.dialects import NATIVE, in_each_dialect
 from .classes.methods import digest_of
 from .classes.records import RECORD_SECONDS, ChangedPast
 from .classes.text import text_of
@@ -78,7 +78,7 @@ class Edits:
     def __init__(self, notebook: Notebook, kind: type, liars: int, log: Log, *, hides_calls: bool) -> None:
         dialects = in_each_dialect(lambda: text_of(kind, METHODS_WITHOUT_EFFECT, ["apply"]))
         self.texts = {dialect: digest_of(text) if text else "" for dialect, text in dialects.items()}
-        self.text = self.texts[Dialect.COMMON]
+        self.text = self.texts[NATIVE]
         """Empty if the class has no source file. Its edits then show only in its results."""
         self.is_lenient = False
         self._notebook = notebook

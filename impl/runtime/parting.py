@@ -33,7 +33,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .checkpoints import Extent
 from .classes.build import program_of
-from .classes.dialects import Dialect, using
+from .classes.dialects import NATIVE, Dialect, using
 from .classes.history import History
 from .classes.records import ChangedPast
 from .classes.service import Hashing
@@ -129,7 +129,7 @@ class Parting:
         self._log = log
         self._machine = machine
         self._texts = texts
-        self._digest_program(Dialect.COMMON)
+        self._digest_program(NATIVE)
         self._class = type(machine).__name__
         self._may_use_log = history is None and is_ordered
         self._note = _Note()
@@ -179,8 +179,8 @@ class Parting:
     def open(self, stored: Recovered) -> Recovered:
         """Read the note, and return the latest saved state with the log after it. Raises ServiceError."""
         note = self._note = _Note() if self._is_overtaken else self._read()
-        # An edited program matches in no dialect, and ends with the common one.
-        for dialect in reversed(Dialect):
+        # An edited program matches in no dialect, and ends with the native one.
+        for dialect in (*set(Dialect) - {NATIVE}, NATIVE):
             if note.program and note.program != self._program:
                 self._digest_program(dialect)
         extent = Extent.of(stored)

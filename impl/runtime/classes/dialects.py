@@ -25,6 +25,15 @@ class Dialect(Enum):
     """Python 3.15 gives each import the field `is_lazy`."""
 
 
+def _find_native() -> Dialect:
+    if "is_lazy" in ast.Import._fields:
+        return Dialect.FLAGGED_IMPORTS
+    is_padded = any(isinstance(node, ast.Constant) for node in ast.walk(ast.parse('f"{x:{width}}"')))
+    return Dialect.PADDED_FORMATS if is_padded else Dialect.COMMON
+
+
+NATIVE = _find_native()
+"""The dialect of this Python, and so of a new folder."""
 DIALECT = ContextVar("DIALECT", default=Dialect.COMMON)
 _DIFFERING: ContextVar[frozenset[Dialect]] = ContextVar("DIFFERING", default=frozenset())
 """The dialects in which a tree that has been described differs."""

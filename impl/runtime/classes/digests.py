@@ -184,10 +184,6 @@ class Digests:
         if not (is_due and is_new and self._child is None and records.lacks_large_state):
             return
         self._recorded_position = self._seen_position
-        if hasattr(self._service.instance, "state_digest"):  # A class may define it to avoid the fork.
-            records.add_summary()
-            self._next_record_at = began + REST_TO_RECORD * (time.monotonic() - began)
-            return
 
         def take() -> list[bytes]:
             signal.alarm(MAX_CHILD_SECONDS)

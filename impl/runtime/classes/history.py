@@ -36,7 +36,7 @@ from ..storage.metadata import commands_of, listed, note_machine, read_json_note
 from .additions import changes_besides
 from .build import Build, changed_names
 from .code import Code
-from .dialects import Dialect, in_each_dialect, using
+from .dialects import NATIVE, in_each_dialect, using
 from .records import DECLARE, WITHOUT_PAUSE, Records, Status
 from .saved_states import class_in, version_in
 from .service import Service
@@ -90,7 +90,7 @@ class History:
         self.dialects = {
             number: in_each_dialect(partial(code.logged_text, logs_queries)) for number, code in service.codes.items()
         }
-        self.texts = {number: texts[Dialect.COMMON] for number, texts in self.dialects.items()}
+        self.texts = {number: texts[NATIVE] for number, texts in self.dialects.items()}
         """By version, the source text that applies the calls in the log, in the folder's dialect."""
         self.edits: set[str] = set()
         """The names whose text differs from the stored one, until the member has pledged itself."""
@@ -168,7 +168,7 @@ class History:
         else:
             texts = self.dialects[code.number]
             differences = {dialect: len(changed_names(known.text, text)) for dialect, text in texts.items()}
-            dialect = min(differences, key=differences.__getitem__)
+            dialect = min(NATIVE, *differences, key=differences.__getitem__)
             self.texts[code.number] = texts[dialect]
             has_new_commands = bool(added)
             added |= self.texts[code.number].keys() - known.text.keys()

@@ -30,7 +30,7 @@ from zlib import crc32
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..errors import StorageFailed, WrongCode
+from ..errors import MachineFailed, StorageFailed, WrongCode
 from ..logs import Log, exception_fields
 from ..snapshots.objects import Digest, TooLarge
 from ..storage.interface import RESULTS, Notebook
@@ -218,8 +218,6 @@ class Records:
     def _has_state_of(self, record: Record, *, is_exact: bool) -> bool:
         """Return True if the state matches each digest that `record` has. Raises WrongCode."""
         service = self._service
-        if record.state is None and record.summary is not None:
-            return record.summary == self.summarise()
         try:
             if record.state is not None and not service.has_state(record.state, record.hashing, needs_order=is_exact):
                 return False
@@ -300,13 +298,11 @@ class Records:
 
     def take_large(self) -> Record | None:
         """Return a record with the current state, however long that takes, or None if the state has no digest."""
-        state = self._service.digest()
-        return self._make_record(state) if state else None
-
-    def add_summary(self) -> None:
-        """Let the class's own `state_digest` stand for the state in the last record. Raises StorageFailed."""
-        self.own = [*self.own[:-1], msgspec.structs.replace(self.own[-1], summary=self.summarise())]
-        self.write()
+        record = self._make_record(self._service.digest())
+        # Without its summary, the record would refuse the differences that the class's `state_digest` allows.
+        if record.state and record.summary is None and hasattr(self._service.instance, "state_digest"):
+            raise MachineFailed("`state_digest` has raised in a forked process")
+        return record if record.state else None
 
     def add_large(self, record: Record) -> None:
         """Store a result of `take_large`, which later calls may have followed. Raises StorageFailed."""

@@ -8,7 +8,7 @@ from unittest import mock
 
 import pytest
 from comitia.impl.runtime import command, connect_async
-from comitia.impl.runtime.classes.dialects import Dialect, describe_tree, in_each_dialect, using
+from comitia.impl.runtime.classes.dialects import NATIVE, Dialect, describe_tree, in_each_dialect, using
 from comitia.impl.runtime.classes.methods import digest_of
 
 from .deployment import PATIENCE_SECONDS, deployed
@@ -73,6 +73,7 @@ LATER_SYNTAX = {
 def test_each_kind_of_syntax_node_has_its_released_digest():
     trees = [ast.parse(SYNTAX)]
     assert in_each_dialect(lambda: digest_of(describe_tree(trees[0]))) == RELEASED
+    assert (NATIVE is Dialect.FLAGGED_IMPORTS) == (sys.version_info >= (3, 15))
     for version, (source, digest) in LATER_SYNTAX.items():
         if sys.version_info >= version:
             trees.append(ast.parse(source))

@@ -203,15 +203,13 @@ def test_no_new_process_loses_what_save_omits_in_a_cluster_of_0_4_0(tmp_path):
 
 
 PROGRAM = """
-import atexit, os
+import os
 
 READY = []
 
 class Jobs:
     def __init__(self):
         os.chdir("work")
-        os.mkdir("lock")
-        atexit.register(os.rmdir, "lock")
 
     def apply(self, command):
         READY.append(command)
@@ -225,7 +223,7 @@ class Jobs:
 """
 
 
-def test_a_node_ends_its_program_and_loads_in_a_new_process(tmp_path, monkeypatch):
+def test_a_node_loads_in_a_new_process_that_starts_in_the_same_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "jobs.py").write_text(PROGRAM)
     (tmp_path / "work").mkdir()

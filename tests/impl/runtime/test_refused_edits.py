@@ -462,23 +462,23 @@ def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch, has_state_d
     monkeypatch.setattr("comitia.impl.runtime.classes.records.SMALL_STATE_BYTES", 0)
     if has_state_digest:
         monkeypatch.setattr(Till, "state_digest", lambda self: bytes(self.paid), raising=False)
-        monkeypatch.delattr(os, "fork")
-    else:
-        monkeypatch.setattr(os, "fork", fork_as_python_3_15)
-        warnings.filterwarnings("error", "this process has threads")
+    monkeypatch.setattr(os, "fork", fork_as_python_3_15)
+    warnings.filterwarnings("error", "this process has threads")
 
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Till) as cluster:
             await pay(cluster, 100)
             records = cluster.replicas["n1"]._admission.history.records
             await until(lambda: not records.calls_beyond() and not records.lacks_large_state, PATIENCE_SECONDS)
-            await cluster.crash()
+            # A later record of only the results must not displace that of the state.
+            monkeypatch.setattr(type(records), "lacks_large_state", False)
+            await pay(cluster, 50)
+            await crash_after_record(cluster)
             monkeypatch.setenv("PURSE_FEE", "7")
             await cluster.refuses_replay(Till, "another state")
             monkeypatch.delenv("PURSE_FEE")
             await cluster.start()
-            assert await pay(cluster) == [100]
-            await cluster.crash()
+            assert await pay(cluster) == [100, 50]
 
     run(main)
 
