@@ -10,6 +10,7 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.suite.cases import Collection
 from comitia.checker.targets.catalog import bundled_protocols, bundled_suite, specs_folder
+from comitia.checker.verify.subclasses import BASES
 from comitia.checker.verify.targets import core_system, find_core_target
 from comitia.impl.protocols import PROTOCOLS
 from comitia.impl.raft import RaftCore
@@ -101,6 +102,28 @@ def test_no_bundled_file_replaces_a_missing_one(file, message):
         comitia.verify("mine")
     with pytest.raises(comitia.SpecError, match=message):
         comitia.Cluster("mine", "abc").validate()
+
+
+class HalfCommits(RaftCore):
+    def _is_commit_quorum(self, voters, servers):
+        return 2 * len(servers) >= len(voters)
+
+
+def test_a_variant_passes_only_against_its_own_specification():
+    edit(copy() / "Raft.tla", r"(?m)^(CommitQuorumRule.* ==).*", r"\1 2 * Cardinality(Q) >= Cardinality(voters)")
+    assert comitia.verify("mine/second-term", core=HalfCommits)
+    assert comitia.verify("raft/second-term", core=HalfCommits).verdict == "action"
+
+
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_the_readme_names_rules_that_exist(protocol):
+    folder = copy(protocol)
+    readme = (folder / "README.md").read_text()
+    modules = "".join(path.read_text(encoding="utf-8") for path in folder.glob("*.tla"))
+    definitions, methods = re.findall(r"`(\w+Quorum\w+)`", readme), re.findall(r"`(_\w+)`", readme)
+    assert len(definitions) == len(methods) > 0
+    assert all(f"\n{name}" in modules for name in definitions)
+    assert all(hasattr(BASES[protocol][0], name) for name in methods)
 
 
 def test_wrong_targets_are_explained():
