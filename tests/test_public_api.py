@@ -1,6 +1,7 @@
 """Compares the public signatures, rule methods and options with the snapshot in testdata/api."""
 
 import pytest
+from comitia.model.structs import Struct
 
 from .tools import public_api
 from .tools.public_api import RELEASED, UNRELEASED, broken_promises, read_lines, write_lines
@@ -50,6 +51,18 @@ def test_an_incompatible_change_is_reported(old, new):
 @pytest.mark.parametrize("new", ["f(a, c=1, *, b)", "f(a=1, b=2)", "f(a, *, c=None, b, **options)"])
 def test_a_signature_may_accept_more(new):
     assert broken_promises(["f(a, *, b)"], [new, "g()"]) == []
+
+
+def test_a_record_is_listed_alike_before_and_after_its_first_use():
+    class Point(Struct):
+        __module__ = "comitia"
+        x: int
+        y: int = 0
+
+    expected = ["Point(x, y=0)", "Point.x", "Point.y"]
+    assert sorted(public_api.class_lines("Point", Point, ())) == expected
+    Point(1)
+    assert sorted(public_api.class_lines("Point", Point, ())) == expected
 
 
 def test_a_release_cannot_record_a_removal(tmp_path, monkeypatch):

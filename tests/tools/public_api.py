@@ -14,6 +14,7 @@ from pathlib import Path
 
 import click
 from comitia.checker.commands.cli import main
+from comitia.model import structs
 
 ROOT = Path(__file__).parents[2]
 RELEASED = ROOT / "tests/testdata/api/released.txt"
@@ -59,7 +60,10 @@ def class_lines(path, cls, rules):
     names = {name for owner in owners for name in (*vars(owner), *inspect.get_annotations(owner))}
     has_constructor = not names.isdisjoint({"__init__", "__new__", "__struct_fields__"})
     is_constructed = not issubclass(cls, enum.Enum) and not getattr(cls, "_is_protocol", False)
-    yield path + (parameters(cls) if has_constructor and is_constructed else "")
+    if cls.__init__ is structs._initialise:  # A Struct gets its real constructor only with its first instance.
+        yield path + parameters(structs._make_init(cls), skipped=1)
+    else:
+        yield path + (parameters(cls) if has_constructor and is_constructed else "")
 
     for name in names:
         if not name.startswith("_") or name in rules or SPECIAL_METHODS.fullmatch(name):
