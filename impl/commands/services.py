@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import gc
 import io
 import os
 import select
 import signal
 import sys
+import threading
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
 from importlib.util import find_spec
@@ -42,6 +44,8 @@ if TYPE_CHECKING:
 
 DEFAULT_NODES = {"raft": 3, **dict.fromkeys(BYZANTINE, 4), **dict.fromkeys(REGISTERED, 3)}
 
+EXIT_SECONDS = 10.0
+"""The time that a state machine's threads and exit handlers get, before a new process replaces this one."""
 WATCH_SECONDS = 0.1
 
 Result = TypeVar("Result")
@@ -130,10 +134,25 @@ def node(
             return await _serve(replica, file, metrics, stop_with_input)
 
         if run(serve()):
-            # A new process also releases the port of the metrics, and resets the machine's modules. Exit handlers do
-            # not run, because they may wait for a thread or a worker for ever.
-            os.chdir(home)
-            os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
+            _start_again(home, environment)
+
+
+def _start_again(home: Path, environment: dict[str, str]) -> None:
+    """Replace this process by a new one, which releases the port of the metrics and resets the machine's modules."""
+
+    def replace_process() -> None:
+        os.chdir(home)
+        os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
+
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, signal.SIG_DFL)
+    deadline = threading.Timer(EXIT_SECONDS, replace_process)
+    deadline.daemon = True
+    deadline.start()
+    # Take the interpreter's own steps at exit, in its order, so that the machine ends its workers and frees its ports.
+    threading._shutdown()  # pyright: ignore[reportAttributeAccessIssue]
+    atexit._run_exitfuncs()
+    replace_process()
 
 
 def _prefer_throughput() -> None:

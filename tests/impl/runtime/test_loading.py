@@ -203,16 +203,19 @@ def test_no_new_process_loses_what_save_omits_in_a_cluster_of_0_4_0(tmp_path):
 
 
 PROGRAM = """
-import os
+import atexit, concurrent.futures, os
 
 READY = []
 
 class Jobs:
     def __init__(self):
         os.chdir("work")
+        os.mkdir("lock")
+        atexit.register(os.rmdir, "lock")
+        self.pool = concurrent.futures.ProcessPoolExecutor(1)
 
     def apply(self, command):
-        READY.append(command)
+        READY.append(self.pool.submit(bytes, command).result())
         return b"".join(READY)
 
     def save(self):
@@ -223,7 +226,7 @@ class Jobs:
 """
 
 
-def test_a_node_loads_in_a_new_process_that_starts_in_the_same_folder(tmp_path, monkeypatch):
+def test_a_node_ends_its_program_and_loads_in_a_new_process(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "jobs.py").write_text(PROGRAM)
     (tmp_path / "work").mkdir()
