@@ -26,7 +26,7 @@ def fits(shown, text):
 
 
 def beginning(paragraph):
-    return re.split(r"[(=]", re.sub(r"(?m)^ *(\\\*|#).*\n", "", paragraph))[0].strip()
+    return re.split(r"[(=]", re.sub(r"(?m)^ *(\\\*|\(\*|#).*\n", "", paragraph))[0].strip()
 
 
 def edited(old, verb, block):

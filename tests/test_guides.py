@@ -39,6 +39,7 @@ LONG = [
     "docs/learn/design.md",
     "docs/learn/pbft.md",
     "docs/learn/raft.md",
+    "docs/run/change-a-rule.md",
     "docs/run/classes.md",
     "docs/run/operate.md",
     "docs/run/protocols.md",
@@ -57,7 +58,7 @@ LONG = [
     ],
 )
 def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
-    if page == "docs/check/raft-and-pbft.md":  # its searches take minutes without optimisation
+    if page == "docs/run/change-a-rule.md":  # its searches take minutes without optimisation
         monkeypatch.delenv(FLAGS_VARIABLE)
     text = "".join((ROOT / one).read_text(encoding="utf-8") for one in (page, *SEQUELS.get(page, ())))
     assert follow(text, tmp_path) > 0, "a guide shows commands with their output"
