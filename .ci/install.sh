@@ -1,5 +1,6 @@
 # Sourced by .ci/run and .ci/full: provides a temporary folder, $scratch, and installs the tools for development.
 scratch=$(mktemp -d)
+touch "$scratch/times"
 trap finish EXIT
 # Hundreds of tests start the command, which would otherwise compile its sources each time.
 unset PYTHONDONTWRITEBYTECODE
@@ -15,10 +16,9 @@ step() {
 
 finish() {
     wait # a step in the background still uses $scratch
-    printf '%6d s  in all\n' "$SECONDS" >>"$scratch/times"
-    echo '== Times'
-    cat "$scratch/times"
+    times=$(cat "$scratch/times")
     rm -rf "$scratch"
+    printf '== Times\n%s\n%6d s  in all\n' "$times" "$SECONDS"
 }
 
 # Tests of real clusters spend much of their time waiting, so one more worker keeps the processors busy.
