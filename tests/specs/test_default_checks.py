@@ -6,7 +6,8 @@ import comitia
 import pytest
 from comitia.checker import lemmas
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
-from comitia.checker.targets.catalog import specs_folder
+from comitia.checker.targets.catalog import find_target, specs_folder
+from comitia.checker.targets.loading import load_problem
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
 pytestmark = [pytest.mark.slow, pytest.mark.protocol]
@@ -121,3 +122,34 @@ def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_a
     before, after = module.read_text().split(definition, 1)
     module.write_text(before + definition + after.replace(old, new))
     assert comitia.check(module.parent).verdict in ("invariant", "assumption")
+
+
+@pytest.mark.parametrize("protocol", GUARDS)
+def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
+    target = find_target(f"{protocol}/standard")
+    problem = load_problem(target.of_hunt(target.model.hunts[-1]))
+    assert FOLLOWED_MODULES[protocol] in problem.module.module_names
+    lemmas.require_defined(target.model, problem)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(
+    ("file", "old", "new", "violated"),
+    [
+        ("pbft/PBFT.tla", "low[i], Reports(i))", "low[i], {})", "CoreAgreement"),
+        ("raft/Raft.tla", "SufficeToCommit(holders(k))", "Cardinality(holders(k)) >= 2", "LeaderCompleteness"),
+        (
+            "raft/RaftExtended.tla",
+            "SufficeToCommit(i, holders(k))",
+            r"SufficeToCommit(i, holders(k)) \/ 5 * Cardinality(holders(k)) = 2 * Cardinality(Server)",
+            "LeaderCompleteness",
+        ),
+    ],
+    ids=["pbft-empty-view-change", "raft-two-copies", "raft-extended-two-copies-of-five"],
+)
+def test_an_unsafe_edit_is_shown_with_its_harm(file, old, new, violated, tmp_path):
+    module = tmp_path / file
+    shutil.copytree(specs_folder() / module.parent.name, module.parent, copy_function=shutil.copyfile)
+    module.write_text(module.read_text().replace(old, new))
+    result = comitia.check(module.parent)
+    assert (result.violated, result.lemmas.has_harm) == (violated, True)
