@@ -21,4 +21,13 @@ Anyone == [term \in 1..MaxTerm |-> Server]
 Rotate == <<Group(Server, {}), Group({s2}, {s3}), Group({s1, s2}, {}),
             Group({s2, s3}, {})>>
 LoseOne == <<Group(Server, {}), Group(Server \ {s1}, {s1})>>
+
+(*****************************************************************************)
+(* A lemma for ReadsAreCurrent: the servers that have not answered since a   *)
+(* confirmed read arrived cannot have elected another leader.                *)
+(*****************************************************************************)
+ReadsMeetElections ==
+  \A i \in Server : \A read \in reads[i] :
+     read.round \in 1..round[i] /\ IsConfirmed(i, read) =>
+       ~ SufficeToElect(i, {j \in Server \ {i} : answered[i][j] < read.round})
 =============================================================================
