@@ -23,6 +23,17 @@ Rotate == <<Group(Server, {}), Group({s2}, {s3}), Group({s1, s2}, {}),
 LoseOne == <<Group(Server, {}), Group(Server \ {s1}, {s1})>>
 
 (*****************************************************************************)
+(* A replacement for Targets, without a plan: each leader may add or remove  *)
+(* any voter, so rival leaders make different changes.                       *)
+(*****************************************************************************)
+Neighbours(c) ==
+  LET toggled(i) == IF i \in c.voters THEN c.voters \ {i} ELSE c.voters \cup {i}
+  IN  IF c.outgoing # {}
+        THEN {[c EXCEPT !.outgoing = {}]}
+        ELSE [voters : {toggled(i) : i \in Server}, outgoing : {{}, c.voters},
+              learners : {{}}]
+
+(*****************************************************************************)
 (* A lemma for ReadsAreCurrent: the servers that have not answered since a   *)
 (* confirmed read arrived cannot have elected another leader.                *)
 (*****************************************************************************)

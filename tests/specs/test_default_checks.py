@@ -144,8 +144,14 @@ def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
             r"SufficeToCommit(i, holders(k)) \/ 5 * Cardinality(holders(k)) = 2 * Cardinality(Server)",
             "LeaderCompleteness",
         ),
+        (
+            "raft/RaftExtended.tla",
+            r'\/ Without("JointMembership")',
+            r"\/ \E j \in Server : c.voters \ {j} = latest.members.voters \ {j}",
+            "LeaderCompleteness",
+        ),
     ],
-    ids=["pbft-empty-view-change", "raft-two-copies", "raft-extended-two-copies-of-five"],
+    ids=["pbft-empty-view-change", "raft-two-copies", "raft-extended-two-copies-of-five", "raft-single-server-change"],
 )
 def test_an_unsafe_edit_is_shown_with_its_harm(file, old, new, violated, tmp_path):
     module = tmp_path / file
