@@ -52,7 +52,10 @@ class LeftOut(Exception):
 
 
 class Hunts:
-    """The hunts of a model. Raises SpecError at once if one is invalid, so that no long search is wasted."""
+    """The hunts of a model. Raises SpecError at once if one is invalid, so that no long search is wasted.
+
+    Other models are loaded only when their hunts begin, since that would delay every quick counterexample.
+    """
 
     def __init__(
         self, target: Target, engine: str, workers: int, memory_bytes: int | None, load: Callable[[Target], Problem]
@@ -67,7 +70,7 @@ class Hunts:
         session = Session.open(target)
         self._modules = session.problem.module.module_names
         self._scope = _describe(session, self._model) or "the model with these constants"
-        self._configurations = [self._configure(hunt) for hunt in self._model.hunts]
+        self._configurations = {hunt: self._configure(hunt) for hunt in self._model.hunts if hunt.model is None}
         self._finished = 0
         """The number of hunts that have found nothing, or were left out."""
         self._sampled: list[str] = []
@@ -116,14 +119,17 @@ class Hunts:
         # Loading a hunt's model replaces the process-wide order of strings. Restore it unless the hunt gives the
         # result.
         order = current_order()
-        for configuration in self._configurations[self._finished :]:
-            stage = f"hunt {self._finished + 1} of {len(self._configurations)}"
+        for hunt in self._model.hunts[self._finished :]:
+            stage = f"hunt {self._finished + 1} of {len(self._model.hunts)}"
             if isinstance(observer, StageObserver):
                 observer.stage(stage if checks_lemmas else f"{stage}, without lemmas")
             try:
+                if hunt not in self._configurations:
+                    self._configurations[hunt] = self._configure(hunt)
+                configuration = self._configurations[hunt]
                 problem, hunted = self._hunt(configuration, observer, checks_lemmas=checks_lemmas)
             except LeftOut as reason:
-                self._note_omission(configuration, reason)
+                self._note_omission(self._configurations[hunt], reason)
             except KeyboardInterrupt as interrupt:
                 order.select()
                 warnings = (*searched.warnings, f"the complete search passed, but {stage} did not finish")

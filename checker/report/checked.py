@@ -134,9 +134,9 @@ def scope_lines(checked: Checked) -> Iterator[str]:
     if checked.searched is not None:
         yield f"  searched completely: {checked.searched}"
     if checked.sampled:
-        yield f"  only sampled: {'; '.join(checked.sampled)}"
+        yield f"  only sampled: {'; '.join(dict.fromkeys(checked.sampled))}"
     for modules, scopes in checked.sampled_modules.items():
-        yield f"  only sampled, in {modules}: {'; '.join(scopes)}"
+        yield f"  only sampled, in {modules}: {'; '.join(dict.fromkeys(scopes))}"
     for omission in checked.left_out:
         yield f"  left out: {omission}"
     if checked.other_modules:
