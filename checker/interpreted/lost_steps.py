@@ -35,14 +35,12 @@ def excluded_actions(search: SearchRecord, coverage: Coverage) -> Iterator[Notic
 
     actions = [*(program.labels[index] for index in program.action_labels), *filter(None, coverage.wrapped.values())]
     for name, span in {action.name: action.span for action in actions}.items():
-        if name is not None and name in excluded and span is not None:
-            yield (
-                Notice(
-                    WarningKind.OUTSIDE_CONSTRAINT,
-                    f"every step of the action {name} ({span.place}) leaves the constraint {constraints}, "
-                    "so nothing after it was searched",
-                    name,
-                )
+        if name in excluded and name is not None and span is not None:
+            yield Notice(
+                WarningKind.OUTSIDE_CONSTRAINT,
+                f"every step of the action {name} ({span.place}) leaves the constraint {constraints}, "
+                "so nothing after it was searched",
+                name,
             )
 
 
