@@ -96,6 +96,8 @@ def test_a_core_that_drops_an_effect_is_noticed(protocol, field):
 @pytest.mark.parametrize("context", [None, "another"])
 def test_a_raft_core_that_applies_with_a_wrong_context_is_noticed(context):
     def change(name, arguments, result):
+        if isinstance(result, bool):  # the answer of a query such as `can_elect`
+            return result
         return result and replace(result, apply=tuple(replace(entry, context=context) for entry in result.apply))
 
     with pytest.raises(OracleViolation, match="context"):
