@@ -142,7 +142,7 @@ class Orders:
 
 
 @pytest.mark.slow
-def test_a_load_that_needs_a_new_machine_serves_and_its_correction_brings_back_unsaved_data(tmp_path, monkeypatch):
+def test_a_machine_whose_bytes_vary_starts_from_its_saved_state_with_a_warning(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
     def order(name, program):
@@ -158,7 +158,8 @@ def test_a_load_that_needs_a_new_machine_serves_and_its_correction_brings_back_u
 
     assert order(b"a", DATABASE) == b"a 1"
     assert order(b"b", DATABASE) == b"a b 1"
-    assert order(b"c", DATABASE.replace("# ", "")) == b"a b c 3"
+    assert order(b"c", DATABASE.replace("# ", "")) == b"a b c 1"
+    assert "has only what `save` returned" in Path("data/n1.log").read_text()
 
 
 @pytest.mark.slow
