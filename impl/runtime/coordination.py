@@ -27,6 +27,7 @@ from .timers import Ages, SavedTimers, Timers
 MIN_TTL_SECONDS = 0.5
 MAX_TTL_SECONDS = 10**8
 MAX_WAIT_SECONDS = 2.0
+"""The longest time for which a member holds the request of a watch or a waiting lock. The client then asks again."""
 MAX_HISTORY_CHANGES = 10_000
 """The changes of one command count as one, so that no single command ends the watches that are up to date."""
 MAX_HISTORY_BYTES = 16 * 2**20

@@ -39,6 +39,7 @@ from .storage.metadata import read_json_note
 
 FORMAT = 1
 RECORDED_RESULTS = 1024
+"""A replay after a crash is checked against the results of this many of the latest entries."""
 METHODS_WITHOUT_EFFECT = "read", "save", "save_in_parts", "load", "state_digest"
 _HOTFIX = "If that is impossible, see Hotfixes in docs/run/classes.md"
 

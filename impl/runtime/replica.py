@@ -73,6 +73,7 @@ MAX_WAITING = 10_000
 COMPACT_BYTES = 64 * 2**20
 REPORT_SECONDS = 0.2
 HAND_OVER_SECONDS = 3.0
+"""The longest wait of a stopping leader for a successor."""
 SIGHTINGS_SECONDS = 2.0
 """The interval at which the progress of other members is stored."""
 # Leases need a clock that keeps running while the machine is suspended.

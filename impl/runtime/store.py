@@ -37,6 +37,7 @@ from .logs import LOGGER
 
 FIRST_POLL_SECONDS = 0.01
 LAST_POLL_SECONDS = 0.25
+"""The longest pause between polls. Byzantine clients poll, because they can believe no single member."""
 EXPIRY_POLL_SECONDS = 0.5
 """The interval at which a watch lets leases expire."""
 UPGRADE_SECONDS = 3.0

@@ -44,6 +44,7 @@ PERIOD_TO_WORK = 50
 REST_TO_RECORD = 10
 """The time between two records of a large state is at least this many times the time that the first has taken."""
 SMALL_ATTRIBUTE_BYTES = 2**16
+"""If an attribute is larger, a forked process computes the checksums, so that the member keeps serving."""
 _CANNOT_RECORD = "cannot record the state, so only results can check a replay after a crash"
 
 

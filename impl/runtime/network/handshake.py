@@ -37,6 +37,7 @@ HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_BYTES = 4096
 KEEPALIVE_SECONDS = 1.0
 MAX_UNANSWERED_BEATS = 8
+"""A connection counts as dead after this many keepalive intervals without an answer."""
 IDLE_BEATS = {"member": 4, "client": 30}
 """The silence after which the dialling side sends a keepalive, by its role."""
 REQUEST_BYTES = 2**21

@@ -25,6 +25,7 @@ Result = TypeVar("Result")
 MAX_CHILD_SECONDS = 600
 """A lock that another thread has held at the fork is never released, so a child may hang."""
 MAX_IDLE_SECONDS = 5
+"""A command that is idle for this long probably waits for a thread, which a forked process does not have."""
 _IDLE_CPU_SHARE = 0.05
 """A child that uses less of a processor counts as idle. Polling uses a little."""
 _READ_BYTES = 2**20

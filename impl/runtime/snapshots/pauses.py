@@ -16,6 +16,7 @@ from collections.abc import Callable, Collection
 PAUSE = b"p"
 """The kind of the frame that announces a pause. It has the longest duration in seconds, or 0 to end the pause."""
 BASE_SECONDS = 5
+"""The time by which the others delay an election. A large state adds to it, at BYTES_PER_SECOND."""
 BYTES_PER_SECOND = 2**25
 MAX_SECONDS = 120
 TRUST_FACTOR = 4
