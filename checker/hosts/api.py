@@ -57,6 +57,13 @@ class RunFailed(AssertionError):
 class Hosts:
     """Programs on simulated hosts, and the checks of their runs; see docs/reference/deterministic-simulation.md.
 
+    `state`, `propose`, `progress` and `succeeded` run inside a host, and so see that host's copy of each class.
+    Invariants run in the test. The states for invariants and `progress` may hold only numbers, strings, bytes, None,
+    lists, tuples, sets and dictionaries.
+
+    A command's script and PYTHONPATH are relative to the test's working directory. The package of `node` counts as
+    `own`. So does the package after `-m`, unless it is uvicorn.
+
     Raises SpecError if a field is invalid.
     """
 

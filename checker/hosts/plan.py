@@ -17,6 +17,7 @@ PARTITION, PAUSE, CRASH = KINDS = "partition", "pause", "crash"
 TWINS = "twins"
 """The kind of fault that chooses again which of two twins each other host reaches."""
 TWIN_CHOICES = 12
+"""The number of such choices in a run, whatever `faults` says. A host whose choice changes loses its connections."""
 TWIN_SUFFIX = "+twin"
 """Ends the name of a replica's second copy. No name that a user gives has a plus sign."""
 RAFT = "raft/RaftGeneral"

@@ -30,6 +30,7 @@ RECORD = "record"
 TRACE = "trace"
 
 MAX_PAST = 20
+"""The number of a node's first steps in which its copy is compared with the original object."""
 
 
 class Move(NamedTuple):

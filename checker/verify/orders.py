@@ -22,6 +22,7 @@ from .errors import is_under_test
 from .order_hooks import HOOK, code_key, compile_with_hooks, nested_codes
 
 MAX_TURNS = 8
+"""The maximum number of orders in which a set is tried."""
 _READERS = {"list", "tuple", "dict", "bytes", "deque", "Counter", "OrderedDict", "iter", "enumerate", "zip", "map"}
 _READERS |= {"filter", "sorted", "min", "max", "sum", "reduce", "join", "extend", "extendleft", "fromkeys", "update"}
 _READERS |= {"nsmallest", "nlargest", "mode", "multimode", "bytearray", "array", *vars(itertools)} - {"repeat"}

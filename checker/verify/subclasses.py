@@ -33,6 +33,7 @@ BASES: dict[str, tuple[type, ...]] = {
     "hotstuff": (HotStuffCore,),
 }
 MISSPELLING_SIMILARITY = 0.85
+"""An unused method is refused as a misspelling if its name is this similar to an inherited name."""
 
 
 class Subclass:

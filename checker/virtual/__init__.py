@@ -7,4 +7,14 @@ them a callback belongs, so that a process can be paused or killed. Callbacks ta
 next timer when nothing is ready. `clocks.py` makes the module `time` follow that clock. `sockets.py` imitates the
 operating system's sockets, and `network.py` connects them. UDP, and the isolation of users' programs, are in
 `checker/hosts/`.
+
+The simulation differs from asyncio on Linux in these ways:
+
+- Buffers and queues have no limit.
+- Input and timers seldom share a turn, except after a pause, because callbacks take no time.
+- TCP never gives up during a partition. Both ends of a new connection learn of it at the same time.
+- A closed port is free at once.
+- The garbage collector does not close a forgotten transport.
+
+`tests/checker/hosts/asyncio_scenarios.py` runs the same scenarios on loopback and on a simulated host.
 """

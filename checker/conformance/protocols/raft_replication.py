@@ -4,6 +4,8 @@ For example, a follower whose log has grown by one entry, and whose `commit` and
 gives `appended`, `acknowledged`, `committed` and `applied`.
 
 Throughout, `node.state` is already the new state, while `node.log` is the old log until the generators update it.
+
+`applied` may jump from below a loaded snapshot to the snapshot's index or beyond. That counts as loading the snapshot.
 """
 
 from __future__ import annotations

@@ -52,6 +52,7 @@ ORDER_STEPS = 100_000
 """The same limit if the events are only partially ordered. Ruling out all orders can take exponential time."""
 PROGRESS_EVENTS = 1_000
 PROGRESS_BACKTRACKS = 1_000
+"""After this many dead ends without a further match, the search reports the event at which it is stuck."""
 HALT_BACKTRACKS = 5_000
 HALT_EVENTS = 200
 """A search that may halt does so when it has backtracked over this many events, after HALT_BACKTRACKS dead ends."""

@@ -15,6 +15,9 @@ before and after the event. For example, if an event changes only `log[a]`:
     effect  0       1 ^ 5   0       0
 
 The cache maps `before & mask` to the event's effects, and each `before ^ effect` is a successor.
+
+The cache does not apply to a search with silent steps, invariants or temporal properties. Nor does it apply to an event
+that observes an expression.
 """
 
 from __future__ import annotations
