@@ -4,6 +4,9 @@
 
 The survey runs only TLC, and selects the models. The measurement then runs both checkers on each of them.
 
+The survey selects the models that take TLC 5 to 120 s: up to four from each repository, in the order of a hash. With
+`--timeouts 2` it leaves a repository after two timeouts, so it may miss models.
+
 Repositories were added until 25 had a model in the range. The survey takes two and a half hours. It skips duplicates,
 Toolbox snapshots and models that run commands, and stops TLC early if twice its best pace would not empty its queue in
 time. A model with a deadlock is checked without deadlock detection, which many authors turn off on the command line.

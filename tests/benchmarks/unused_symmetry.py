@@ -7,6 +7,9 @@ set that stays symmetric gets a further element. No time of Comitia's has a part
 If TLC then exceeds its time limit, that limit counts, so the ratio is a lower bound. If Comitia fails where TLC
 finishes, it counts with the limit too. A model that neither finishes, or that cannot be enlarged, is listed without a
 ratio. TLC also runs with the same SYMMETRY, unless a temporal formula quantifies over it, which makes TLC unsound.
+
+    auto_ratio           TLC's CPU time to a verdict, over Comitia's with `--symmetry auto`
+    same_symmetry_ratio  the same, but TLC gets that SYMMETRY too
 """
 
 from __future__ import annotations
