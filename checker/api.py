@@ -424,7 +424,12 @@ def validate(
 
         page = report_page([judgement.page])
     return Validation(
-        judgement.verdict.value, judgement.text, judgement.warnings, judgement.data, judgement.exit_code, page
+        judgement.verdict.value,
+        judgement.text,
+        tuple(map(str, judgement.warnings)),
+        judgement.data,
+        judgement.exit_code,
+        page,
     )
 
 

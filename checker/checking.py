@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK
-from ..model.warning_kinds import reworded
+from ..model.warning_kinds import Notice, old_warning, reworded, warning_tuple
 from .control.interface import (
     CHECK,
     HUNT,
@@ -173,7 +173,7 @@ def _hunts_of(target: Target, request: Request) -> Hunts | None:
 def _with_short_paths(result: CheckResult) -> CheckResult:
     """Name the bundled modules in warnings as `raft/Raft.tla`, without the folder of the installation."""
 
-    def short(warnings: tuple[str, ...]) -> tuple[str, ...]:
+    def short(warnings: tuple[Notice, ...]) -> tuple[Notice, ...]:
         # A warning that was printed already keeps its text, by which it is recognised and not printed again.
         return tuple(
             warning if is_delivered(warning) else reworded(warning, short_path(warning)) for warning in warnings
@@ -181,7 +181,7 @@ def _with_short_paths(result: CheckResult) -> CheckResult:
 
     return replace(
         result,
-        warnings=short(result.warnings),
+        warnings=warning_tuple(*short(result.warnings)),
         unchecked=short(result.unchecked),
         expected_warnings=short(result.expected_warnings),
         newer_warnings=short(result.newer_warnings),
@@ -194,8 +194,10 @@ def _run_engine(problem: Problem, target: Target, request: Request, observer: Ob
         from .symbolic.checks.bounded import check_bounded
 
         result = check_bounded(problem, request.limits, observer)
-        problem.warnings += [f"the symbolic engine does not look for {goal.name}" for goal in problem.goals]
-        return replace(result, warnings=(*problem.warnings, *result.warnings))
+        problem.warnings += [
+            old_warning(f"the symbolic engine does not look for {goal.name}") for goal in problem.goals
+        ]
+        return replace(result, warnings=warning_tuple(*problem.warnings, *result.warnings))
     from .targets.loading import catalog_simulation
 
     request = _with_symmetry(request, target)
@@ -218,10 +220,10 @@ def _run_engine(problem: Problem, target: Target, request: Request, observer: Ob
     warnings = (*problem.warnings, *result.warnings, *unverified)
     expected = expected_among(warnings, target.expected_warnings)
     newer = () if target.model is None else newer_than(target.model.warnings_version, warnings)
-    return replace(result, warnings=warnings, expected_warnings=expected, newer_warnings=newer)
+    return replace(result, warnings=warning_tuple(*warnings), expected_warnings=expected, newer_warnings=newer)
 
 
-def _watch_inputs(problem: Problem, checkpointing: Checkpointing | None) -> Iterable[str]:
+def _watch_inputs(problem: Problem, checkpointing: Checkpointing | None) -> Iterable[Notice]:
     """Warn of inputs that make a checkpoint hard to resume.
 
     Return the warnings about inputs that a resumed checkpoint lacks. They are lazy, and must be read after the search.
@@ -231,7 +233,7 @@ def _watch_inputs(problem: Problem, checkpointing: Checkpointing | None) -> Iter
     from .runs.checkpoints.header import watch_data_files
     from .runs.checkpoints.inputs import environment_warnings
 
-    unverified: Iterable[str] = ()
+    unverified: Iterable[Notice] = ()
     if checkpointing.resume is not None:
         unverified = watch_data_files(checkpointing.resume, problem)
     problem.warnings += environment_warnings(problem)

@@ -18,7 +18,7 @@ from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values import FALSE, TRUE, show
 from ..model.values.order import current_order
-from ..model.warning_kinds import Notice, WarningKind
+from ..model.warning_kinds import Notice, WarningKind, old_warning, warning_tuple
 from .compiled.toolchain.compilers import CompilerMissing, find_compiler
 from .control.interface import HUNT, INTERPRETED, Interrupted, Limits, Observer, Options, StageObserver
 from .interactive.session import Session
@@ -132,8 +132,8 @@ class Hunts:
                 self._note_omission(self._configurations[hunt], reason)
             except KeyboardInterrupt as interrupt:
                 order.select()
-                warnings = (*searched.warnings, f"the complete search passed, but {stage} did not finish")
-                stopped = replace(searched, verdict=Verdict.INCOMPLETE, checked=None, warnings=warnings)
+                warnings = (*searched.warnings, old_warning(f"the complete search passed, but {stage} did not finish"))
+                stopped = replace(searched, verdict=Verdict.INCOMPLETE, checked=None, warnings=warning_tuple(*warnings))
                 raise Interrupted(stopped) from interrupt
             else:
                 # A hunt never passes: without a finding, it is incomplete.
@@ -144,7 +144,9 @@ class Hunts:
             order.select()  # the values in `searched` are still to be printed
             self._finished += 1
         checked = searched.checked and self._with_summary(searched.checked)
-        return replace(searched, checked=checked, warnings=(*searched.warnings, *dict.fromkeys(self._warnings)))
+        return replace(
+            searched, checked=checked, warnings=warning_tuple(*searched.warnings, *dict.fromkeys(self._warnings))
+        )
 
     def _note_omission(self, configuration: Configuration, reason: LeftOut) -> None:
         self._left_out.setdefault(str(reason), []).append(configuration.other_model or configuration.scope)

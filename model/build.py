@@ -25,6 +25,7 @@ from .semantics.resolved import ResolvedModule
 from .source import Source
 from .structs import replace
 from .verifying import is_verifying
+from .warning_kinds import old_warning
 
 
 def build_problem(
@@ -105,7 +106,7 @@ def _alias(problem: Problem, name: ConfigName) -> NamedExpr | None:
     text = f"{name.span.place}: ALIAS is ignored, because `{name.name}` is not defined in module {module.name}"
     if hint:
         text += f"; {hint}"
-    problem.warnings.append(text)
+    problem.warnings.append(old_warning(text))
     return None
 
 

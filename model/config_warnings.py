@@ -10,15 +10,15 @@ from .problem import Problem
 from .semantics.ir import Expr, Level
 from .semantics.names import structure_key
 from .values import ModelValue, model_value
-from .warning_kinds import Notice, WarningKind
+from .warning_kinds import Notice, WarningKind, old_warning
 
 
-def config_warnings(problem: Problem, config: ModelConfig) -> list[str]:
+def config_warnings(problem: Problem, config: ModelConfig) -> list[Notice]:
     """Return warnings about duplicate assignments, model values that shadow names, and ineffective properties."""
     return [*_duplicate_assignments(config), *_shadowing(problem, config), *_weak_properties(problem, config)]
 
 
-def _duplicate_assignments(config: ModelConfig) -> Iterator[str]:
+def _duplicate_assignments(config: ModelConfig) -> Iterator[Notice]:
     """Warn about names that are assigned twice. As in TLC, `<-` wins over `=`, and otherwise the last line wins."""
     lines_by_name: dict[tuple[str, str | None], list[Assignment | Replacement]] = {}
     for line in [*config.assignments, *config.replacements]:
@@ -27,10 +27,10 @@ def _duplicate_assignments(config: ModelConfig) -> Iterator[str]:
     for (name, _), lines in lines_by_name.items():
         if len({line.span.text for line in lines}) > 1:
             used = " ".join(lines[-1].span.text.split())
-            yield f"{lines[-1].span.place}: `{name}` is given more than once; `{used}` is used"
+            yield old_warning(f"{lines[-1].span.place}: `{name}` is given more than once; `{used}` is used")
 
 
-def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
+def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
     """Warn about a PROPERTY that is only a state predicate, or that only repeats the specification's fairness."""
     all_parts = [*problem.invariants, *problem.action_properties, *problem.temporal_properties]
     for name in config.properties:
@@ -38,11 +38,13 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
         parts = [part for part in all_parts if part.span is name.span]
         if problem.levels.definition_level(definition) == Level.STATE:
             yield (
-                f"{name.span.place}: the property {name.name} is checked in initial states only; "
-                f"write `INVARIANT {name.name}` to check it in all states"
+                old_warning(
+                    f"{name.span.place}: the property {name.name} is checked in initial states only; "
+                    f"write `INVARIANT {name.name}` to check it in all states"
+                )
             )
         elif parts and all(part.expr in problem.fairness for part in parts):
-            yield f"{name.span.place}: {name.name} cannot be violated: it is part of the specification"
+            yield old_warning(f"{name.span.place}: {name.name} cannot be violated: it is part of the specification")
         elif parts and all(repeats_fairness(problem, part.expr) for part in parts):
             yield (
                 Notice(
@@ -68,7 +70,7 @@ def declares_model_value(assignment: Assignment, config: ModelConfig) -> bool:
     return any(assignment.name in re.findall(r'"[^"]*"|\w+', text) for text in others)
 
 
-def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[str]:
+def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
     """Warn if a model value has the same name as a constant, definition or operator: the user may have meant that."""
     reported: set[str] = set()
     for line in config.assignments:
@@ -80,7 +82,7 @@ def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[str]:
             place = line.value_span.place if line.value_span else line.span.place
             is_whole = isinstance(line.value, ModelValue) and not line.arguments
             hint = f"; for that, write `{line.name} <- {name}`" if is_whole else ""
-            yield f"{place}: `{name}` is a model value here, not {meaning}{hint}"
+            yield old_warning(f"{place}: `{name}` is a model value here, not {meaning}{hint}")
 
 
 def _model_values(value: object) -> Iterator[str]:

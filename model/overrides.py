@@ -26,6 +26,7 @@ from .structs import replace
 from .tables import tabulated
 from .values.base import BOOLEANS, FALSE, TRUE
 from .values.sets import STRING
+from .warning_kinds import old_warning
 
 BUILT_IN_VALUES = {"TRUE": TRUE, "FALSE": FALSE, "BOOLEAN": BOOLEANS, "STRING": STRING}
 
@@ -104,7 +105,7 @@ def _assignment_targets(problem: Problem, assignment: Assignment, config: ModelC
     warning = f"{assignment.span.place}: module {module.name} has no constant `{name}`"
     if hint:
         warning += f"; {hint}"
-    problem.warnings.append(warning)
+    problem.warnings.append(old_warning(warning))
 
 
 def _applies_to_copies(key: Key, home: str | None) -> TypeGuard[ir.Definition]:

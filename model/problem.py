@@ -10,6 +10,7 @@ from .semantics.levels import Levels
 from .semantics.resolved import ResolvedModule
 from .source import Source, Span
 from .structs import Struct, field
+from .warning_kinds import Notice
 
 
 class NamedExpr(Struct, frozen=False):
@@ -103,7 +104,7 @@ class Problem(Struct, frozen=False):
     """Strings and model values in TLC's order: those of the configuration, then those of the modules."""
     model_values: frozenset[str] = frozenset()
     """The names of the model values of the configuration."""
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[Notice] = field(default_factory=list)
     sources: list[Source] = field(default_factory=list)
     """The source texts of the modules (root first) and of the configuration."""
     is_retranslated: bool = False

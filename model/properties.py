@@ -17,6 +17,7 @@ from .semantics.ir import Level
 from .semantics.names import free_names
 from .semantics.substitute import unfold
 from .structs import Struct, replace
+from .warning_kinds import old_warning
 
 Wrap = Callable[[ir.Expr], ir.Expr]
 """Puts a conjunct back inside the LETs and quantifiers that enclosed it."""
@@ -141,7 +142,9 @@ class _Specification(Struct, frozen=False):
         missing = [variable.name for variable in problem.module.variables if variable not in in_subscript]
         if missing:
             problem.warnings.append(
-                f"{square.subscript.span.place}: the subscript of the next-state action lacks {', '.join(missing)}"
+                old_warning(
+                    f"{square.subscript.span.place}: the subscript of the next-state action lacks {', '.join(missing)}"
+                )
             )
 
 

@@ -65,7 +65,18 @@ class Notice(str):
         return Notice, (self.kind, str(self), self.subject)
 
 
+def old_warning(text: str) -> Notice:
+    """Return a warning that 0.6.0 gave already, and that suites record by its text. A new warning needs a new kind."""
+    return Notice(WarningKind.OTHER, text)
+
+
+def warning_tuple(*warnings: Notice) -> tuple[Notice, ...]:
+    """Return the warnings for a call of `replace`, whose own arguments the type checker does not check."""
+    return warnings
+
+
 def kind_of(warning: str) -> WarningKind:
+    """Return the kind of a warning. Only the commands that no suite runs, such as `replay`, give plain strings."""
     return warning.kind if isinstance(warning, Notice) else WarningKind.OTHER
 
 
@@ -73,6 +84,6 @@ def subject_of(warning: str) -> str:
     return warning.subject if isinstance(warning, Notice) else ""
 
 
-def reworded(warning: str, text: str) -> Notice:
+def reworded(warning: Notice, text: str) -> Notice:
     """Return a warning of the same kind and subject with another text, such as one that begins with its place."""
     return Notice(kind_of(warning), text, subject_of(warning))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from ...model.problem import Problem
 from ...model.semantics import ir
+from ...model.warning_kinds import Notice, old_warning
 from ..operators import key_of
 from .problem import AnalysedProblem
 from .reachable import definition_of, nodes_of, searched
@@ -32,10 +33,12 @@ def find_use(program: AnalysedProblem, name: str, *roots: ir.Node) -> ir.Node | 
     return next((use for use in uses if refers_to(program.problem, use, name)), None)
 
 
-def stand_in_warnings(program: AnalysedProblem) -> list[str]:
+def stand_in_warnings(program: AnalysedProblem) -> list[Notice]:
     """Warn of each operator of the model that has many values in Apalache, and only one here."""
     problem = program.problem
     roots = list(searched(problem))
     roots += [formula.expr for formula in (*problem.module.assumptions, *problem.temporal_properties)]
     uses = {name: find_use(program, name, *roots) for name in STAND_INS}
-    return [f"{name} at {use.span.place} {STAND_INS[name]}" for name, use in uses.items() if use is not None]
+    return [
+        old_warning(f"{name} at {use.span.place} {STAND_INS[name]}") for name, use in uses.items() if use is not None
+    ]

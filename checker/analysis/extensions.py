@@ -19,13 +19,14 @@ from collections.abc import Iterator
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
+from ...model.warning_kinds import Notice, old_warning
 from ..operators import Effect, Trait
 from .problem import AnalysedProblem
 from .reachable import evaluated, nodes_of
 from .repeatable import changing_uses, deciding_uses, unrepeatable_uses
 
 
-def check_extensions(program: AnalysedProblem, *, caches_in_states: bool) -> Iterator[str]:
+def check_extensions(program: AnalysedProblem, *, caches_in_states: bool) -> Iterator[Notice]:
     """Raise UnsupportedError for a TLCCache whose cache matters, and yield warnings of uses that may differ.
 
     Only the uses that TLC really caches are checked. It caches an expression without state variables for the whole run.
@@ -36,7 +37,7 @@ def check_extensions(program: AnalysedProblem, *, caches_in_states: bool) -> Ite
     nodes = list(nodes_of(program, *roots))
     builtins = [node for node in nodes if isinstance(node, ir.Builtin)]
     if use := next((node for node in builtins if node.operator.name == "AssertError"), None):
-        yield f"AssertError at {use.span.place} accepts any error, whereas TLC also compares the message"
+        yield old_warning(f"AssertError at {use.span.place} accepts any error, whereas TLC also compares the message")
 
     caches = [node for node in builtins if node.operator.name == "TLCCache"]
     if not caches:
@@ -58,7 +59,7 @@ def check_extensions(program: AnalysedProblem, *, caches_in_states: bool) -> Ite
             yield from _check_cache(program, node)
 
 
-def _check_cache(program: AnalysedProblem, node: ir.Builtin) -> Iterator[str]:
+def _check_cache(program: AnalysedProblem, node: ir.Builtin) -> Iterator[Notice]:
     """Check one `TLCCache(expr, key)`: first that `expr` can be repeated, then that `key` determines its value."""
     expr, key = node.args
     # Repeating `expr` would repeat its writes, such as TLCSet. Print has only `Effect.ONCE`, and is tolerated.
@@ -70,7 +71,9 @@ def _check_cache(program: AnalysedProblem, node: ir.Builtin) -> Iterator[str]:
         raise UnsupportedError(f"TLCCache of an expression that uses {use}", node.span, hint=hint)
     # The only unrepeatable uses that remain read a file, in a model that may also write files.
     if any(unrepeatable_uses(program, [expr])):
-        yield f"TLCCache at {node.span.place} reads its file at each use: the result is TLC's only if that is unchanged"
+        yield old_warning(
+            f"TLCCache at {node.span.place} reads its file at each use: the result is TLC's only if that is unchanged"
+        )
 
     # The key must mention each parameter and bound variable that `expr` takes from its surroundings.
     names = {name for name in program.analysis.facts(expr).free if isinstance(name, ir.Local)}
@@ -81,4 +84,6 @@ def _check_cache(program: AnalysedProblem, node: ir.Builtin) -> Iterator[str]:
     # It certainly determines those that it holds as they are, like a and b in `<<a, b>>`, but not in `a + b`.
     parts = key.elements if isinstance(key, ir.Tuple) else (key,)
     if names - {part.local for part in parts if isinstance(part, ir.LocalRef)}:
-        yield f"TLCCache at {node.span.place} caches nothing: the result is TLC's only if the key determines the value"
+        yield old_warning(
+            f"TLCCache at {node.span.place} caches nothing: the result is TLC's only if the key determines the value"
+        )

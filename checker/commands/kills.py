@@ -22,6 +22,7 @@ from typing import Any
 import click
 
 from ...model.diagnostics import InputError, did_you_mean
+from ...model.warning_kinds import Notice
 from ..control.notices import warn
 from ..report.summary import NOTHING_VIOLATED, Summary
 from ..results.outcome import Outcome
@@ -50,7 +51,7 @@ class Row:
     as_expected: bool
     data: dict[str, Any] = field(default_factory=dict)
     """The row in the JSON report."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,6 +10,7 @@ import click
 from ...model import exit_codes
 from ...model.diagnostics import quantity
 from ...model.structs import replace
+from ...model.warning_kinds import reworded
 from ..control.notices import listening, warn
 from ..report.checked import checked_lines
 from ..report.summary import Summary
@@ -173,6 +174,6 @@ def _warn_of_vacuity(results: Sequence[Summary]) -> None:
     vacuities = dict.fromkeys(warning for result in results for warning in result.warnings if topic_of(warning))
     shared = [warning for warning in vacuities if passed and all(warning in row for row in passed)]
     for warning in shared:
-        warn(warning if len(passed) == len(results) else f"in each row that passes: {warning}")
+        warn(warning if len(passed) == len(results) else reworded(warning, f"in each row that passes: {warning}"))
     if count := len(vacuities) - len(shared):
         click.echo(f"{quantity(count, 'vacuity warning')} of only some rows not shown; `--json -` lists all", err=True)

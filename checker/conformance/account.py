@@ -9,6 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, get_args
 
+from ...model.warning_kinds import Notice
+
 Kind = Literal["files", "lines", "nodes", "fields", "times", "variables", "arguments", "properties"]
 COLUMNS = ("used", "excluded", "unaccounted")
 
@@ -20,7 +22,7 @@ class Entry:
     expected: int = 0
     used: int = 0
     excluded: int = 0
-    reason: str = ""
+    reason: Notice | None = None
     """The message for the items that are neither used nor excluded."""
     is_quiet: bool = False
     """True if such items are too common for a warning without `--strict`."""
@@ -29,19 +31,23 @@ class Entry:
     def unaccounted(self) -> int:
         return max(0, self.expected - self.used - self.excluded)
 
+    @property
+    def gap(self) -> Notice | None:
+        return self.reason if self.unaccounted else None
+
 
 @dataclass(slots=True)
 class Account:
     """The entries of one run, in the order in which they were made."""
 
     entries: dict[tuple[Kind, str], Entry] = field(default_factory=dict)
-    remarks: list[str] = field(default_factory=list)
+    remarks: list[Notice] = field(default_factory=list)
     """Warnings that leave nothing unchecked."""
 
     def _entry(self, kind: Kind, name: str) -> Entry:
         return self.entries.setdefault((kind, name), Entry())
 
-    def expect(self, kind: Kind, name: str, reason: str, count: int = 1, *, is_quiet: bool = False) -> None:
+    def expect(self, kind: Kind, name: str, reason: Notice, count: int = 1, *, is_quiet: bool = False) -> None:
         """Require `count` items of this name to be used or excluded. The first reason for a name is kept."""
         entry = self._entry(kind, name)
         entry.expected = max(entry.expected, count)
@@ -64,20 +70,21 @@ class Account:
         """Return a new account with the entries of both. One may settle what the other expects."""
         joined = Account({key: replace(entry) for key, entry in self.entries.items()}, self.remarks + other.remarks)
         for key, entry in other.entries.items():
-            joined.expect(*key, entry.reason, entry.expected, is_quiet=entry.is_quiet)
-            own = joined.entries[key]
+            if entry.reason is not None:
+                joined.expect(*key, entry.reason, entry.expected, is_quiet=entry.is_quiet)
+            own = joined._entry(*key)
             own.used = max(own.used, entry.used)
             own.excluded = max(own.excluded, entry.excluded)
         return joined
 
     @property
-    def gaps(self) -> tuple[str, ...]:
+    def gaps(self) -> tuple[Notice, ...]:
         """Return the reasons for which `--strict` refuses the run."""
-        return tuple(dict.fromkeys(entry.reason for entry in self.entries.values() if entry.unaccounted))
+        return tuple(dict.fromkeys(entry.gap for entry in self.entries.values() if entry.gap is not None))
 
     @property
-    def warnings(self) -> tuple[str, ...]:
-        gaps = (entry.reason for entry in self.entries.values() if entry.unaccounted and not entry.is_quiet)
+    def warnings(self) -> tuple[Notice, ...]:
+        gaps = (entry.gap for entry in self.entries.values() if entry.gap is not None and not entry.is_quiet)
         return tuple(dict.fromkeys([*gaps, *self.remarks]))
 
     def data(self) -> dict[str, list[dict[str, Any]]]:
@@ -86,10 +93,11 @@ class Account:
         for (kind, name), entry in self.entries.items():
             counts = {column: getattr(entry, column) for column in COLUMNS}
             if any(counts.values()):
-                by_kind[kind].append({"name": name, **counts, "reason": entry.reason if entry.unaccounted else None})
+                reason = None if entry.gap is None else str(entry.gap)
+                by_kind[kind].append({"name": name, **counts, "reason": reason})
         return by_kind
 
-    def add_damage(self, warnings: list[str]) -> None:
+    def add_damage(self, warnings: list[Notice]) -> None:
         """Enter the parts of a file that cannot be read. No mapping can exclude them."""
         for text in warnings:
             place = text.rpartition(": ")[0] or text

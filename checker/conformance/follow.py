@@ -16,6 +16,7 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from ...model.diagnostics import InputError, SpecError, TraceError
+from ...model.warning_kinds import warning_tuple
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from .account import Account
@@ -183,7 +184,7 @@ class Follower:
         # Search again with full budgets of silent steps, to get a diagnosis.
         again = Search(search.subject, search.events, search.silent, search.max_steps, initial=states)
         if fits_with_full_budgets(again):
-            return replace(result, warnings=(BUDGETS_USED_UP,))
+            return replace(result, warnings=warning_tuple(BUDGETS_USED_UP))
         seconds = self.validator.hint_seconds
         causes = find_causes(again, find_refusals(again, seconds), seconds, 0)
         if self.events:

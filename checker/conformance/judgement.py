@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...model.diagnostics import SpecError, TraceError
+from ...model.warning_kinds import Notice, old_warning
 from ..results.escaping import printable
 from ..results.exercised import Exercised
 from .reports.json_data import error_object
@@ -27,13 +28,13 @@ class Judgement:
     exit_code: int
     text: str
     """The full report on the trace, as text."""
-    warnings: tuple[str, ...]
+    warnings: tuple[Notice, ...]
     data: dict[str, Any]
     place: tuple[str, int]
     seconds: float = 0.0
     coverage: dict[str, Any] = field(default_factory=dict)
     """Coverage data. Empty unless coverage was requested and the trace conforms."""
-    unread: tuple[str, ...] = ()
+    unread: tuple[Notice, ...] = ()
     """The warnings about reading the run, such as a part of it that was left out."""
     page: dict[str, Any] | None = None
     """The data for the HTML page, if it was requested."""
@@ -49,9 +50,9 @@ class Judgement:
         return Exercised.from_data(self.data.get("exercised"))
 
     @property
-    def waived(self) -> list[str]:
+    def waived(self) -> list[Notice]:
         """Return a line for each waiver that the run has used."""
-        return self.exercised.used_waiver_lines()
+        return [old_warning(line) for line in self.exercised.used_waiver_lines()]
 
     @property
     def title(self) -> str:

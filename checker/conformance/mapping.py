@@ -23,6 +23,7 @@ from ...model.diagnostics import TraceError, did_you_mean
 from ...model.files import is_file, read_source
 from ...model.source import Source, Span
 from ...model.toml_file import parse_toml
+from ...model.warning_kinds import Notice, old_warning
 from ..results.exercised import ALL
 from .conditions import Selections, references
 from .logs.table import Log, read_log
@@ -148,8 +149,8 @@ class Legacy:
     reason: str
 
     @property
-    def warning(self) -> str:
-        return f"the mapping's [legacy] switch sets {', '.join(self.constants)}: {self.reason}"
+    def warning(self) -> Notice:
+        return old_warning(f"the mapping's [legacy] switch sets {', '.join(self.constants)}: {self.reason}")
 
 
 @dataclass(frozen=True, slots=True)

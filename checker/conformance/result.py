@@ -14,6 +14,7 @@ from typing import Any
 
 from ...model import exit_codes
 from ...model.diagnostics import SpecError
+from ...model.warning_kinds import Notice, old_warning, warning_tuple
 from ..results.exercised import Exercised, SituationCount, WaiverCount
 from .account import Account
 from .binding.subject import Checks, Subject
@@ -67,8 +68,8 @@ class Result:
     silent: int = 0
     evaluated: int = 0
     seconds: float = 0.0
-    warnings: tuple[str, ...] = ()
-    gaps: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
+    gaps: tuple[Notice, ...] = ()
     """The reasons for the items that are unaccounted for. With `--strict`, each fails the trace."""
     error: SpecError | None = None
     """The error, if evaluating the specification failed while an event was being matched."""
@@ -115,7 +116,7 @@ class Result:
         return Exercised(1, self.situations, self.waiver_counts) if is_counted else Exercised()
 
     def with_situations(self, counter: SituationCounter) -> Result:
-        return replace(self, situations=counter.totals(), warnings=(*self.warnings, *counter.warnings()))
+        return replace(self, situations=counter.totals(), warnings=warning_tuple(*self.warnings, *counter.warnings()))
 
     @property
     def events(self) -> int:
@@ -161,7 +162,7 @@ def search_result(search: Search, trace: Trace, verdict: Verdict) -> Result:
     elif violation is not None and findings.frontier and violation.events <= findings.deepest:
         # Another behaviour got at least as far without a violation. Its refused event is the reason to report.
         when = "in the initial state" if violation.event is None else f"after event {violation.event.seq}"
-        warnings.append(f"some behaviours were ruled out because {violation.invariant} is false {when}")
+        warnings.append(old_warning(f"some behaviours were ruled out because {violation.invariant} is false {when}"))
         violation = None
     if error is not None and verdict is not Verdict.ERROR:
         warnings.append(evaluation_warning(error))
@@ -186,10 +187,12 @@ def search_result(search: Search, trace: Trace, verdict: Verdict) -> Result:
     )
 
 
-def evaluation_warning(error: SpecError) -> str:
+def evaluation_warning(error: SpecError) -> Notice:
     """Return the warning for an evaluation error on a path that the matching behaviour does not take."""
     place = "" if error.span is None else f" ({error.span.place})"
-    return f"the specification cannot be evaluated in a behaviour that was not needed: {error.message}{place}"
+    return old_warning(
+        f"the specification cannot be evaluated in a behaviour that was not needed: {error.message}{place}"
+    )
 
 
 def with_earlier_findings(earlier: Findings, result: Result, total: int) -> Result:
@@ -217,7 +220,7 @@ def run_result(result: Result, subject: Subject, account: Account, absent: Seque
     account = result.trace.account | account
     return replace(
         result,
-        warnings=(*account.warnings, *result.warnings),
+        warnings=warning_tuple(*account.warnings, *result.warnings),
         gaps=account.gaps,
         account=account,
         checks=subject.checks,

@@ -13,6 +13,7 @@ from typing import Any
 
 from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
+from ...model.warning_kinds import Notice, old_warning
 from .account import Account
 from .logs.files import Recording, cut_line, read_recording
 from .logs.ignored import NO_EVENT, line_place
@@ -137,7 +138,7 @@ class Trace:
     events: list[Event] = field(repr=False)
     ignored: int = 0
     """Number of lines that are not events."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
     """Warnings from reading the files, such as a truncated last line. `--strict` refuses all of them."""
     is_mapped: bool = False
     """True once the events' arguments and observations have been derived from their fields."""
@@ -303,7 +304,7 @@ class TraceReader:
     def _skip(self, number: int, text: str) -> None:
         self._ignored += 1
         if EVENT_PART.search(text):
-            self._account.add_damage([f"line {number} looks like a part of an event, but was ignored"])
+            self._account.add_damage([old_warning(f"line {number} looks like a part of an event, but was ignored")])
 
     def _check_order(self, event: Event) -> Event:
         """Raise TraceError unless `event` has the next sequence number. A gap would leave part of the run unchecked."""

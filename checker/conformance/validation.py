@@ -23,6 +23,7 @@ from ...model.modules.loader import load_module
 from ...model.semantics.ir import Level
 from ...model.semantics.resolved import ResolvedModule
 from ...model.values.order import ORDER_LOCK
+from ...model.warning_kinds import old_warning, warning_tuple
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..targets.java_classes import refuse_java_classes
@@ -49,7 +50,7 @@ MAX_UNROLLED_EVENTS = 2_000
 """A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
 HINT_SECONDS = 2.0
 """Default CPU time for diagnosing a refused trace."""
-BUDGETS_USED_UP = "the total budgets of silent steps are used up"
+BUDGETS_USED_UP = old_warning("the total budgets of silent steps are used up")
 
 
 @dataclass
@@ -194,8 +195,10 @@ class Validator:
                         announce=announce,
                         searched=searched,
                     )
-                warning = "the loop may not go on for ever: the variables that the trace leaves out do not repeat"
-                return replace(result, verdict=Verdict.INCONCLUSIVE, warnings=(*result.warnings, warning))
+                warning = old_warning(
+                    "the loop may not go on for ever: the variables that the trace leaves out do not repeat"
+                )
+                return replace(result, verdict=Verdict.INCONCLUSIVE, warnings=warning_tuple(*result.warnings, warning))
 
             result = result.with_situations(statistics.situations)
             if statistics.coverage is not None:
@@ -242,11 +245,11 @@ class Validator:
 
         refusals = find_refusals(search, self.hint_seconds)
         if result.verdict is Verdict.DOES_NOT_CONFORM and _lacks_silent_steps(search):
-            result = replace(result, warnings=(*result.warnings, BUDGETS_USED_UP))
+            result = replace(result, warnings=warning_tuple(*result.warnings, BUDGETS_USED_UP))
         if loop and (search.findings.refused or 0) >= loop[-1]:
             # Hints would edit events that are not in the file.
-            warning = f"event {loop.stop} is the step of `loop`, back to event {loop.start}"
-            result = replace(result, warnings=(*result.warnings, warning))
+            warning = old_warning(f"event {loop.stop} is the step of `loop`, back to event {loop.start}")
+            result = replace(result, warnings=warning_tuple(*result.warnings, warning))
             hinted = False
 
         if announce is not None:

@@ -9,7 +9,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
-Listener = Callable[[str], None]
+from ...model.warning_kinds import Notice
+
+Listener = Callable[[Notice], None]
 _LISTENERS: ContextVar[tuple[tuple[Listener, set[str]], ...]] = ContextVar("listeners", default=())
 """The active listeners, outermost first, each with the warnings that it has received."""
 
@@ -24,7 +26,7 @@ def listening(listener: Listener) -> Iterator[None]:
         _LISTENERS.reset(token)
 
 
-def warn(text: str) -> None:
+def warn(text: Notice) -> None:
     """Pass a warning to the listeners that have not received it yet."""
     for listener, received in reversed(_LISTENERS.get()):
         if text not in received:

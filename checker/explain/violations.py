@@ -12,6 +12,7 @@ from ...model.source import Span
 from ...model.structs import replace
 from ...model.values.steps import DeadlineExceeded, deadline
 from ...model.verifying import is_verifying
+from ...model.warning_kinds import old_warning, warning_tuple
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..results.check_result import CheckResult, Step, Verdict, Violation
@@ -85,13 +86,13 @@ def with_explanations(program: Program, result: CheckResult) -> CheckResult:
         for index, violation in enumerate(violations[:MAX_EXPLAINED]):
             violations[index] = replace(violation, explanation=explain_violation(program, violation))
     except KeyboardInterrupt:
-        warnings += ("interrupted while explaining the violation",)
+        warnings += (old_warning("interrupted while explaining the violation"),)
         result = replace(result, is_interrupted=True)
     except Exception as error:
         if is_verifying():
             raise
-        warnings += (f"the violation could not be explained, which is a bug in Comitia: {error!r}",)
-    return replace(result, violations=tuple(violations), warnings=warnings)
+        warnings += (old_warning(f"the violation could not be explained, which is a bug in Comitia: {error!r}"),)
+    return replace(result, violations=tuple(violations), warnings=warning_tuple(*warnings))
 
 
 def _explain_assumption(program: Program, span: Span) -> Explanation | None:

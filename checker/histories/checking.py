@@ -130,7 +130,7 @@ class HistoryChecker:
             verdict=LINEARIZABLE,
             operations=counts,
             ignored=dict(history.ignored),
-            warnings=tuple(history.warnings),
+            warnings=tuple(map(str, history.warnings)),
             steps=0,
             seconds=0.0,
         )
@@ -142,7 +142,7 @@ class HistoryChecker:
 
     def _search(self, history: History, result: HistoryResult) -> HistoryResult:
         effects = Effects(self._module, self._rules, history, self._constants)
-        result = replace(result, warnings=(*result.warnings, *effects.warnings))
+        result = replace(result, warnings=(*result.warnings, *map(str, effects.warnings)))
         if self._rules.is_independent:
             _require_keys(history)
 

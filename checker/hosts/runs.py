@@ -102,7 +102,7 @@ class Runner:
         if self.judge is not None and record.times:
             with isolated():
                 judgement = self.judge(self.folder / TRACE)
-            warnings = judgement.warnings
+            warnings = tuple(map(str, judgement.warnings))
             exercised = judgement.exercised
             for waiver in exercised.waivers.values():
                 if waiver.first is not None:  # The temporary file will be gone.

@@ -44,7 +44,7 @@ class Model:
         self._converter = Converter(session.problem.model_values)
         self.name = session.name
         self.variables = session.variables
-        self.warnings = tuple(session.problem.warnings)
+        self.warnings = tuple(map(str, session.problem.warnings))
 
     def __repr__(self) -> str:
         return f"<Model {self.name}: {', '.join(self.variables) or 'no variables'}>"

@@ -30,6 +30,7 @@ from ...model.diagnostics import MemoryExhausted
 from ...model.problem import NamedExpr
 from ...model.structs import field
 from ...model.values.steps import watched_by
+from ...model.warning_kinds import Notice
 from ..codegen.coverage import Point
 from ..control.interface import SAVED_AT_LIMIT, InitialObserver, Limits, Observer
 from ..results.check_result import UNNAMED_ACTION, Verdict
@@ -69,7 +70,7 @@ class Graph(Protocol):
 class Checkpoints(Protocol):
     """Saves a search between the expansions of two states, and restores it."""
 
-    warnings: list[str]
+    warnings: list[Notice]
     lacks_hits: bool
 
     @property

@@ -22,6 +22,7 @@ from ...model.values.core import function, is_function
 from ...model.values.order import ordered
 from ...model.values.sets import cardinality, is_set
 from ...model.values.text import brief
+from ...model.warning_kinds import Notice
 from ..analysis.reachable import definition_of
 from .failures import constant_value
 from .program import Program
@@ -106,7 +107,7 @@ class Decision(Struct):
     """The names of the permuted sets, with and without a proof. Both are empty if the group was not examined."""
     doubt: str | None = None
     """The reason why a set is only assumed, or why `--symmetry auto` has found none."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
     is_sampled: bool = False
     """True if a sample of the unreduced model has already been checked, without a violation."""
     renames_atoms: bool = False

@@ -21,7 +21,7 @@ from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Notice, WarningKind, old_warning
 from ..analysis.conjuncts import conjuncts, innermost
 from ..codegen.coverage import Coverage, place_of
 from .action_warnings import action_warnings, quote
@@ -70,9 +70,7 @@ def implications(problem: Problem) -> list[Implication]:
 def missing_arguments(coverage: Coverage) -> list[Notice]:
     """Return a warning for each EXCEPT whose key was outside the domain, which usually means a misspelt field."""
     return [
-        Notice(
-            WarningKind.OTHER, f"EXCEPT had no effect, because there is no such field or argument: {quote(point.node)}"
-        )
+        old_warning(f"EXCEPT had no effect, because there is no such field or argument: {quote(point.node)}")
         for point in sorted(coverage.points.values(), key=place_of)
         if isinstance(point.node, ir.Update) and coverage.true(point)
     ]
@@ -108,7 +106,7 @@ class Vacuity:
             return warnings
         return [
             *warnings[:MAX_WARNINGS],
-            Notice(WarningKind.OTHER, f"{excess} more warnings of this kind; --coverage shows all"),
+            old_warning(f"{excess} more warnings of this kind; --coverage shows all"),
         ]
 
     def untested(self, temporal: Mapping[ir.Node, str]) -> dict[str, str]:
@@ -171,7 +169,7 @@ def _equal_invariants(program: Program) -> Iterator[Notice]:
     for invariant in program.problem.invariants:
         first = names.setdefault(id(innermost(program, invariant.expr)), invariant.name)
         if first != invariant.name:
-            yield Notice(WarningKind.OTHER, f"the invariants {first} and {invariant.name} are identical")
+            yield old_warning(f"the invariants {first} and {invariant.name} are identical")
 
 
 def _implied_invariants(invariants: Sequence[Implied]) -> Iterator[Notice]:

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ...model.semantics import ir
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import old_warning
 from .outline import Behaviour, Finding, Outline
 
 Names = frozenset[ir.Variable | ir.Local]
@@ -150,9 +150,7 @@ class Assignments:
             names = ", ".join(sorted(variable.name for variable in missing))
             yield (
                 node.span,
-                Notice(
-                    WarningKind.OTHER, f"{action} leaves {names} unassigned here; give a next value or use UNCHANGED"
-                ),
+                old_warning(f"{action} leaves {names} unassigned here; give a next value or use UNCHANGED"),
             )
 
 
@@ -173,5 +171,5 @@ def contradicted_assignments(outline: Outline) -> Iterator[Finding]:
                 place = conflict.assignment.span.place
                 yield (
                     conflict.unchanged.span,
-                    Notice(WarningKind.OTHER, f"{conflict.variable.name} is both assigned ({place}) and UNCHANGED"),
+                    old_warning(f"{conflict.variable.name} is both assigned ({place}) and UNCHANGED"),
                 )

@@ -29,7 +29,7 @@ from operator import attrgetter
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.values import show
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import old_warning
 from .outline import Finding, Outline
 
 MAX_FIELD_DEPTH = 2
@@ -245,5 +245,5 @@ def unassigned_strings(outline: Outline) -> Iterator[Finding]:
                 hint = f"; did you mean {show(spellings[near[0]])}?" if near else ""
                 yield (
                     compared.strings[text],
-                    Notice(WarningKind.OTHER, f"the string {show(text)} is compared but never assigned{hint}"),
+                    old_warning(f"the string {show(text)} is compared but never assigned{hint}"),
                 )

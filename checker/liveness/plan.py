@@ -9,7 +9,7 @@ from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import Struct
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Notice, WarningKind, old_warning
 from . import formula as f
 from .formula import Atom, Kind, Literal, Premise
 
@@ -68,7 +68,7 @@ def atoms(obligations: Iterable[Obligation]) -> Iterator[Atom]:
     yield from distinct
 
 
-def untried_premises(obligations: Sequence[Obligation], ever_holds: Callable[[Atom], bool]) -> Iterator[str]:
+def untried_premises(obligations: Sequence[Obligation], ever_holds: Callable[[Atom], bool]) -> Iterator[Notice]:
     """Yield a warning for each left side of a `~>` or `=>` that is FALSE in every state, in all of its instances.
 
     `ever_holds` is asked only about predicates that checking the properties has already evaluated in all states.
@@ -120,20 +120,24 @@ def _without_modalities(formula: f.Formula) -> f.Formula:
     return formula
 
 
-def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[str]:
+def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[Notice]:
     """Yield a warning for each configuration setting that can make the verdict on a temporal property wrong."""
     if not problem.temporal_properties:
         return
     names = ", ".join(dict.fromkeys(item.name for item in problem.temporal_properties))
     if is_symmetric:
-        yield f"{names}: under SYMMETRY the verdict on a temporal property may be wrong, and so may a counterexample"
+        yield old_warning(
+            f"{names}: under SYMMETRY the verdict on a temporal property may be wrong, and so may a counterexample"
+        )
     if problem.view is not None:
-        yield f"{names}: under VIEW the verdict on a temporal property may be wrong"
+        yield old_warning(f"{names}: under VIEW the verdict on a temporal property may be wrong")
     limits = {"CONSTRAINT": problem.constraints, "ACTION_CONSTRAINT": problem.action_constraints}
     for keyword, items in limits.items():
         limit = ", ".join(item.name for item in items if not isinstance(item, Possible))
         if limit:
             yield (
-                f"{names}: the verdict on a temporal property may be wrong, as behaviours that leave the "
-                f"{keyword} {limit} are not checked"
+                old_warning(
+                    f"{names}: the verdict on a temporal property may be wrong, as behaviours that leave the "
+                    f"{keyword} {limit} are not checked"
+                )
             )

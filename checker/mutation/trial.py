@@ -149,8 +149,9 @@ class Trial:
         except SpecError as error:
             if self._resources.engine != "auto":
                 raise
-            self.warnings.append(Notice(WarningKind.FALLBACK, f"interpreted, since {error.message}"))
-            warn(self.warnings[-1])
+            warning = Notice(WarningKind.FALLBACK, f"interpreted, since {error.message}")
+            self.warnings.append(warning)
+            warn(warning)
             self._built = None
             return run_one(self._check)
         return finished

@@ -110,7 +110,7 @@ def run_data(run: ShownRun, options: DiagramOptions) -> Data:
         "answer": None if run.answer is None else asdict(run.answer),
         "departures": [asdict(departure) for departure in run.departures],
         "endsInViolation": run.ends_in_violation,
-        "warnings": list(run.warnings),
+        "warnings": list(map(str, run.warnings)),
         "scope": run.scope,
         "problems": problems,
         "marks": [{"label": mark.label, "place": encoder.place(mark.span)} for mark in run.marks],

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from ...model.diagnostics import error_object
 from ...model.source import Span
+from ...model.warning_kinds import Notice
 from ..results.check_result import Checked, CheckResult, Stats, Verdict
 from ..results.outcome import Outcome
 from .explanation_text import explanation_lines
@@ -20,7 +21,7 @@ class Summary(NamedTuple):
     violated: str | None
     stats: Stats
     steps: int
-    warnings: tuple[str, ...]
+    warnings: tuple[Notice, ...]
     error: dict[str, object] | None
     error_text: str
     exit_code: int

@@ -14,7 +14,7 @@ from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.source import Span
 from ...model.structs import Struct, field, replace
-from ...model.warning_kinds import WarningKind, kind_of
+from ...model.warning_kinds import Notice, WarningKind, kind_of, warning_tuple
 
 if TYPE_CHECKING:
     from .explanation import Explanation
@@ -309,7 +309,7 @@ class CheckResult(Struct, eq=True):
     violated: str | None = None
     counterexample: Counterexample | None = None
     error: SpecError | None = None
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
     violations: tuple[Violation, ...] = ()
     violated_at: Span | None = None
     """The source location of a violated assumption."""
@@ -327,9 +327,9 @@ class CheckResult(Struct, eq=True):
     """The random seed of a simulation."""
     bounds: tuple[str, ...] = ()
     """The limits of a symbolic check other than its depth, each as a phrase."""
-    unchecked: tuple[str, ...] = ()
+    unchecked: tuple[Notice, ...] = ()
     """Those of `warnings` that say that a property or a depth was skipped. The verdict is then never `pass`."""
-    expected_warnings: tuple[str, ...] = ()
+    expected_warnings: tuple[Notice, ...] = ()
     """Those of `warnings` that the entry of a bundled model expects."""
     untested: tuple[tuple[str, str], ...] = ()
     """The name of each property that passed without being tested, and the reason."""
@@ -346,7 +346,7 @@ class CheckResult(Struct, eq=True):
     """The explanation of a FALSE assumption."""
     symmetry: SymmetryUse | None = None
     lemmas: LemmaFailure | None = None
-    newer_warnings: tuple[str, ...] = ()
+    newer_warnings: tuple[Notice, ...] = ()
     """Those of `warnings` whose kinds are newer than the model's suite. They are printed, but pass `--strict`."""
 
     @property
@@ -363,7 +363,7 @@ class CheckResult(Struct, eq=True):
             coverage=first.coverage,
             why=first.why,
             graph=first.graph,
-            warnings=tuple(dict.fromkeys([*first.warnings, *warnings])),
+            warnings=warning_tuple(*dict.fromkeys([*first.warnings, *warnings])),
             expected_warnings=first.expected_warnings,
             unchecked=(),
         )
@@ -394,7 +394,7 @@ class CheckResult(Struct, eq=True):
         return self.counterexample or next((path for _, path in self.witnesses if path), None)
 
     @property
-    def unexpected_warnings(self) -> tuple[str, ...]:
+    def unexpected_warnings(self) -> tuple[Notice, ...]:
         return tuple(warning for warning in self.warnings if warning not in self.expected_warnings)
 
     @property

@@ -13,6 +13,7 @@ from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING
 
 from ...model.structs import replace
+from ...model.warning_kinds import old_warning
 from ..compiled.driver import process
 from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
 from ..compiled.driver.budget import resident_bytes
@@ -208,7 +209,7 @@ class CompiledSearch(CompiledAttempt):
         if answer.verdict == "incomplete":
             walks.catch_up(stats)
         elif not walks.finish(stats):
-            self._run.warnings.append("the time limit stopped the walks that test the VIEW or SYMMETRY")
+            self._run.warnings.append(old_warning("the time limit stopped the walks that test the VIEW or SYMMETRY"))
             return Verdict.INCOMPLETE
         return VERDICTS[answer.verdict]
 
@@ -259,7 +260,7 @@ class CompiledSearch(CompiledAttempt):
         failures = [checkpoints.failure(reason) for reason in not_saved if reason]
         if is_last and not_saved and not_saved[-1]:
             raise failures[-1]
-        self._run.warnings.extend(dict.fromkeys(failure.message for failure in failures))
+        self._run.warnings.extend(dict.fromkeys(old_warning(failure.message) for failure in failures))
 
     def _stats(self, answer: Answer, seconds: float) -> Stats:
         program = self._run.program

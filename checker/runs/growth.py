@@ -6,6 +6,7 @@ from collections.abc import Callable
 from functools import cached_property
 
 from ...model.structs import replace
+from ...model.warning_kinds import Notice, old_warning
 from ..control.interface import CompilerObserver, HuntObserver, InitialObserver, Observer
 from ..interpreted.program import Program
 from ..results.check_result import CheckResult, Stats
@@ -65,7 +66,7 @@ class GrowthWatch:
         if isinstance(self._observer, InitialObserver):
             self._observer.initial_states(generated, distinct)
 
-    def warnings(self, stats: Stats) -> tuple[str, ...]:
+    def warnings(self, stats: Stats) -> tuple[Notice, ...]:
         """Return the warning, if any, for a search that was stopped with these statistics."""
         is_due = self._is_long(stats) or stats.distinct >= MANY_STATES
-        return (self._warning,) if is_due and self._warning else ()
+        return (old_warning(self._warning),) if is_due and self._warning else ()

@@ -13,11 +13,11 @@ from collections.abc import Callable
 
 from ...model.problem import Problem
 from ...model.structs import replace
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Notice, WarningKind, old_warning, warning_tuple
 from ..control.interface import SearchFailed
 from ..results.check_result import CheckResult, Verdict
 
-NOT_SHORTEST = "random walks found this counterexample, so it may not be the shortest"
+NOT_SHORTEST = old_warning("random walks found this counterexample, so it may not be the shortest")
 HIDDEN = (
     "hides this counterexample from the search, since it merges states that behave differently. "
     "The counterexample is real, but may not be the shortest"
@@ -72,10 +72,12 @@ class Hunted:
         if not self or refutes(result):
             return result
         finding = self.replayed() if may_replay else self._replayed
-        causes = [] if result.error is None else [str(result.error)]
+        causes = [] if result.error is None else [old_warning(str(result.error))]
         if finding is None:
             error = SearchFailed(NOT_REPLAYED, hint="`--search hunt` looks for it again")
-            return replace(result, verdict=Verdict.ERROR, error=error, warnings=(*result.warnings, *causes))
+            return replace(
+                result, verdict=Verdict.ERROR, error=error, warnings=warning_tuple(*result.warnings, *causes)
+            )
         if not refutes(finding):
             return result
 
@@ -87,5 +89,5 @@ class Hunted:
             if is_complete and reductions
             else NOT_SHORTEST
         )
-        finding = replace(finding, warnings=(*result.warnings, *causes, origin), coverage=result.coverage)
+        finding = replace(finding, warnings=warning_tuple(*result.warnings, *causes, origin), coverage=result.coverage)
         return replace(finding, stats=result.stats, unchecked=result.unchecked, graph=result.graph, why=result.why)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from ...model.structs import Struct, replace
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Notice, WarningKind, warning_tuple
 from ..control.interface import COMPILED, INTERPRETED
 
 
@@ -27,7 +27,7 @@ class Plan(Struct, eq=True):
     """The folder of the checkpoint to resume. None starts from the initial states."""
     is_old_checkpoint: bool = False
     """True if `resume` has format 2 or 3, which do not record how variables are packed."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
 
 
 class HandedOver(BaseException):
@@ -72,7 +72,7 @@ def next_plan(plan: Plan, failure: BaseException) -> Plan | None:
     fresh = replace(plan, resume=None)
     warned = fresh
     if plan.resume is not None:
-        warned = replace(fresh, warnings=(*plan.warnings, restart_warning(plan.resume / FILE)))
+        warned = replace(fresh, warnings=warning_tuple(*plan.warnings, restart_warning(plan.resume / FILE)))
     restarted = warned if plan.is_old_checkpoint else fresh
     recompiled = replace(restarted, on_disk=False, is_rebuilt=False)
 

@@ -17,11 +17,12 @@ from ...model.source import Source
 from ...model.syntax.tree_cache import cached_tree
 from ...model.values.core import as_frozenset
 from ...model.values.text import brief
+from ...model.warning_kinds import Notice, old_warning
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
 
 
-def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> Iterator[str]:
+def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> Iterator[Notice]:
     """Warn if the sets that a translation unites in `ProcSet` overlap. Raise SpecError if one cannot be evaluated."""
     problem = program.problem
     has_pc = any(variable.name == "pc" for variable in problem.module.variables)
@@ -45,8 +46,10 @@ def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> 
     shared = _shared_identifiers(program, sets)
     if shared:
         yield (
-            f"{span.place}: several processes have an identifier in {brief(shared)}. "
-            "They share one entry of `pc`, so only the first of them runs"
+            old_warning(
+                f"{span.place}: several processes have an identifier in {brief(shared)}. "
+                "They share one entry of `pc`, so only the first of them runs"
+            )
         )
 
 

@@ -15,6 +15,7 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.base import FALSE, TRUE
 from ...model.values.text import brief
+from ...model.warning_kinds import Notice, old_warning, warning_tuple
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
 from ..interpreted.search_record import SearchRecord
@@ -43,8 +44,8 @@ def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[
     if not missing or not has_ended:
         return result
     if is_symmetric():
-        warning = f"{', '.join(missing)}: this may be TRUE of a state that SYMMETRY leaves out"
-        result = replace(result, warnings=(*result.warnings, warning))
+        warning = old_warning(f"{', '.join(missing)}: this may be TRUE of a state that SYMMETRY leaves out")
+        result = replace(result, warnings=warning_tuple(*result.warnings, warning))
     return replace(result, verdict=Verdict.ASSUMPTION, violated=missing[0])
 
 
@@ -67,9 +68,14 @@ def with_postconditions(program: Program, result: CheckResult) -> CheckResult:
             error.exit_code = exit_codes.ASSUMPTION
             if not is_violated:
                 return replace(result, verdict=verdict_of(error), error=error)
-            return replace(result, warnings=(*result.warnings, str(error)))
+            return replace(result, warnings=warning_tuple(*result.warnings, old_warning(str(error))))
         if is_violated:
-            return replace(result, warnings=(*result.warnings, f"the postcondition {postcondition.name} is FALSE"))
+            return replace(
+                result,
+                warnings=warning_tuple(
+                    *result.warnings, old_warning(f"the postcondition {postcondition.name} is FALSE")
+                ),
+            )
         return replace(result, verdict=Verdict.ASSUMPTION, violated=postcondition.name, is_postcondition=True)
     return result
 
@@ -90,7 +96,11 @@ def with_early_stop(program: Program, result: CheckResult) -> CheckResult:
     stopped = f"search with {queued:,} of its states unexplored" if queued else "simulation"
     cause = "the time limit" if progress.is_overdue else 'TLCSet("exit", TRUE)'
     has_exited = result.verdict is Verdict.PASS and not progress.is_overdue
-    result = replace(result, warnings=(*result.warnings, f"{cause} stopped the {stopped}"), has_exited=has_exited)
+    result = replace(
+        result,
+        warnings=warning_tuple(*result.warnings, old_warning(f"{cause} stopped the {stopped}")),
+        has_exited=has_exited,
+    )
 
     # A trace specification exits at the end of its log, and its postcondition says whether that is a success.
     is_undecided = progress.is_simulation or progress.is_overdue or not program.problem.postconditions
@@ -117,7 +127,7 @@ def with_vacuity_warnings(
     warnings = [*result.warnings, *missing_arguments(program.coverage)]
     is_complete = result.verdict is Verdict.PASS and not program.progress.is_exiting
     if not is_complete:
-        return replace(result, warnings=tuple(warnings))
+        return replace(result, warnings=warning_tuple(*warnings))
 
     if search.stats.distinct > 0:
         vacuity = Vacuity(search, implications)
@@ -127,19 +137,19 @@ def with_vacuity_warnings(
         reasons: dict[ir.Node, str] = {expr: "the model has no state" for expr, _ in problem.formulas()}
         untested = untested_properties(problem, reasons, set())
     if problem.seed is None and program.registers.has_drawn:
-        warnings.append("the model draws the same random values in every run; `--seed N` gives others")
-    return replace(result, warnings=tuple(warnings), untested=tuple(untested.items()))
+        warnings.append(old_warning("the model draws the same random values in every run; `--seed N` gives others"))
+    return replace(result, warnings=warning_tuple(*warnings), untested=tuple(untested.items()))
 
 
-def no_state_warning(problem: Problem, stats: Stats) -> str:
+def no_state_warning(problem: Problem, stats: Stats) -> Notice:
     """Explain a search that has passed only because the model has no initial state."""
     if not stats.generated:
-        return "nothing was checked: no state satisfies the initial predicate"
+        return old_warning("nothing was checked: no state satisfies the initial predicate")
     limits = ", ".join(limit.name for limit in problem.constraints if not isinstance(limit, Possible))
-    return f"nothing was checked: the CONSTRAINT {limits} excludes all initial states"
+    return old_warning(f"nothing was checked: the CONSTRAINT {limits} excludes all initial states")
 
 
-def dropped_effects(program: Program, violations: Sequence[Violation]) -> Iterator[str]:
+def dropped_effects(program: Program, violations: Sequence[Violation]) -> Iterator[Notice]:
     """Warn of the predicates with effects that `--continue` has stopped evaluating."""
     violated = {violation.violated for violation in violations}
     problem = program.problem
@@ -147,7 +157,9 @@ def dropped_effects(program: Program, violations: Sequence[Violation]) -> Iterat
     impure = [predicate.name for predicate in predicates if program.analysis.facts(predicate.expr).impure]
     for name in dict.fromkeys(impure):
         if name in violated:
-            yield f"{name} was not evaluated after its reported violations, so any later output or TLCSet is missing"
+            yield old_warning(
+                f"{name} was not evaluated after its reported violations, so any later output or TLCSet is missing"
+            )
 
 
 def require_known_action(program: Program, name: str) -> None:

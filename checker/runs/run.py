@@ -31,7 +31,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.base import Value
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Notice, WarningKind, old_warning, warning_tuple
 from ..analysis.apalache import stand_in_warnings
 from ..analysis.reachable import searched
 from ..analysis.repeatable import changing_uses, unrepeatable_uses
@@ -85,7 +85,9 @@ if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
     from ..interpreted.simulation import RandomBehaviours
 
-RESUMED_WITH_TRUST = "the checkpoint was made with the whole SYMMETRY; for a reliable verdict, check without --resume"
+RESUMED_WITH_TRUST = old_warning(
+    "the checkpoint was made with the whole SYMMETRY; for a reliable verdict, check without --resume"
+)
 
 
 class EngineSearch:
@@ -216,10 +218,10 @@ class Run(OpenModel):
 
         The engine sets it in each attempt. A replay of a walk's finding replaces it for a moment.
         """
-        self.warnings: list[str] = []
-        self.notices: list[str] = []
+        self.warnings: list[Notice] = []
+        self.notices: list[Notice] = []
         """The warnings that were delivered at once. Unlike `warnings`, they outlast a restart."""
-        self._unchecked: list[str] = []
+        self._unchecked: list[Notice] = []
         """A warning for each property that is skipped. If there is one, the run cannot pass."""
         self.untested_temporal: dict[ir.Node, str] = {}
         """The temporal formulas that hold without having been tested, each with the reason."""
@@ -234,7 +236,7 @@ class Run(OpenModel):
         self._obligations: list[Obligation] | None = None
         self._ignores_symmetry = False
         self._assumptions_hold = False
-        self._initial_warnings: list[str] | None = None
+        self._initial_warnings: list[Notice] | None = None
         self._initial_hits: list[int] | None = None
         """The warnings and coverage counts from before the first attempt, to which each later one returns."""
         self.search = make_search(self)
@@ -277,7 +279,7 @@ class Run(OpenModel):
                 self.hunted.record(lambda: hidden)
         if self.hunted.refutes():
             # The search has missed a violation, so its warnings about what never happens are unreliable. Drop them.
-            return replace(result, warnings=self._all_warnings())
+            return replace(result, warnings=warning_tuple(*self._all_warnings()))
         return result
 
     def _needs_unreduced_sample(self) -> bool:
@@ -463,13 +465,18 @@ class Run(OpenModel):
             self.warnings.extend(soundness_warnings(self.problem, is_symmetric=is_unexamined))
         if self._ignores_symmetry and self.problem.symmetry is not None:
             name = self.problem.symmetry.name
-            self.warnings.append(f"SYMMETRY {name} is not used, as in TLC: it lists permutations; use Permutations(S)")
+            self.warnings.append(
+                old_warning(f"SYMMETRY {name} is not used, as in TLC: it lists permutations; use Permutations(S)")
+            )
         if self.problem.init is not None and (process_set := self.problem.module.definitions.get("ProcSet")):
             from .processes import shared_identifier_warnings
 
             self.warnings.extend(shared_identifier_warnings(self.program, process_set))
         self.warnings.extend(
-            f"{obligation.name}: nothing can violate it, whatever the states are; does it quantify over an empty set?"
+            old_warning(
+                f"{obligation.name}: nothing can violate it, whatever the states are; "
+                "does it quantify over an empty set?"
+            )
             for obligation in self.obligations()
             if not obligation.violations
         )
@@ -574,7 +581,7 @@ class Run(OpenModel):
                     raise other_symmetry(self.checkpointing.resume, saved, description)
                 # The saved search has trusted the declaration, as all did up to release 0.5.0.
                 decision = self._examine(declared, TRUST)
-                decision = replace(decision, warnings=(*decision.warnings, RESUMED_WITH_TRUST))
+                decision = replace(decision, warnings=warning_tuple(*decision.warnings, RESUMED_WITH_TRUST))
                 description = None
         self.problem.changed_symmetry = description
         return decision
@@ -731,7 +738,7 @@ class Run(OpenModel):
         warnings = self._all_warnings()
         return CheckResult(Verdict.ERROR, self._stats(), self.search.name, error=MemoryExhausted(), warnings=warnings)
 
-    def _all_warnings(self) -> tuple[str, ...]:
+    def _all_warnings(self) -> tuple[Notice, ...]:
         return (*self.warnings, *self.notices)
 
     def _stats(self) -> Stats:
@@ -754,7 +761,7 @@ class Run(OpenModel):
         if self.options.keep_going and self.mode.allows(Feature.DROPPING):
             warnings += tuple(dropped_effects(self.program, violations))
         if self.options.keep_going and violations and has_states_left:
-            warnings += ("the search stopped before the end, so more properties may be violated",)
+            warnings += (old_warning("the search stopped before the end, so more properties may be violated"),)
         result = CheckResult(
             verdict, stats, self.search.name, warnings=warnings, violations=violations, unchecked=tuple(self._unchecked)
         )

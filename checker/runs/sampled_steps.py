@@ -12,6 +12,7 @@ from functools import cache
 
 from ...model.diagnostics import SpecError
 from ...model.values.base import Value
+from ...model.warning_kinds import old_warning
 from ..analysis.repeatable import unrepeatable_uses
 from ..interpreted.behaviours import recorded_behaviours
 from ..interpreted.failures import checked_program
@@ -45,7 +46,9 @@ class SampledSteps:
         self._view: Callable[[State], Value] | None = None
         if (view := run.problem.view) is not None:
             if run.program.analysis.facts(view.expr).impure:
-                run.warnings.append(f"the VIEW {view.name} closes no loops, because it depends on more than the state")
+                run.warnings.append(
+                    old_warning(f"the VIEW {view.name} closes no loops, because it depends on more than the state")
+                )
             else:
                 self._view = checked_program(run.program).compile_value(view.expr)
 

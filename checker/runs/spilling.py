@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
+from ...model.warning_kinds import old_warning
 from ..compiled.driver import process
 from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import (
@@ -97,9 +98,9 @@ class Spilling:
             self._obstacle = reason
             self._hint = SPILL_HINT
         if self.starts_on_disk:
-            run.warnings.append(f"the search may exceed --memory, since {reason}; {SPILL_HINT}")
+            run.warnings.append(old_warning(f"the search may exceed --memory, since {reason}; {SPILL_HINT}"))
         elif run.options.queue_megabytes is not None:
-            run.warnings.append(f"--queue-megabytes has no effect, since {reason}; {SPILL_HINT}")
+            run.warnings.append(old_warning(f"--queue-megabytes has no effect, since {reason}; {SPILL_HINT}"))
 
     def memory(self) -> process.MemoryArguments:
         """Return the limits of the search in memory."""

@@ -13,7 +13,7 @@ from contextlib import nullcontext
 from ...model import exit_codes
 from ...model.config_warnings import repeats_fairness
 from ...model.diagnostics import EvaluationError, SpecError
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Notice, WarningKind, old_warning
 from ..analysis.repeatable import unrepeatable_uses
 from ..control.interface import SearchFailed
 from ..interpreted.search_record import SearchRecord
@@ -95,7 +95,7 @@ class TemporalCheck:
             violations = self._reliable_violations(graph.behaviours_for)
         names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
         if not is_complete and not violations:
-            run.warnings.append(f"{names}: checked only on the states found before the search was stopped")
+            run.warnings.append(old_warning(f"{names}: checked only on the states found before the search was stopped"))
 
         is_passed = is_complete and not violations and not self._search.findings
         if is_passed and names and run.options.vacuity and self._search.stats.distinct:
@@ -111,7 +111,9 @@ class TemporalCheck:
         for use in unrepeatable_uses(run.program, predicates):
             operator, _, _ = use.partition(" ")
             if "Random" in operator:
-                run.warnings.append(f"{names}: a violation may be missed, because the check draws again from {use}")
+                run.warnings.append(
+                    old_warning(f"{names}: a violation may be missed, because the check draws again from {use}")
+                )
                 return
 
     def _warn_of_vacuity(self, graph: GraphQueries, names: str) -> None:
@@ -196,8 +198,10 @@ class TemporalCheck:
             search.stats.seconds = time.monotonic() - search.started
         if not run.problem.fairness:
             run.warnings.extend(
-                f"{violation.violated}: the specification has no fairness condition, "
-                "so any behaviour may stutter for ever"
+                old_warning(
+                    f"{violation.violated}: the specification has no fairness condition, "
+                    "so any behaviour may stutter for ever"
+                )
                 for violation in reported
                 if violation.counterexample.is_stuttering
             )

@@ -19,7 +19,7 @@ from ...model.files import is_folder
 from ...model.platforms import IS_POSIX
 from ...model.problem import Problem
 from ...model.structs import replace
-from ...model.warning_kinds import WarningKind, kind_of
+from ...model.warning_kinds import Notice, WarningKind, kind_of, old_warning, warning_tuple
 from ..checking import Request, run_check
 from ..control.interface import Limits
 from ..report.terminal import print_result
@@ -42,7 +42,7 @@ class Finding:
 
     verdict: str
     failure: str = ""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
     measured: dict[str, Any] = field(default_factory=dict)
     """The values of the entry's fields that can be recorded."""
     place: tuple[str, int] | None = None
@@ -99,7 +99,12 @@ def check_model(model: CatalogModel, request: Request, *, records: bool) -> Find
     checked = result.checked
     if checked:
         if not (_count_properties(checked) or checked.deadlock) and has_behaviours:
-            result = replace(result, warnings=(*result.warnings, "the model checks no invariant, property or deadlock"))
+            result = replace(
+                result,
+                warnings=warning_tuple(
+                    *result.warnings, old_warning("the model checks no invariant, property or deadlock")
+                ),
+            )
         verdict += _describe_checks(model, checked)
     untested = tuple(name for name, _ in result.untested)
     finding = _compare_warnings(model, result, verdict, records=records)
@@ -115,7 +120,7 @@ def _run_model(model: CatalogModel, request: Request) -> tuple[CheckResult, bool
         raise result.error
     if not IS_POSIX:  # Windows never compiles, which must neither fail a strict suite nor be recorded in it
         warnings = tuple(warning for warning in result.warnings if kind_of(warning) is not WarningKind.FALLBACK)
-        result = replace(result, warnings=warnings)
+        result = replace(result, warnings=warning_tuple(*warnings))
     return result, loaded[0].next is not None
 
 
@@ -152,7 +157,7 @@ def _compare_warnings(model: CatalogModel, result: CheckResult, verdict: str, *,
     missing = list(model.warnings - topics)
     if model.warnings_version == 1:
         missing = [(kind, name) for kind, name in missing if not RETIRED_IN_VERSION_2.match(name)]
-    gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in missing]
+    gone = [old_warning(f"the expected warning `{' '.join(topic).strip()}` is gone") for topic in missing]
     measured = {name: getattr(result.stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}
     warnings = unrecordable if records else (*new, *gone)
     return Finding(verdict, warnings=warnings, measured=measured)
@@ -188,11 +193,13 @@ def check_traces(entry: CatalogTrace) -> Finding:
     if not runs:
         raise InputError(f"there is no run in {', '.join(entry.files)}")
 
-    warnings: list[str] = []
+    warnings: list[Notice] = []
     if judge.log() is None:  # otherwise the mapping says which files are logs
         skipped = ", ".join(str(file) for folder in filter(is_folder, paths) for file in outside_runs(folder, runs))
         if skipped:
-            warnings.append(f"not named like a trace, so not checked: {skipped}; select the runs by a pattern")
+            warnings.append(
+                old_warning(f"not named like a trace, so not checked: {skipped}; select the runs by a pattern")
+            )
 
     exercised = Exercised()
     for judgement in map(judge, runs):
@@ -238,7 +245,11 @@ def check_code(entry: CatalogSearch, *, records: bool) -> Finding:
     result = verification.result
 
     new = [warning for warning in result.warnings if warning not in entry.warnings]
-    gone = [f"the expected warning `{warning}` is gone" for warning in entry.warnings if warning not in result.warnings]
+    gone = [
+        old_warning(f"the expected warning `{warning}` is gone")
+        for warning in entry.warnings
+        if warning not in result.warnings
+    ]
     measured = {"distinct": result.stats.distinct, "warnings": list(result.warnings)}
     verdict = _describe_verdict(result)
     failure = _describe_difference(entry, result, report)

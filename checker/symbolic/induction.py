@@ -23,6 +23,7 @@ from ...model.diagnostics import EvaluationError, InputError, UnsupportedError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.values.text import brief
+from ...model.warning_kinds import old_warning
 from ..analysis.actions import actions_of
 from ..analysis.reachable import nodes_of
 from ..explain.evaluator import Scope
@@ -258,7 +259,9 @@ class _Proof:
         path.extend(action, step)
         if path.check() is False:
             if not can_fail:
-                self.shared.warnings.append(f"{action.name} is not enabled in any state that satisfies the invariant")
+                self.shared.warnings.append(
+                    old_warning(f"{action.name} is not enabled in any state that satisfies the invariant")
+                )
             yield from (Obligation(Goal.CONSECUTION, lemma.name, action.name, Answer.PROVED) for lemma in self.goals)
             if self.refined is not None:
                 yield Obligation(Goal.REFINEMENT, self.refined.name, action.name, Answer.PROVED)

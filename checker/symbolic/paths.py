@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from ...model.problem import NamedExpr
 from ...model.semantics import ir
+from ...model.warning_kinds import Notice, old_warning
 from ..results.check_result import Step
 from . import audit
 from .circuit import NO, Assignment, Lit
@@ -30,7 +31,7 @@ class SharedByPaths:
     options: SolverOptions
     queries: int = 0
     counterexamples: int = 0
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[Notice] = field(default_factory=list)
 
 
 class SymbolicPath:
@@ -80,7 +81,7 @@ class SymbolicPath:
             text = self._solver.text()
             audit.export(text, self.action.name if self.action else "state", answer, options)
             if answer is False and options.recheck and not audit.is_confirmed(text, options):
-                self._shared.warnings.append(f"query {self._shared.queries}: {audit.UNCONFIRMED}")
+                self._shared.warnings.append(old_warning(f"query {self._shared.queries}: {audit.UNCONFIRMED}"))
                 return None
         return answer
 

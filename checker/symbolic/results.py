@@ -7,6 +7,7 @@ from enum import StrEnum
 
 from ...model import exit_codes
 from ...model.diagnostics import SpecError
+from ...model.warning_kinds import Notice
 from ..results.check_result import Counterexample
 from ..results.explanation import Explanation
 
@@ -99,7 +100,7 @@ class ProofResult:
     """The limits on the states that were considered, each as a phrase, such as "sequences of at most 3 elements"."""
     assumptions: tuple[str, ...] = ()
     """Everything else on which the answer rests, each as a phrase, such as the values of the constants."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
     """Signs that the proof says less than it seems to, such as an action that the invariant never enables."""
     queries: int = 0
     seconds: float = 0.0

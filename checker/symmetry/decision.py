@@ -93,7 +93,7 @@ class Examination:
             decision = replace(decision, doubt=self._why_none())
         return decision
 
-    def _decision(self, factors: Sequence[Group], warnings: Sequence[str]) -> Decision:
+    def _decision(self, factors: Sequence[Group], warnings: Sequence[Notice]) -> Decision:
         reasons = self._rejected | self._doubts
         unproved = [factor for factor in factors if factor in reasons]
         return Decision(

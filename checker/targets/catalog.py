@@ -24,6 +24,7 @@ from ...model.config import holds_config
 from ...model.diagnostics import ConfigError, InputError, ParseError, did_you_mean
 from ...model.files import is_file, is_folder, read_data, read_source
 from ...model.structs import Struct, field, replace
+from ...model.warning_kinds import Notice, old_warning
 from ..control.interface import CHECK
 from ..control.notices import warn
 from ..results.check_result import Verdict
@@ -348,7 +349,7 @@ class Target(Struct, eq=True):
     """The entries of Java's class path that are no folders, apart from those in `$CLASSPATH`."""
     earlier_texts: tuple[tuple[str, str], ...] = ()
     """The names and texts of bundled and standard files, as they were when a resumed search began."""
-    notice: str | None = None
+    notice: Notice | None = None
     """The warning that an earlier version of the model is checked."""
 
     def without_deadlock(self) -> Target:
@@ -585,7 +586,11 @@ def _warn_if_checkout_differs(name: str, bundled: Path) -> None:
     for path in bundled.glob("*.*"):
         other = copy / path.name
         if path.suffix != ".md" and is_file(other) and read_data(path) != read_data(other):
-            warn(f"`{name}` names the installed copy, which differs from {copy}; write `{copy}` to use that folder")
+            warn(
+                old_warning(
+                    f"`{name}` names the installed copy, which differs from {copy}; write `{copy}` to use that folder"
+                )
+            )
             return
 
 

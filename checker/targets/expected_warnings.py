@@ -14,7 +14,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
-from ...model.warning_kinds import SUITE_VERSIONS, WarningKind, kind_of, subject_of
+from ...model.warning_kinds import SUITE_VERSIONS, Notice, WarningKind, kind_of, subject_of
 
 OTHER = WarningKind.OTHER.key
 WARNINGS_VERSION = max(SUITE_VERSIONS.values())
@@ -65,7 +65,7 @@ def is_known_to(version: int, warning: str) -> bool:
     return kind.suite_version <= version or kind is WarningKind.HUNTS_LEFT_OUT
 
 
-def newer_than(version: int, warnings: Iterable[str]) -> tuple[str, ...]:
+def newer_than(version: int, warnings: Iterable[Notice]) -> tuple[Notice, ...]:
     """Return the warnings that `check --strict` allows in a suite's model. It has always refused those of 0.6.0."""
     known = max(version, SUITE_VERSIONS["0.6.0"])
     return tuple(warning for warning in warnings if not is_known_to(known, warning))
@@ -75,7 +75,7 @@ def _topic_or_text(warning: str) -> Topic:
     return topic_of(warning) or (OTHER, " ".join(PLACE.sub("", warning).split()))
 
 
-def count_topics(warnings: Iterable[str]) -> Counter[Topic]:
+def count_topics(warnings: Iterable[Notice]) -> Counter[Topic]:
     """Count the warnings on each topic."""
     return Counter(map(_topic_or_text, warnings))
 
@@ -99,7 +99,7 @@ def topics_table(topics: Counter[Topic]) -> dict[str, list[str]]:
     return table
 
 
-def expected_among(warnings: Sequence[str], expected: Counter[Topic]) -> tuple[str, ...]:
+def expected_among(warnings: Sequence[Notice], expected: Counter[Topic]) -> tuple[Notice, ...]:
     """Return the expected warnings. If a topic has too many, any of them may be the new one, so none is returned."""
     if not expected:
         return ()  # without compiling the patterns

@@ -12,6 +12,7 @@ from ...model.modules.loader import load_module
 from ...model.problem import Problem
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source
+from ...model.warning_kinds import Notice, old_warning
 from ..control.interface import Simulation
 from ..control.notices import warn
 from .catalog import NO_SETTINGS, CatalogModel, CatalogProof, Suite, Target, specs_folder
@@ -116,7 +117,7 @@ def catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
     return Simulation(fields["num"], fields["depth"], seed, shortens=True)
 
 
-def _termination_warnings(problem: Problem, config: Source, target: Target) -> list[str]:
+def _termination_warnings(problem: Problem, config: Source, target: Target) -> list[Notice]:
     """Warn if a PlusCal algorithm has the option `termination`, but the configuration does not check it."""
     from ...model.pluscal.options import asks_for_termination
 
@@ -127,8 +128,12 @@ def _termination_warnings(problem: Problem, config: Source, target: Target) -> l
     if is_checked or not asks_for_termination(problem.module.definitions["Termination"].span):
         return []
     if target.generated_from is not None:
-        return [f"the PlusCal option `termination` is not checked: tick Termination in {target.generated_from}"]
-    return [f"the PlusCal option `termination` is not checked: add `PROPERTY Termination` to {config.name}"]
+        return [
+            old_warning(f"the PlusCal option `termination` is not checked: tick Termination in {target.generated_from}")
+        ]
+    return [
+        old_warning(f"the PlusCal option `termination` is not checked: add `PROPERTY Termination` to {config.name}")
+    ]
 
 
 def is_plain(target: Target) -> bool:

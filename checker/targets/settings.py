@@ -26,6 +26,7 @@ from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
 from ...model.structs import replace
 from ...model.syntax.parser import parse_expression
+from ...model.warning_kinds import Notice, old_warning
 from .catalog import CONSTANT, NO_SETTINGS, Settings, Target
 
 NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
@@ -140,14 +141,16 @@ def require_default(target: Target, module: ResolvedModule) -> None:
     )
 
 
-def default_notice(target: Target, config: ModelConfig) -> str:
+def default_notice(target: Target, config: ModelConfig) -> Notice:
     """Say what is checked of a module that has neither a configuration nor properties from the command line."""
     if config.specification is None and config.init is None:
-        return f"there is no {target.config}: only the assumptions are checked"
+        return old_warning(f"there is no {target.config}: only the assumptions are checked")
     used = "Spec" if config.specification else "Init and Next"
     if config.properties:
         used += " and Termination"
-    return f"there is no {target.config}: using {used}, and checking no invariant; name one with --invariant"
+    return old_warning(
+        f"there is no {target.config}: using {used}, and checking no invariant; name one with --invariant"
+    )
 
 
 def with_true_places(edited: Source, original: Source, settings: Settings, module: ResolvedModule) -> ModelConfig:
@@ -187,7 +190,7 @@ def constant_options(texts: Sequence[str], module: ResolvedModule) -> list[Model
     return [read_constants(Source("--constant", text)) for text in _assignments(texts, module).values()]
 
 
-def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: ResolvedModule) -> Iterator[str]:
+def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: ResolvedModule) -> Iterator[Notice]:
     """Warn of each new model value that replaces a string, or is spelled like one. A shell removes double quotes.
 
     For example, `--constant Mode="fast"` arrives as `Mode=fast`. `options` has one parsed `--constant` each, and
@@ -207,8 +210,10 @@ def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: Re
                 alternatives = "|".join(map(re.escape, new))
                 quoted = re.sub(rf'(?<!")\b({alternatives})\b(?!")', r'"\1"', text)
                 yield (
-                    f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
-                    f"for a string, write --constant '{name}={quoted}'"
+                    old_warning(
+                        f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
+                        f"for a string, write --constant '{name}={quoted}'"
+                    )
                 )
 
 
@@ -274,7 +279,9 @@ def add_checks(problem: Problem, settings: Settings) -> None:
         add_property(problem, ir.Call(name.span, definition), name)
         if problem.levels.definition_level(definition) == Level.STATE:
             problem.warnings.append(
-                f"the property {text} is checked in initial states only; use --invariant to check it in all states"
+                old_warning(
+                    f"the property {text} is checked in initial states only; use --invariant to check it in all states"
+                )
             )
 
 

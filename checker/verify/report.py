@@ -13,6 +13,7 @@ from typing import Any, Literal, TextIO, TypedDict
 
 from ...model.source import Span
 from ...model.structs import field, replace, values_of
+from ...model.warning_kinds import Notice, warning_tuple
 from ...model.writing import write_text
 from ..conformance import validation
 from ..conformance.reports.text import text_report
@@ -84,8 +85,8 @@ class Report:
         self._shown: Counterexample | None = None
         """The counterexample of `result`, with its states as Python values."""
 
-    def _warn(self, *warnings: str) -> None:
-        self.result = replace(self.result, warnings=tuple(dict.fromkeys((*self.result.warnings, *warnings))))
+    def _warn(self, *warnings: Notice) -> None:
+        self.result = replace(self.result, warnings=warning_tuple(*dict.fromkeys((*self.result.warnings, *warnings))))
 
     def _name_rule(self, refused: validation.Result) -> None:
         """Name the broken rule in the first line and in the last, since the report on a core is long."""

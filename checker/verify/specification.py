@@ -10,6 +10,7 @@ from pathlib import Path
 from ...model.diagnostics import ConfigError
 from ...model.semantics import ir
 from ...model.source import Source
+from ...model.warning_kinds import Notice
 from ..analysis.actions import events_of
 from ..conformance.binding.events import Binder
 from ..conformance.replay.candidates import BudgetsLeft, Candidate, steps_of
@@ -129,7 +130,7 @@ class Specification:
         for child in ir.children(node):
             yield from self._called_actions(child)
 
-    def gaps(self) -> list[str]:
+    def gaps(self) -> list[Notice]:
         """Describe what the events leave unchecked. Raise SpecError if they check nothing."""
         if not self._search_for.cache_info().currsize:  # No event was ever looked up.
             raise CodeError(f"no handler calls `trace`, so nothing is compared with {self.name}")

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from ...model.diagnostics import quantity
 from ...model.gc_pause import gc_paused
 from ...model.structs import replace
+from ...model.warning_kinds import Notice, old_warning
 from ..compiled.driver.budget import budget_of, resident_bytes
 from ..conformance.reports.answer import trace_answer
 from ..control.interface import Limits
@@ -137,7 +138,7 @@ class Verification(Report):
         def goes_on(stats: Stats) -> bool:
             progress(stats)
             if resident_bytes() > most_bytes:
-                self._warn("the search has stopped because memory is running out; lower the bounds")
+                self._warn(old_warning("the search has stopped because memory is running out; lower the bounds"))
                 return False
             count = stats.generated if self._is_hunt else stats.distinct
             return stats.seconds < seconds and (limits.max_states is None or count < limits.max_states)
@@ -213,7 +214,11 @@ class Verification(Report):
         self._explanation = " ".join(notes)
 
         if self.system.progress is not None and hunt.stats().behaviours and not hunt.suffixes:
-            self._warn("`progress` already held at the end of each walk, so no suffix was run and no probe was made")
+            self._warn(
+                old_warning(
+                    "`progress` already held at the end of each walk, so no suffix was run and no probe was made"
+                )
+            )
         if self._is_wide:
             sizes = sorted({len(system.nodes) + len(system.faulty) for system in self._systems})
             bound = f"{len(self._systems)} variants in turn, with {sizes[0]} to {sizes[-1]} members"
@@ -276,26 +281,26 @@ class Verification(Report):
         else:
             self.result = replace(self.result, verdict=Verdict.PASS, possible=possible)
 
-    def _warnings_about_gaps(self) -> Iterator[str]:
+    def _warnings_about_gaps(self) -> Iterator[Notice]:
         """Yield a warning for each sign that a complete search has checked less than its user may think."""
         system = self.system
         rules = self._parts.rules
         if self.spec is not None:
             yield from self.spec.gaps()
         elif not system.invariants and system.history is None:
-            yield "the system has no invariants, so only exceptions were looked for"
+            yield old_warning("the system has no invariants, so only exceptions were looked for")
         for timer in system.timeouts:
             if timer not in rules.driver.timer_names:
-                yield f"no node sets the timer `{timer}`"
+                yield old_warning(f"no node sets the timer `{timer}`")
         if self.monitor.orders.sourceless:
             functions = ", ".join(sorted(self.monitor.orders.sourceless))
-            yield f"only one order of sets was tried in code without a source file: {functions}"
+            yield old_warning(f"only one order of sets was tried in code without a source file: {functions}")
         if system.byzantine is not None and system.byzantine.messages and not rules.has_forged:
-            yield "`forge` has never returned a message"
+            yield old_warning("`forge` has never returned a message")
         if system.progress is not None:
-            yield "`progress` was not checked: only a hunt does that"
+            yield old_warning("`progress` was not checked: only a hunt does that")
         if self.result.stats.depth == 1:
-            yield "no step leads to a new state"
+            yield old_warning("no step leads to a new state")
 
     def _follow(self, saved: dict[str, Any]) -> None:
         run = Walk(*self._parts) if "suffix" in saved else Run(*self._parts)

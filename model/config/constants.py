@@ -15,6 +15,7 @@ from __future__ import annotations
 from ..diagnostics import ConfigError, ParseError, did_you_mean
 from ..semantics.operators import CANONICAL_SYMBOLS
 from ..syntax.words import KEYWORDS as RESERVED_WORDS
+from ..warning_kinds import old_warning
 from .literals import LiteralParser
 from .statements import KEYWORDS, Assignment, ConfigName, Expression, ModelConfig, Replacement
 from .tokens import NO_COMMAS, Cursor
@@ -149,8 +150,10 @@ class Constants:
         for token in self._cursor.tokens[first : self._cursor.at]:
             if token.kind == "string" and "\\" in token.text:
                 self._config.warnings.append(
-                    f"{token.span.place}: in a configuration a backslash is an ordinary character: "
-                    f"this string has {len(token.text) - 2} characters"
+                    old_warning(
+                        f"{token.span.place}: in a configuration a backslash is an ordinary character: "
+                        f"this string has {len(token.text) - 2} characters"
+                    )
                 )
 
     def _parse_name(self) -> ConfigName:

@@ -18,6 +18,7 @@ import re
 
 from ..diagnostics import ConfigError, did_you_mean
 from ..source import Source, Span
+from ..warning_kinds import old_warning
 from .constants import Constants
 from .statements import (
     CHECKS,
@@ -112,7 +113,9 @@ class _Reader:
         elif keyword.text in IGNORED_STATEMENTS:
             name = self._parse_one_name(keyword)
             reason = IGNORED_STATEMENTS[keyword.text]
-            self._config.warnings.append(f"{keyword.span.place}: {keyword.text} {name.name} is ignored: {reason}")
+            self._config.warnings.append(
+                old_warning(f"{keyword.span.place}: {keyword.text} {name.name} is ignored: {reason}")
+            )
         elif keyword.text == "CHECK_DEADLOCK":
             self._parse_check_deadlock(keyword)
         else:

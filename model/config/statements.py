@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from ..source import Source, Span
 from ..structs import Struct, field
 from ..syntax import tree
+from ..warning_kinds import Notice
 
 
 class ConfigName(Struct, eq=True):
@@ -93,7 +94,7 @@ class ModelConfig(Struct, eq=True, frozen=False):
 
     In the order of string values, they come after the strings of all modules.
     """
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[Notice] = field(default_factory=list)
 
     @property
     def source(self) -> Source:

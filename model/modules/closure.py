@@ -19,7 +19,7 @@ from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD, STANDARD_
 from ..source import Source
 from ..structs import Struct, field, replace
 from ..syntax import tree
-from ..warning_kinds import reworded
+from ..warning_kinds import Notice, reworded
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
 MODULE_HEADER = re.compile(r"^-{4,}[ \t]*MODULE[ \t]+(\w+)", re.MULTILINE)
@@ -35,7 +35,7 @@ class Closure(Struct, frozen=False):
     """The names of all modules, including built-in ones, in order of discovery."""
     texts: dict[str, str] = field(default_factory=dict)
     """The text of each module whose PlusCal algorithm was translated in memory."""
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[Notice] = field(default_factory=list)
 
     def bundled_names(self) -> frozenset[str]:
         """Return the names of the modules that were read from Comitia's bundled .tla files."""
@@ -75,7 +75,7 @@ def load_closure(
         SemanticError: a module is not found, or depends on itself.
     """
     texts: dict[str, str] = {}
-    warnings: list[str] = []
+    warnings: list[Notice] = []
 
     def parse(source: Source, name: str) -> tree.Module:
         parsed = read_module(source, name, prefers_algorithm=prefers_algorithm)

@@ -13,11 +13,12 @@ from typing import TypeVar
 
 from ..diagnostics import ConfigError, SemanticError, SpecError
 from ..files import UNSAVED, is_file
+from ..warning_kinds import old_warning
 
 OLD_HOME = "RaftGeneral.tla"
 NEW_HOME = "RaftPipelined.tla"
 FORWARDING_MODULE = "---- MODULE RaftGeneral ----\nEXTENDS RaftPipelined\n====\n"
-WARNING = (
+WARNING = old_warning(
     "RaftGeneral is read as RaftPipelined, to which GeneralSpec and the other definitions that this model needs have "
     "moved; name that module instead"
 )

@@ -14,6 +14,7 @@ from itertools import groupby
 
 from ..diagnostics import SemanticError, did_you_mean
 from ..source import Span
+from ..warning_kinds import Notice, old_warning
 from . import tree
 from .expressions import Expression, Word, generated, joined, names_in, needs_parentheses, substituted
 from .labels import second_assignment
@@ -79,7 +80,7 @@ class ActionWriter:
         self._process = process
         self._reads = reads
         self._width = width
-        self.warnings: list[tuple[Span, str]] = []
+        self.warnings: list[tuple[Span, Notice]] = []
 
     def action(self, step: Step) -> Block:
         changed: set[str] = set()
@@ -198,7 +199,9 @@ class ActionWriter:
             stale = self._reads.get(word.text, set()) & changed
             if stale and word.span is not None:
                 text = f"`{word.text}` reads the value that `{min(stale)}` had at the start of the step"
-                self.warnings.append((word.span, f"{text}, although the step has assigned it; pass it as an argument"))
+                self.warnings.append(
+                    (word.span, old_warning(f"{text}, although the step has assigned it; pass it as an argument"))
+                )
         return self._variables.read(expression, self._process, changed)
 
 

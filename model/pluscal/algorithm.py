@@ -7,6 +7,7 @@ import re
 from ..source import Source, Span
 from ..structs import Struct
 from ..syntax import tree
+from ..warning_kinds import Notice
 
 DEFAULT_VALUE = "defaultInitValue"
 """The constant that a variable without an initial value starts with."""
@@ -42,7 +43,7 @@ class Translated(Struct):
     module: tree.Module
     text: str | None = None
     """The text of the module with the translation in it, if that is not the text of the file."""
-    warnings: tuple[tuple[Span, str], ...] = ()
+    warnings: tuple[tuple[Span, Notice], ...] = ()
 
 
 def find_algorithm(source: Source, start: int = 0) -> re.Match[str] | None:

@@ -217,7 +217,7 @@ def _differing_names(
 
 def _difference_warning(
     present: list[tree.Unit], ours: tuple[tree.Unit, ...], names: list[str], notes: list[str]
-) -> tuple[Span, str]:
+) -> tuple[Span, Notice]:
     shown = ", ".join(f"`{name}`" for name in names[:SHOWN_NAMES])
     if len(names) > SHOWN_NAMES:
         shown += ", …"

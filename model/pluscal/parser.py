@@ -15,6 +15,7 @@ from ..diagnostics import ParseError
 from ..source import Source, Span
 from ..syntax.lalr import Parser, UnexpectedToken, tables_of
 from ..syntax.lexer import Token
+from ..warning_kinds import Notice, old_warning
 from . import tree
 from .algorithm import find_algorithm
 from .builder import Builder
@@ -52,17 +53,20 @@ def parse_algorithm(source: Source, header: re.Match[str]) -> tree.Algorithm:
     return tree.Algorithm(span, header["name"], bool(header["fair"]), *parts)
 
 
-def ignored_text(source: Source, algorithm: tree.Algorithm) -> Iterator[tuple[Span, str]]:
+def ignored_text(source: Source, algorithm: tree.Algorithm) -> Iterator[tuple[Span, Notice]]:
     """Yield a warning for each text after the algorithm that looks like PlusCal."""
     earlier_lines = source.lines[: algorithm.span.end_line - 1]
     end = sum(len(line) + 1 for line in earlier_lines) + algorithm.span.end_column
     if more := MORE_CODE.match(source.text, end):
         yield (
             source.place(more.start(1)),
-            "the algorithm has already ended, so this text is ignored",
+            old_warning("the algorithm has already ended, so this text is ignored"),
         )
     if second := find_algorithm(source, end):
-        yield source.place(second.start()), "this is ignored, because only the first algorithm of a file is translated"
+        yield (
+            source.place(second.start()),
+            old_warning("this is ignored, because only the first algorithm of a file is translated"),
+        )
 
 
 @cache

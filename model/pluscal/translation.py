@@ -14,6 +14,7 @@ from functools import cached_property
 
 from ..diagnostics import SemanticError
 from ..source import Source, Span
+from ..warning_kinds import Notice, old_warning
 from . import tree
 from .actions import ActionWriter, Variables, enclosed
 from .algorithm import DEFAULT_VALUE
@@ -54,7 +55,7 @@ class Translation:
         self.warnings = list(ignored_text(source, written))
         if options.checks_termination and not (self.has_pc and self._can_terminate):
             text = "the option `termination` cannot hold, and is not checked: a process is one endless `while TRUE`"
-            self.warnings.append((algorithm.span, text))
+            self.warnings.append((algorithm.span, old_warning(text)))
 
         self.block: Block = []
         for part in self._write_parts():
@@ -64,14 +65,14 @@ class Translation:
     def text(self) -> str:
         return "".join(f"{line}\n" for line in lines_of(self.block))
 
-    def all_warnings(self) -> tuple[tuple[Span, str], ...]:
+    def all_warnings(self) -> tuple[tuple[Span, Notice], ...]:
         """Return the warnings, and one on renamed names for users who have not seen the translation yet."""
         if not self.renamings:
             return tuple(dict.fromkeys(self.warnings))
         changes = "; ".join(re.sub(r" at line .* changed to ", " is ", sentence) for _, sentence in self.renamings)
         text = f"names that occur twice are changed, and properties must use the new ones: {changes}"
         first_span, _ = self.renamings[0]
-        return (*dict.fromkeys(self.warnings), (first_span, text))
+        return (*dict.fromkeys(self.warnings), (first_span, old_warning(text)))
 
     def _write_parts(self) -> Iterator[Part]:
         algorithm = self.algorithm

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Set
 from ..source import Source, Span
 from ..structs import Struct, field
 from ..syntax import tree
+from ..warning_kinds import Notice
 from . import ir
 from .levels import Levels
 from .operators import Operator
@@ -71,7 +72,7 @@ class ResolvedModule(Struct, frozen=False):
     """Computes the level of any expression in this module."""
     operators: dict[str, Operator] = field(default_factory=dict)
     """The built-in operators that are in scope in the root module, by name."""
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[Notice] = field(default_factory=list)
     exported: frozenset[str] = frozenset()
     """The names that an extending module can use: all except the LOCAL ones."""
     define: Callable[[str, tree.Expr, Mapping[str, Extra]], ir.Definition] = _no_scope

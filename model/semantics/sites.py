@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ..source import Span
 from ..structs import Struct, field
+from ..warning_kinds import old_warning
 from . import ir
 from .resolver import Elaboration, Resolver, clash
 from .state import State
@@ -70,7 +71,9 @@ class Site(Struct, frozen=False):
             raise clash(name, previous, span)
         if isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit:
             return
-        self.state.warnings.append(f"{span}: `{name}` is declared or defined more than once; the first is used")
+        self.state.warnings.append(
+            old_warning(f"{span}: `{name}` is declared or defined more than once; the first is used")
+        )
 
 
 def _kind(symbol: Symbol) -> str:

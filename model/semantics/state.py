@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from ..diagnostics import SemanticError, SpecError, UnknownName
 from ..source import Span
 from ..syntax import tree
+from ..warning_kinds import Notice
 from . import ir
 from .declarations import Declarations
 from .levels import Levels
@@ -52,7 +53,7 @@ class State:
         """The resolution context (`Universe`) of each INSTANCE statement outside a LET."""
         self.standalone: list[Universe] = []
         """The contexts in which instanced modules were resolved without substitutions, to check them for errors."""
-        self.warnings: list[str] = []
+        self.warnings: list[Notice] = []
         self.recursive_functions: dict[ir.Local, bool] = {}
         r"""Maps the name `f` of each definition `f[x \in S] == …` being resolved to True once its body uses `f`."""
         self.labels: dict[Scope, set[str]] = {}

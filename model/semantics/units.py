@@ -12,6 +12,7 @@ from __future__ import annotations
 from ..diagnostics import SemanticError
 from ..source import Span
 from ..syntax import tree
+from ..warning_kinds import old_warning
 from . import ir
 from .definitions import (
     declare,
@@ -193,7 +194,9 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable:
         if is_declaration(previous) != is_declaration(symbol) or is_statement(previous) != is_statement(symbol):
             raise clash(name, previous, span)
         if not (isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit):
-            site.state.warnings.append(f"{span}: `{name}` comes from two extended modules; the first is used")
+            site.state.warnings.append(
+                old_warning(f"{span}: `{name}` comes from two extended modules; the first is used")
+            )
 
 
 def _process_inner_module(site: Site, node: tree.Module) -> None:

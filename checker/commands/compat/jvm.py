@@ -11,6 +11,7 @@ from pathlib import Path
 from .... import __version__  # pyright: ignore[reportMissingImports]
 from ....model.diagnostics import InputError
 from ....model.structs import Struct
+from ....model.warning_kinds import Notice, old_warning
 from .flags import integer, unsupported
 
 CLASS_PATH = ("-cp", "-classpath", "--class-path")
@@ -73,14 +74,14 @@ class Jvm(Struct):
     def is_depth_first(self) -> bool:
         return self.properties.get(QUEUE) == "StateDeque" and not self.is_true(BYTE_QUEUE)
 
-    def warnings(self) -> Iterator[str]:
+    def warnings(self) -> Iterator[Notice]:
         """Describe the properties that seem to be meant for TLC, which ignores them."""
         patterns = (*HONOURED_PROPERTIES, *REFUSED_PROPERTIES, *IDLE_PROPERTIES)
         for name, value in self.properties.items():
             if name.startswith("tlc2.") and not any(fnmatchcase(name, pattern) for pattern in patterns):
-                yield f"-D{name} has no effect: TLC of April 2026 has no such property"
+                yield old_warning(f"-D{name} has no effect: TLC of April 2026 has no such property")
             elif name == QUEUE and value not in ("StateDeque", *BREADTH_FIRST_QUEUES):
-                yield f"-D{name}={value} has no effect, as in TLC: the depth-first queue is StateDeque"
+                yield old_warning(f"-D{name}={value} has no effect, as in TLC: the depth-first queue is StateDeque")
 
 
 def _environment_properties(*variables: str) -> dict[str, str]:

@@ -43,7 +43,7 @@ LINKERS = ("mold", "lld", "gold")
 FAST_LINK_FLAGS = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
 
 
-def fallback_warning(failure: CompilationFailed | OSError) -> str:
+def fallback_warning(failure: CompilationFailed | OSError) -> Notice:
     """Return the warning for a check that goes on in the interpreter after a failed build."""
     cause = "" if isinstance(failure, OSError) else "the C++ compiler failed: "
     return Notice(WarningKind.FALLBACK, f"interpreted, since {cause}{first_error_line(failure)}")

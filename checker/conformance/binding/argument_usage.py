@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 
 from ....model.diagnostics import TraceError
 from ....model.semantics import ir
+from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..mapping import Member
 from ..trace import Event
@@ -91,10 +92,10 @@ class ArgumentUsage:
                 f"`{parameter}` of {action} is not given ({line_of(event)}): any value that fits will do;"
                 f' set `args = {{ {parameter} = "*" }}` in the mapping if that is intended'
             )
-            account.expect("arguments", f"{parameter} of {action}", text)
+            account.expect("arguments", f"{parameter} of {action}", old_warning(text))
         for (action, name), event in self._state_names.items():
             text = (
                 f"`{name}` in `where` of {action} is no field of the event ({line_of(event)}), so it means the"
                 f' variable; set `from_spec = ["{name}"]` beside `where` if that is intended'
             )
-            account.expect("fields", f"{name} in `where` of {action}", text)
+            account.expect("fields", f"{name} in `where` of {action}", old_warning(text))

@@ -11,6 +11,7 @@ from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Span
 from ....model.values import Value, show
+from ....model.warning_kinds import Notice, old_warning
 from ...interpreted.failures import false_assumption
 from ...interpreted.program import Program
 from ..mapping import OBSERVED, Mapping, MappingError
@@ -170,10 +171,12 @@ def check_waivers(module: ResolvedModule, mapping: Mapping, rules: Collection[st
         )
 
 
-def misplaced_formulas(module: ResolvedModule, mapping: Mapping) -> Iterator[str]:
+def misplaced_formulas(module: ResolvedModule, mapping: Mapping) -> Iterator[Notice]:
     """Yield a warning for each `init`, `next` or `specification` that seems to stand under a table by mistake."""
     used = {"init": mapping.init, "next": mapping.next, "specification": mapping.specification}
     for table in (mapping.values, *mapping.values_of.values(), mapping.history):
         for key, name in table.items():
             if key in used and name != used[key] and name in (OBSERVED, *module.definitions):
-                yield f'`{key} = "{name}"` stands under a table; as a setting it belongs before the first table'
+                yield old_warning(
+                    f'`{key} = "{name}"` stands under a table; as a setting it belongs before the first table'
+                )

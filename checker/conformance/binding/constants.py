@@ -18,6 +18,7 @@ from ....model.diagnostics import SpecError, TraceError, did_you_mean
 from ....model.files import is_file, read_source
 from ....model.semantics.resolved import ResolvedModule
 from ....model.values import Value, model_value
+from ....model.warning_kinds import Notice, old_warning
 from ...control.notices import warn
 from ..mapping import Mapping, MappingError
 from ..trace import Trace
@@ -142,14 +143,16 @@ def model_config(module: ResolvedModule, mapping: Mapping) -> tuple[str, ModelCo
     return "", ModelConfig()
 
 
-def unused_replacements(module: ResolvedModule, name: str, config: ModelConfig) -> list[str]:
+def unused_replacements(module: ResolvedModule, name: str, config: ModelConfig) -> list[Notice]:
     """Return a warning if the `.cfg` file overrides definitions of the module, because validation ignores that."""
     lines = [*config.assignments, *config.replacements]
     defined = {*module.definitions, *module.operators}
     names = [line.name for line in lines if line.module or line.name in defined]
     if not names:
         return []
-    return [f"{name} replaces {', '.join(dict.fromkeys(names))}; validation uses the module's own definitions"]
+    return [
+        old_warning(f"{name} replaces {', '.join(dict.fromkeys(names))}; validation uses the module's own definitions")
+    ]
 
 
 def _config_path(module: ResolvedModule, mapping: Mapping) -> Path | None:

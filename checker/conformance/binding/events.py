@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.values import Value
+from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..mapping import Budget
 from ..trace import Event, Trace
@@ -131,12 +132,14 @@ class Binder:
         if idle.first is not None:
             words = "1 event checks" if idle.count == 1 else f"{idle.count} events check"
             text = f"{words} nothing, the first in {self._line(idle.first)}"
-            account.expect("lines", "(checking nothing)", text, idle.count)
+            account.expect("lines", "(checking nothing)", old_warning(text), idle.count)
         if blind.first is not None and not set(self.subject.mapping.unobserved).issuperset(self.subject.variables):
             words = "1 event observes nothing, and checks"
             if blind.count > 1:
                 words = f"{blind.count} events observe nothing, and check"
-            account.remarks.append(f"{words} only that an action is possible, the first in {self._line(blind.first)}")
+            account.remarks.append(
+                old_warning(f"{words} only that an action is possible, the first in {self._line(blind.first)}")
+            )
 
     def _line(self, event: Event) -> str:
         """Return `line N` for an event, or `file:N` if the trace spans several files."""

@@ -8,6 +8,7 @@ from itertools import islice
 
 from ....model.semantics import ir
 from ....model.values import Value, show
+from ....model.warning_kinds import old_warning
 from ...analysis.reachable import formula_nodes
 from ...explain.quoting import comment_above
 from ...interpreted.program import State
@@ -23,7 +24,7 @@ MAX_NODES = 1_000
 
 def enter_variables(account: Account, subject: Subject, observed: set[str]) -> None:
     for name in subject.variables:
-        account.expect("variables", name, f"no event observes `{name}`")
+        account.expect("variables", name, old_warning(f"no event observes `{name}`"))
         if name in observed:
             account.use("variables", name)
         elif name in subject.mapping.unobserved:
@@ -45,7 +46,7 @@ def enter_properties(account: Account, subject: Subject) -> None:
             unchecked[name] = needs_start(name)
 
     for name in (*mapping.invariants, *mapping.properties):
-        account.expect("properties", name, unchecked.get(name, f"`{name}` was not checked"))
+        account.expect("properties", name, old_warning(unchecked.get(name, f"`{name}` was not checked")))
         if name in subject.checks.checked and name not in unchecked:
             account.use("properties", name)
 
@@ -58,7 +59,7 @@ def enter_end(account: Account, subject: Subject, state: State) -> None:
         reason = f"the run ends before `{definition.name}` holds"
         if comment:
             reason += f" ({comment.rstrip('.')})"
-        account.expect("properties", definition.name, reason)
+        account.expect("properties", definition.name, old_warning(reason))
     for name in set(subject.mapping.at_end).difference(definition.name for definition in unmet):
         account.use("properties", name)
 
@@ -86,7 +87,7 @@ def enter_nodes(account: Account, subject: Subject, trace: Trace) -> None:
         reason += ', or join the logs with `run = "folder"`, and `files = "*/*.log"` for a subfolder for each node'
 
     for name in absent:
-        account.expect("nodes", name, reason)
+        account.expect("nodes", name, old_warning(reason))
         if log.may_be_idle(name):
             account.exclude("nodes", name)
 

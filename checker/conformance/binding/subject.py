@@ -33,6 +33,7 @@ from ....model.source import Source, Span
 from ....model.structs import replace as replace_struct
 from ....model.syntax.parser import parse_expression
 from ....model.values import Value, from_itf, set_string_order
+from ....model.warning_kinds import Notice, old_warning
 from ...analysis.reachable import formula_nodes
 from ...explain.evaluator import Evaluator, Scope
 from ...interpreted.open_model import OpenModel
@@ -216,7 +217,7 @@ class Subject(OpenModel):
         definition = self.module.definitions.get(name)
         return definition if definition is not None and self.occurrences(definition, ()) else None
 
-    def unfollowed(self, name: str) -> str | None:
+    def unfollowed(self, name: str) -> Notice | None:
         """Describe a call of the action in Next that validation cannot follow. Return None if there is none."""
         if name not in self._unfollowed:
             definition = self.module.definitions.get(name)
@@ -224,7 +225,9 @@ class Subject(OpenModel):
         span = self._unfollowed[name]
         if span is None:
             return None
-        return f"events cannot name the call of `{name}` under `\\A`, `\\cdot`, a function or recursion at {span.place}"
+        return old_warning(
+            f"events cannot name the call of `{name}` under `\\A`, `\\cdot`, a function or recursion at {span.place}"
+        )
 
     def occurrences(self, action: ir.Definition | None, given: Given, waived: Rules | None = None) -> list[Occurrence]:
         """For each call of `action` in Next, return a copy of Next that allows only the steps of that call.

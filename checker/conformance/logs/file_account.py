@@ -15,6 +15,7 @@ from itertools import chain
 from pathlib import Path
 
 from ....model.diagnostics import InputError, TraceError
+from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..trace import Trace
 from .files import Recording, recordings
@@ -34,7 +35,7 @@ def with_unread(batches: Iterable[Trace], unread: Iterable[Path], log: Log | Non
     account = Account()
     advice = "rename it, or select the traces by a pattern" if log is None else "use `files` or `ignore_files`"
     for path in unread:
-        account.expect("files", str(path), f"{path} may be a trace, but was not read; {advice}")
+        account.expect("files", str(path), old_warning(f"{path} may be a trace, but was not read; {advice}"))
         is_named = any(extension in path.name.lower() for extension in TRACE_EXTENSIONS)
         if (log is not None and is_ignored(path, log)) or not (is_named or _may_have_events(path, _begins_trace)):
             account.exclude("files", str(path))
@@ -77,29 +78,33 @@ class LogFiles:
             self._enter_unread(account, path)
         if names_folder(self.path) and self.log.collect:  # No fixed constant would reveal the missing node.
             for folder in folders_without_log(self.path, chain.from_iterable(self.logs), self.log):
-                account.expect("files", str(folder), f"{folder} has no log; list it in `idle_nodes` under [log]")
+                account.expect(
+                    "files", str(folder), old_warning(f"{folder} has no log; list it in `idle_nodes` under [log]")
+                )
         if not names_folder(self.path) and not begins_anywhere:
             self._enter_older_parts(account)
 
     def _enter_logs(self, account: Account) -> None:
         suffixes = {parts[-1].suffix for parts in self.logs} - {""}
         for *older, current in self.logs:
-            account.expect("files", str(current), f"{current} has no event; {ADVICE}")
+            account.expect("files", str(current), old_warning(f"{current} has no event; {ADVICE}"))
             for part in older:
                 account.use("files", str(part))
             # `b.log.1` is a log of its own if there is no `b.log`. If other logs end in `.log`, that file is missing.
             origin = origin_of(current)
             if origin and origin.suffix in suffixes - {current.suffix}:
-                account.expect("files", str(origin), f"{current} is an older part of a log that is missing")
+                account.expect(
+                    "files", str(origin), old_warning(f"{current} is an older part of a log that is missing")
+                )
         for path in missing_numbers(parts[-1] for parts in self.logs):
             if not is_ignored(path, self.log):
-                account.expect("files", str(path), f"{path} is missing; {ADVICE}")
+                account.expect("files", str(path), old_warning(f"{path} is missing; {ADVICE}"))
 
     def _enter_unread(self, account: Account, path: Path) -> None:
         description = "is an older part of a log" if origin_of(path) else "may be a log"
         name = path.relative_to(self.path) if path.is_relative_to(self.path) else path
         reason = f"{name} {description}, but was not read; select it with `files`, or {ADVICE}"
-        account.expect("files", str(path), reason)
+        account.expect("files", str(path), old_warning(reason))
         if is_ignored(path, self.log) or not self._may_be_log(path):
             account.exclude("files", str(path))
 
@@ -108,7 +113,7 @@ class LogFiles:
         for part in sorted(self.path.parent.glob(f"{glob.escape(uncompressed(self.path).stem)}?*")):
             if origin_of(part) == uncompressed(self.path) and not is_ignored(part, self.log):
                 reason = f'{part.name} is an older part of this log; it is read only with run = "folder"'
-                account.expect("files", str(part), reason)
+                account.expect("files", str(part), old_warning(reason))
 
     def _may_be_log(self, path: Path) -> bool:
         """Test whether an unselected file extends the name of a log, begins with events, or is unreadable."""

@@ -17,6 +17,7 @@ from typing import Any
 from ....model.diagnostics import InputError, TraceError
 from ....model.files import decode
 from ....model.source import Source, Span
+from ....model.warning_kinds import Notice, old_warning
 
 STANDARD_INPUT = "-"
 COMPRESSION = re.compile(rb"(?P<gzip>\x1f\x8b)|(?P<bz2>BZh[1-9][1\x17])|(?P<lzma>\xfd7zXZ)")
@@ -54,7 +55,7 @@ class Recording:
     """The text of one trace or log file, with warnings about data that is missing from it."""
 
     source: Source
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[Notice] = field(default_factory=list)
 
     @property
     def skipped(self) -> int:
@@ -94,9 +95,9 @@ def uncoloured(text: str) -> str:
     return DECORATION.sub("", text) if "\x1b" in text else text
 
 
-def cut_line(recording: Recording) -> str:
+def cut_line(recording: Recording) -> Notice:
     """Return the warning for a truncated last line."""
-    return f"line {recording.last_line} is truncated and was skipped: later events may be missing too"
+    return old_warning(f"line {recording.last_line} is truncated and was skipped: later events may be missing too")
 
 
 def read_recording(path: Path) -> Recording:
@@ -109,7 +110,7 @@ def recordings(path: Path, is_document: Callable[[bytes], object] = lambda _: Fa
     """Yield a file in pieces of whole lines, or in one piece if `is_document` accepts its start. Raises InputError."""
     origin = None if str(path) == STANDARD_INPUT else path
     name = "<stdin>" if origin is None else str(origin)
-    warnings: list[str] = []
+    warnings: list[Notice] = []
     buffer = bytearray()
     skipped = 0
     is_whole = None  # decided once the first block has been read
@@ -136,26 +137,28 @@ def end_of_lines(data: bytes) -> int:
     return max(data.rfind(b"\n"), data.rfind(b"\r", 0, -1)) + 1
 
 
-def piece(data: bytes, name: str, path: Path | None, skipped: int, warnings: list[str]) -> Recording:
+def piece(data: bytes, name: str, path: Path | None, skipped: int, warnings: list[Notice]) -> Recording:
     """Decode the bytes that follow line `skipped` of a file."""
     if (skipped and WIDE_TEXT.match(data)) or data.startswith(HOLE):
         data = b"    " + data  # only the start of a file decides its encoding
     return recording_of(decode(data, name, path), warnings, skipped)
 
 
-def recording_of(source: Source, warnings: list[str], skipped: int = 0) -> Recording:
+def recording_of(source: Source, warnings: list[Notice], skipped: int = 0) -> Recording:
     """Wrap decoded text, which starts after line `skipped` of its file. Zero bytes become spaces, with a warning."""
     zeros = ZEROS.search(source.text) if "\0" in source.text else None
     if zeros is not None:
         # After a power loss, blocks that were allocated but not yet written read as zeros.
         count = source.text.count("\0")
         line = source.place(zeros.start()).line + skipped
-        warnings.append(f"{count:,} zero bytes from line {line} on, probably left by a crash: events may be missing")
+        warnings.append(
+            old_warning(f"{count:,} zero bytes from line {line} on, probably left by a crash: events may be missing")
+        )
         source = Source(source.name, source.text.replace("\0", " "), source.path, source.undecoded)
     return Recording(Chunk(source, skipped) if skipped else source, warnings)
 
 
-def _blocks(path: Path | None, name: str, warnings: list[str]) -> Iterator[bytes]:
+def _blocks(path: Path | None, name: str, warnings: list[Notice]) -> Iterator[bytes]:
     """Yield the decompressed bytes of a file, or of standard input. Add a warning if their end is missing."""
     method = None
     errors = (OSError, zlib.error)
@@ -173,7 +176,7 @@ def _blocks(path: Path | None, name: str, warnings: list[str]) -> Iterator[bytes
             while block := file.read1(BLOCK_BYTES // 4):
                 yield block
     except EOFError:
-        warnings.append("the compressed file is truncated: its end is missing")
+        warnings.append(old_warning("the compressed file is truncated: its end is missing"))
     except errors as error:
         reason = getattr(error, "strerror", None)
         if reason:

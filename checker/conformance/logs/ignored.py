@@ -16,6 +16,7 @@ from functools import lru_cache
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.source import Source, Span
+from ....model.warning_kinds import old_warning
 from ..account import Account
 from .table import Log
 
@@ -146,7 +147,9 @@ class IgnoredLines:
     def enter(self, account: Account) -> None:
         """Enter the lines in the account. Resemblance to an event only decides whether they also get a warning."""
         if self._second_event:
-            account.add_damage([f"a line seems to hold two events ({self._second_event}), and only one was read"])
+            account.add_damage(
+                [old_warning(f"a line seems to hold two events ({self._second_event}), and only one was read")]
+            )
 
         advice = "map it, or list it in `ignore` under [log]"
         first_unsuspicious = next((where for key, where in self._first.items() if key not in self._resembled), None)
@@ -157,8 +160,12 @@ class IgnoredLines:
                 resembled = self._resembled[key]
                 alike, first = self._suspects[resembled]
                 words = "1 ignored line looks" if alike == 1 else f"{alike} ignored lines look"
-                account.expect("lines", key, f"{words} like {resembled} ({first}); {advice}", count)
+                account.expect("lines", key, old_warning(f"{words} like {resembled} ({first}); {advice}"), count)
             else:
                 account.expect(
-                    "lines", key, f"a line is no event ({first_unsuspicious}); {advice}", count, is_quiet=True
+                    "lines",
+                    key,
+                    old_warning(f"a line is no event ({first_unsuspicious}); {advice}"),
+                    count,
+                    is_quiet=True,
                 )

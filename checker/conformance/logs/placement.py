@@ -10,6 +10,7 @@ from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field
 
 from ....model.diagnostics import TraceError
+from ....model.warning_kinds import old_warning
 from ..account import Account
 from .docker import DockerLines
 from .formats import field_at
@@ -89,11 +90,11 @@ class Placement:
             back = (latest - logged) / SECOND
             if self._times.problem:
                 reason = f"the time in {line.where} {self._times.problem}; log one form, and state it as `time_format`"
-                self.account.expect("times", "(another form)", reason)
+                self.account.expect("times", "(another form)", old_warning(reason))
             elif back > self.log.skew:
                 advice = "log full dates" if self.order == "time" else "set `order`"
                 reason = f"the time goes back by {back:g} s ({line.where}), so the order between nodes is unreliable"
-                self.account.expect("times", "(going back)", f"{reason}; {advice}, or raise `skew`")
+                self.account.expect("times", "(going back)", old_warning(f"{reason}; {advice}, or raise `skew`"))
         return time
 
     def _read_clock(self, line: Line, name: str) -> dict[str, int]:
@@ -109,7 +110,9 @@ class Placement:
         if self.order == "clocks":
             for node, tick in clock.items():
                 if tick > 0 and ("nodes", node) not in self.account.entries and not self.log.may_be_idle(node):
-                    self.account.expect("nodes", node, f"the vector clocks count events of `{node}`, but it has none")
+                    self.account.expect(
+                        "nodes", node, old_warning(f"the vector clocks count events of `{node}`, but it has none")
+                    )
         return clock
 
     def enter_times(self, account: Account, logs: Iterable[LogState], event_count: int) -> None:
@@ -127,8 +130,12 @@ class Placement:
         # Each range is the first and the last time of one node in one log.
         ranges = [(start, state.chains[chain]) for state in logs for chain, start in state.starts.items()]
         if self._times.are_apart(ranges):
-            account.expect("times", "(far apart)", "the times of the nodes lie far apart; log one unit, or the zone")
+            account.expect(
+                "times", "(far apart)", old_warning("the times of the nodes lie far apart; log one unit, or the zone")
+            )
         times = [time for pair in ranges for time in pair]
         unit = self._times.larger_unit()
         if times and unit and max(times) - min(times) <= log.skew * SECOND:
-            account.expect("times", "(no order)", f"all times lie within `skew`; `time_format` may have to be {unit}")
+            account.expect(
+                "times", "(no order)", old_warning(f"all times lie within `skew`; `time_format` may have to be {unit}")
+            )

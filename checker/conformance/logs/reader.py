@@ -11,6 +11,7 @@ from typing import Any
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.source import Source
+from ....model.warning_kinds import old_warning, reworded
 from ..account import Account
 from ..mapping import OPEN, Mapping
 from ..protocols.pbft_lines import PbftLines
@@ -113,7 +114,7 @@ class LogReader:
             if state.chains:
                 account.use("files", str(path))
             if state.docker.unfinished:
-                account.add_damage([f"the last line of {path} has no end and was skipped"])
+                account.add_damage([old_warning(f"the last line of {path} has no end and was skipped")])
             for node in state.chains:
                 if isinstance(node, str):
                     account.use("nodes", node)
@@ -133,7 +134,7 @@ class LogReader:
             if name is not None and is_found:
                 account.use("fields", name)
             elif name is not None and not all(name in rules[event].ignored for event in self._event_counts):
-                account.expect("fields", name, f"no event has the field `{name}` that [log] names")
+                account.expect("fields", name, old_warning(f"no event has the field `{name}` that [log] names"))
 
         for (name, event), where in self.placement.lacking.items():
             # Every event needs its node. It needs a message id only if it sends, or if others of its name have one.
@@ -142,15 +143,17 @@ class LogReader:
                 account.exclude("fields", f"{name} of {event}")
             elif is_needed and name in account.used("fields"):
                 reason = f"`{event}` has no field `{name}` ({where}); list it in the event's `ignore` if it has none"
-                account.expect("fields", f"{name} of {event}", reason)
+                account.expect("fields", f"{name} of {event}", old_warning(reason))
 
         self._defaults.enter_misspellings(account)
 
         for event in log.sending:
             if event not in rules:
-                account.expect("fields", f"{log.message} of {event}", f"`sending` names `{event}`, which is no event")
+                account.expect(
+                    "fields", f"{log.message} of {event}", old_warning(f"`sending` names `{event}`, which is no event")
+                )
         if log.node is None and self.mapping.node_is not in (None, (), (OPEN,)):
-            account.expect("fields", "node_is", "`node_is` has no effect without `node` under [log]")
+            account.expect("fields", "node_is", old_warning("`node_is` has no effect without `node` under [log]"))
 
     def _has_log_per_node(self) -> bool:
         """Test whether the nodes seem to log separately, so that a node without events means a missing log."""
@@ -260,9 +263,11 @@ class LogReader:
         if is_cut:
             warnings.append(cut_line(recording))
         if last_event == recording.last_line and self.log.format == "logfmt" and is_torn(recording):
-            warnings.append(f"line {recording.last_line} seems to be truncated: later events may be missing")
+            warnings.append(
+                old_warning(f"line {recording.last_line} seems to be truncated: later events may be missing")
+            )
         prefix = "" if self.is_alone else f"{recording.source.name}: "
-        self.account.add_damage([f"{prefix}{warning}" for warning in warnings])
+        self.account.add_damage([reworded(warning, f"{prefix}{warning}") for warning in warnings])
 
     def _check_pbft_line(self, line: Line) -> bool:
         """Check a line of PBFT. Return False, and count it as excluded, if its replica is faulty."""
@@ -283,7 +288,9 @@ class LogReader:
         # A null that took the default of `vote` cannot be told from a missing field.
         logged_keys = (key for key, value in line.fields.items() if value != self.log.defaults.get(key, ABSENT))
         for key, name in misspelt(tuple(logged_keys)):
-            self.account.expect("fields", key, f"a state has `{key}`, which is not read ({line.where}); use `{name}`")
+            self.account.expect(
+                "fields", key, old_warning(f"a state has `{key}`, which is not read ({line.where}); use `{name}`")
+            )
         for event in events:
             if event.name in self.mapping.events:
                 continue
@@ -291,7 +298,9 @@ class LogReader:
                 message = f"this state implies the event `{event.name}`, which the mapping lacks"
                 raise TraceError(message, line.place, expected=f"`{event.name}` under [events]")
             # Copies of the specification of 0.5.0 have no action for these events.
-            remark = f"a state shows the mistake `{event.name}`, which this mapping lacks; try `--spec raft`"
+            remark = old_warning(
+                f"a state shows the mistake `{event.name}`, which this mapping lacks; try `--spec raft`"
+            )
             if remark not in self.account.remarks:
                 self.account.remarks.append(remark)
         return [event for event in events if event.name in self.mapping.events]

@@ -19,6 +19,7 @@ from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.source import Source
+from ....model.warning_kinds import old_warning
 from ..mapping import NODE, Mapping
 from ..trace import Event, Trace, TraceReader
 from .causality import Merge
@@ -170,7 +171,7 @@ class _Run:
             if order == "nodes" and log.time is None:
                 for node in _nodes_in_several_logs(reader):
                     reason = f"`{node}` has events in several logs, which were taken in the order of their names"
-                    self.account.expect("times", node, f"{reason}; set `time`")
+                    self.account.expect("times", node, old_warning(f"{reason}; set `time`"))
         elif order == "time":
             disorders = (lookahead.logs[parts[-1]].disorder for parts in self.logs)
             # Line numbers break ties between equal times, unless they could reorder a node's events from two logs.
@@ -218,7 +219,7 @@ class _Run:
                 self.account.use("fields", node if name == NODE else name)
             if constant not in self.mapping.constants and not present:
                 reason = f"no event has a value for `{constant}`; give it a set under [constants] if none need have"
-                self.account.expect("fields", f"{names[0]} for {constant}", reason)
+                self.account.expect("fields", f"{names[0]} for {constant}", old_warning(reason))
 
     def _collect_values(self, lookahead: LogReader) -> dict[str, dict[str, Any]]:
         """Return the distinct values of each field that `collect` names, keyed by text since some cannot be hashed."""

@@ -19,6 +19,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from ....model.diagnostics import TraceError
+from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..logs.merging import Line
 from ..trace import DERIVED
@@ -98,13 +99,13 @@ class RaftStates:
             advice = 'if each node has its own file, join them with `run = "folder"` under [log]'
         for name in sorted(self._founders.difference(account.used("nodes"))):
             reason = f"the founder `{name}` logs nothing; {advice}"
-            account.expect("nodes", name, reason)
+            account.expect("nodes", name, old_warning(reason))
             if may_be_idle(name):
                 account.exclude("nodes", name)
         if self._index_zero is None and (question := self._shift.question(self._initial_entries or [])):
-            account.expect("fields", "index_zero", question)
+            account.expect("fields", "index_zero", old_warning(question))
         if question := self._values.question():
-            account.expect("fields", "entries.value", question)
+            account.expect("fields", "entries.value", old_warning(question))
 
     def _derive(self, node: Node, new: State, fields: Fields, *, is_founder: bool, is_restart: bool) -> list[Line]:
         """Move `node` to the state `new`, and return the events in an order in which a correct node could take them."""

@@ -22,6 +22,7 @@ from ....model.semantics import ir
 from ....model.source import Source
 from ....model.syntax.parser import parse_expression
 from ....model.values import Value
+from ....model.warning_kinds import Notice, old_warning
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...results.exercised import SituationCount
@@ -214,12 +215,14 @@ class SituationCounter:
             totals[name] = SituationCount(name, situation.means, situation.hint, count, min(count, 1), int(is_hidden))
         return totals
 
-    def warnings(self) -> Iterator[str]:
+    def warnings(self) -> Iterator[Notice]:
         for name, place in self._failures.items():
-            yield f"the situation `{name}` cannot be evaluated {place}, so its count may be too low"
+            yield old_warning(f"the situation `{name}` cannot be evaluated {place}, so its count may be too low")
         for name, place in self._guesses.items():
             if not self.counts[name]:
-                yield f"the situation `{name}` does not count at {place}, because the log leaves that step open"
+                yield old_warning(
+                    f"the situation `{name}` does not count at {place}, because the log leaves that step open"
+                )
 
 
 def _reason(failure: BaseException) -> str:

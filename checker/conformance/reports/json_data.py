@@ -53,7 +53,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "made_up": list(map(_silent_step_object, result.silent_steps)) if has_all_silent_steps else None,
         "actions": dict(sorted(result.actions.items())),
         "seconds": round(result.seconds, 6),
-        "warnings": list(result.warnings),
+        "warnings": list(map(str, result.warnings)),
         "invariant": None if violation is None else {"name": violation.invariant, "events": violation.events},
         "event": _unless_none(Event.reference, event),
         "refusals": [_refusal_object(refusal, Origins(result, refusal)) for refusal in result.refusals],

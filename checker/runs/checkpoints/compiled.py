@@ -24,6 +24,7 @@ from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ....model.warning_kinds import Notice, old_warning
 from ...codegen.coverage import Coverage
 from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments, Renumbered
@@ -51,7 +52,7 @@ READING_OPERATORS = {
     ("IOUtils", "IODeserialize"),
     ("IOUtils", "Deserialize"),
 }
-UNRECORDED_FILES = (
+UNRECORDED_FILES = old_warning(
     "the checkpoint does not record the files that the compiled search reads in its states: "
     "the result holds only if none of them has changed"
 )
@@ -97,7 +98,7 @@ class Checkpoints:
             del self.required["--why"]
 
         self.needs_hits = options.coverage or bool(problem.possible)
-        self.warnings: list[str] = []
+        self.warnings: list[Notice] = []
         self.lacks_hits = False
         """True if the resumed checkpoint has no usable coverage counts. The check then gives no vacuity warnings."""
         self._header: dict[str, Any] | None = None

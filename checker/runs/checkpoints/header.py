@@ -23,6 +23,7 @@ from typing import Any
 from .... import __version__  # pyright: ignore[reportMissingImports]
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ....model.warning_kinds import Notice, old_warning
 from ...control.interface import INTERPRETED, Options, damaged_checkpoint
 from .inputs import check_inputs, input_fields, unrecorded_file_warnings
 from .legacy import convert_header, format_of
@@ -119,7 +120,7 @@ def read_intact_header(path: Path) -> dict[str, Any]:
     return header
 
 
-def watch_data_files(folder: Path, problem: Problem) -> Iterator[str]:
+def watch_data_files(folder: Path, problem: Problem) -> Iterator[Notice]:
     """Read the checkpoint in `folder` now, and return the warnings to collect after the search that resumes it."""
     return unrecorded_file_warnings(read_header(folder / FILE), problem)
 
@@ -164,9 +165,11 @@ def needs_full_audit(header: Mapping[str, Any], problem: Problem) -> bool:
     return header["predicates"] != _predicate_names(problem)
 
 
-def restart_warning(path: Path) -> str:
+def restart_warning(path: Path) -> Notice:
     """Return the warning of a search that cannot resume a checkpoint."""
-    return f"the search starts again: {path} was written by a version of comitia that checks this model differently"
+    return old_warning(
+        f"the search starts again: {path} was written by a version of comitia that checks this model differently"
+    )
 
 
 def open_header(

@@ -13,6 +13,7 @@ from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ....model.warning_kinds import Notice, old_warning
 from ...analysis.environment import variables_read
 from ...interpreted.library.files import Files, file_hash
 from ...interpreted.library.registers import root_folder
@@ -52,12 +53,14 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
     problem.data_files.update(header["files"])
 
 
-def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Iterator[str]:
+def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Iterator[Notice]:
     """Yield a warning for each input that a resumed search has read and that its checkpoint does not record."""
     files = [f"content of {name}" for name in problem.data_files.keys() - header.get("files", {}).keys()]
     programs = [f"output of {name}" for name in problem.programs]
     for unrecorded in sorted(files + programs):
-        yield f"the checkpoint does not record the {unrecorded}: the result holds only if that has not changed"
+        yield old_warning(
+            f"the checkpoint does not record the {unrecorded}: the result holds only if that has not changed"
+        )
 
 
 def _settings(problem: Problem) -> dict[str, str]:
@@ -77,12 +80,14 @@ def _settings(problem: Problem) -> dict[str, str]:
     return _hashes(texts)
 
 
-def environment_warnings(problem: Problem) -> Iterator[str]:
+def environment_warnings(problem: Problem) -> Iterator[Notice]:
     """Warn, before a checkpoint is written, if resuming it will need the whole environment."""
     if variables_read(problem) is None:
         yield (
-            "IOEnv may read any variable, so resuming needs the same whole environment: "
-            "write IOEnv.NAME, or start each run with `env -i`"
+            old_warning(
+                "IOEnv may read any variable, so resuming needs the same whole environment: "
+                "write IOEnv.NAME, or start each run with `env -i`"
+            )
         )
 
 

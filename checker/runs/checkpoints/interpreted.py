@@ -17,6 +17,7 @@ from typing import Any
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
 from ....model.values.order import rank_of, string_order
+from ....model.warning_kinds import Notice, old_warning
 from ....model.writing import open_output
 from ...control.interface import INTERPRETED, Checkpointing, Options
 from ...interpreted.pickling import NotStorable, pickled, unpickled
@@ -39,7 +40,7 @@ from .header import (
 from .strings import computed_strings
 
 SECONDS_PER_MINUTE = 60.0
-NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
+NOT_BEGUN = old_warning("no checkpoint was written: the search ended before all initial states were found")
 
 
 class Checkpoints:
@@ -52,7 +53,7 @@ class Checkpoints:
         self.checkpointing = checkpointing
         self.problem = problem
         self.options = options
-        self.warnings: list[str] = []
+        self.warnings: list[Notice] = []
         self.lacks_hits = False
         """True if the resumed checkpoint has no usable coverage counts. The check then gives no vacuity warnings."""
         self._written_at = time.monotonic()
@@ -87,7 +88,7 @@ class Checkpoints:
         except InputError as error:
             if is_last:
                 raise
-            self.warnings.append(error.message)
+            self.warnings.append(old_warning(error.message))
         self._written_at = time.monotonic()
 
     def _save(self, search: Search) -> None:

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from ....model.problem import Problem
-from ....model.warning_kinds import WarningKind, kind_of
+from ....model.warning_kinds import WarningKind, kind_of, old_warning
 from ...control.interface import COMPILED
 
 FIRST_WITH_NAMES = 4
@@ -70,8 +70,10 @@ def _fields_of_old_format(header: Mapping[str, Any], path: Path, problem: Proble
     if _was_checked_differently(problem, has_graph=has_graph):
         fields["predicates"] = None
     fields["warnings"] = [
-        f"{path} was written by an older version of comitia, which missed states or violations of some "
-        "specifications: before you rely on a result without errors, check again without --resume"
+        old_warning(
+            f"{path} was written by an older version of comitia, which missed states or violations of some "
+            "specifications: before you rely on a result without errors, check again without --resume"
+        )
     ]
     return fields
 

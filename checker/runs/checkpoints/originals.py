@@ -21,6 +21,7 @@ from ....model.diagnostics import SpecError
 from ....model.files import is_file, read_source
 from ....model.problem import Problem
 from ....model.structs import Struct, replace
+from ....model.warning_kinds import old_warning
 from ...control.notices import warn
 from ...targets.catalog import CatalogModel, Target, bundled_suite, specs_folder
 from ...targets.installed import installed_name, restore_entry, substituting
@@ -130,6 +131,6 @@ def _announce(target: Target, problem: Problem, current: Target) -> Target:
         parts.append(f"the result and its line numbers refer to the earlier {', '.join(changed)}")
     if target.name != current.name:
         parts.append(f"a new search would check {current.name}")
-    notice = "; ".join(parts)
+    notice = old_warning("; ".join(parts))
     warn(notice)
     return replace(target, notice=notice) if changed else target

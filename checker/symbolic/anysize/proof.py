@@ -14,6 +14,7 @@ from dataclasses import replace
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ....model.warning_kinds import Notice, old_warning
 from ...analysis.actions import actions_of
 from ..assumptions import check_assumptions
 from ..finite import prepared
@@ -73,7 +74,7 @@ def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: Solve
 
     generality = _generality(encodings, translator, search)
     generality.premises.extend(unchecked)
-    disabled = [f"{name} is never enabled" for name, guards in encoding.guards.items() if not guards]
+    disabled = [old_warning(f"{name} is never enabled") for name, guards in encoding.guards.items() if not guards]
     warnings += [warning for encoded in encodings for warning in encoded.statements.warnings]
     return ProofResult(
         goals.invariant.name,
@@ -99,9 +100,9 @@ def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: Solve
     )
 
 
-def _add_assumptions(translator: Translator, search: Search) -> list[str]:
+def _add_assumptions(translator: Translator, search: Search) -> list[Notice]:
     """Make the ASSUMEs premises of every query, and return the warnings about them."""
-    warnings: list[str] = []
+    warnings: list[Notice] = []
     search.facts = translator.axioms  # a recursion on a set descends because of what CHOOSE gives
     for assumption in translator.problem.module.assumptions:
         # Each ASSUME is one premise. It grows conjunct by conjunct, since an earlier one may show that a later one has
@@ -113,7 +114,9 @@ def _add_assumptions(translator: Translator, search: Search) -> list[str]:
             if not search.follows(is_exact):
                 formula = implies(is_exact, formula)
                 place = conjunct.span.place
-                warnings.append(f"the assumption at {place} is used only where it is shown to have a value")
+                warnings.append(
+                    old_warning(f"the assumption at {place} is used only where it is shown to have a value")
+                )
             search.assumptions[-1] = and_(search.assumptions[-1], formula)
     search.facts = []
     return warnings

@@ -21,6 +21,7 @@ from ....model.problem import NamedExpr, Possible, Problem
 from ....model.semantics import ir
 from ....model.structs import replace
 from ....model.values.steps import DeadlineExceeded, deadline
+from ....model.warning_kinds import Notice, old_warning, warning_tuple
 from ...control.interface import Interrupted, Limits, Observer, Options, Simulation
 from ...explain.evaluator import MAX_SECONDS, Scope
 from ...explain.temporal import Behaviour
@@ -70,8 +71,8 @@ def check_bounded(
         engine = Engine(lambda run: _Search(run, stats, bounds, observer, options))
         result = engine.check(supported, limits, None, Options(vacuity=False))
     except Interrupted as interrupt:
-        warnings = (*interrupt.result.warnings, f"the check was stopped before depth {limits.max_depth}")
-        partial = replace(interrupt.result, stats=stats, bounds=tuple(bounds), warnings=warnings)
+        warnings = (*interrupt.result.warnings, old_warning(f"the check was stopped before depth {limits.max_depth}"))
+        partial = replace(interrupt.result, stats=stats, bounds=tuple(bounds), warnings=warning_tuple(*warnings))
         raise Interrupted(partial) from interrupt
     return replace(result, stats=stats, bounds=() if result.violations else tuple(bounds))
 
@@ -147,7 +148,7 @@ class _Search(EngineSearch):
             self._bounds += self._encoder.bounds_used
             self._stats.seconds = time.monotonic() - self._started
 
-    def _result(self, verdict: Verdict, *warnings: str) -> CheckResult:
+    def _result(self, verdict: Verdict, *warnings: Notice) -> CheckResult:
         return CheckResult(verdict, self._stats, NAME, warnings=(*self._warnings, *warnings))
 
     def _result_of_exhaustion(self) -> CheckResult:
@@ -156,8 +157,8 @@ class _Search(EngineSearch):
         if self._stats.depth:
             return self._result(verdict)
         if self._path:
-            return self._result(verdict, "nothing was checked: the constraints exclude all initial states")
-        return self._result(verdict, "nothing was checked: no state satisfies the initial predicate")
+            return self._result(verdict, old_warning("nothing was checked: the constraints exclude all initial states"))
+        return self._result(verdict, old_warning("nothing was checked: no state satisfies the initial predicate"))
 
     def _is_possible(self, lit: Lit) -> bool:
         """Test whether some behaviour of the current length makes `lit` true."""
@@ -165,7 +166,7 @@ class _Search(EngineSearch):
         self._stats.queries = self._solver.queries
         self._stats.seconds = time.monotonic() - self._started
         if answer is None:
-            warning = f"the solver gave up at depth {self._stats.depth + 1}"
+            warning = old_warning(f"the solver gave up at depth {self._stats.depth + 1}")
             raise _Ended(replace(self._result(Verdict.INCOMPLETE, warning), unchecked=(warning,)))
         return answer
 

@@ -18,6 +18,7 @@ from typing import NamedTuple
 from ....model.diagnostics import SpecError, UnsupportedError
 from ....model.problem import NamedExpr, Problem
 from ....model.values.steps import DeadlineExceeded, deadline
+from ....model.warning_kinds import Notice, old_warning, warning_tuple
 from ..assumptions import check_assumptions
 from ..finite import Bounds, prepared
 from ..induction import model_assumptions
@@ -50,7 +51,9 @@ LARGEST = 2**31
 SMALL = Bounds(sequence_length=2, set_size=2)
 """The bounds for the induction in further instances, which are tried if the model is too large."""
 MODEL = "the model's constants"
-CONTRADICTED = "the solver had proved this claim: unless an unchecked ASSUME is FALSE, that is a bug in Comitia"
+CONTRADICTED = old_warning(
+    "the solver had proved this claim: unless an unchecked ASSUME is FALSE, that is a bug in Comitia"
+)
 
 
 class _Refuted(Exception):
@@ -92,7 +95,7 @@ def cross_checked(
     except _Refuted as refuted:
         result = refuted.result
         if checker.is_proved and result.answer is Answer.REFUTED:
-            result = replace(result, warnings=(*result.warnings, CONTRADICTED))
+            result = replace(result, warnings=warning_tuple(*result.warnings, CONTRADICTED))
         return replace(result, queries=checker.queries)
 
     open_walks = () if guide is None else tuple(checker.follow(guide))
@@ -105,7 +108,7 @@ def cross_checked(
         obligations=(*proof.obligations, *open_walks),
         generality=replace(proof.generality, premises=premises),
         cross_checks=tuple(checker.reports),
-        warnings=(*proof.warnings, *checker.warnings),
+        warnings=warning_tuple(*proof.warnings, *checker.warnings),
         queries=checker.queries,
     )
 
@@ -126,7 +129,7 @@ class _CrossChecker:
         self._is_confirmed = False
         """True once the finite prover has confirmed the induction in some instance. Later ones get only walks."""
         self.reports: list[str] = []
-        self.warnings: list[str] = []
+        self.warnings: list[Notice] = []
         self.induction_report = ""
         """After a proof, a phrase that says how far the finite prover has checked the induction."""
         self.kinds_report = ""
@@ -270,7 +273,7 @@ class _CrossChecker:
             summary = f"{describe_failure(failure)}, perhaps only because infinite sets are cut off"
             # After a cut of STRING, any other string in the specification breaks a type. That says nothing of a proof.
             if failure.error is None and not (strings and self.is_proved):
-                self.warnings.append(f"with {_label(changes)}, {summary}")
+                self.warnings.append(old_warning(f"with {_label(changes)}, {summary}"))
         self.reports.append(f"{_label(changes)}: {summary}")
 
     def follow(self, guide: Guide) -> Iterator[Obligation]:
@@ -303,5 +306,5 @@ def _label(changes: Sequence[str]) -> str:
 
 
 def _note_constants(result: ProofResult, changes: Sequence[str]) -> ProofResult:
-    notes = (f"this was found with --constant '{change}'" for change in changes)
-    return replace(result, warnings=(*result.warnings, *notes))
+    notes = (old_warning(f"this was found with --constant '{change}'") for change in changes)
+    return replace(result, warnings=warning_tuple(*result.warnings, *notes))

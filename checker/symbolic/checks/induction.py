@@ -10,6 +10,7 @@ from ....model.diagnostics import UnsupportedError
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
 from ....model.structs import replace
+from ....model.warning_kinds import warning_tuple
 from ...analysis.apalache import find_use
 from ...explain.violations import MAX_EXPLAINED, explain_violation
 from ...interpreted.program import Program
@@ -82,7 +83,7 @@ def prove(
         only_evaluation=only_evaluation,
     )
     warnings = (*problem.warnings, *proof.warnings)
-    proof = dataclasses.replace(proof, bounds=(*proof.bounds, *generated), warnings=warnings)
+    proof = dataclasses.replace(proof, bounds=(*proof.bounds, *generated), warnings=warning_tuple(*warnings))
     return add_explanations(problem, claim, proof)
 
 

@@ -11,6 +11,7 @@ from ....model.diagnostics import EvaluationError, SpecError
 from ....model.problem import NamedExpr, Problem
 from ....model.source import Source
 from ....model.structs import replace
+from ....model.warning_kinds import warning_tuple
 from ...control.interface import Limits
 from ...explain.violations import explain_violation
 from ...interpreted.program import Program
@@ -75,7 +76,7 @@ def infer(
             inference, answer=Answer.REFUTED, violation=violation, text=None, proof=None, reason=None, obstacle=None
         )
     warnings = (*problem.warnings, *inference.warnings)
-    return dataclasses.replace(inference, warnings=warnings, seconds=time.monotonic() - started)
+    return dataclasses.replace(inference, warnings=warning_tuple(*warnings), seconds=time.monotonic() - started)
 
 
 def _with_error(inference: Inference, error: SpecError, behaviour: Counterexample | None = None) -> Inference:

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from ....model.diagnostics import UnsupportedError
 from ....model.problem import Problem
+from ....model.warning_kinds import old_warning, warning_tuple
 from ..finite import Bounds
 from ..induction import model_assumptions
 from ..results import Answer, ProofResult
@@ -24,8 +25,10 @@ def prove_any_size(
     started = time.monotonic()
     proof = _prove_first_order(problem, claim, keep, options)
     if proof.generality and not proof.generality.generalised:
-        warning = "no constant is generalised: the model has no set of model values, and no ASSUME has a number"
-        proof = replace(proof, warnings=(*proof.warnings, warning))
+        warning = old_warning(
+            "no constant is generalised: the model has no set of model values, and no ASSUME has a number"
+        )
+        proof = replace(proof, warnings=warning_tuple(*proof.warnings, warning))
 
     may_be_refuted = proof.answer is Answer.UNDECIDED and not options.is_expired
     if not claim.only and (proof.answer is Answer.PROVED or may_be_refuted):
@@ -83,4 +86,4 @@ def _prove_first_order(problem: Problem, claim: Claim, keep: Sequence[str], opti
 
     goals = Goals(claim.invariant, claim.implied, claim.refined, claim.original, only=claim.only)
     proof = prove_for_any_size(problem, goals, keep, options=options)
-    return replace(proof, warnings=(*problem.warnings, *proof.warnings))
+    return replace(proof, warnings=warning_tuple(*problem.warnings, *proof.warnings))

@@ -20,6 +20,7 @@ from ....model.source import Source
 from ....model.structs import replace
 from ....model.types import NEVER, infer_types, join, type_of
 from ....model.types.inference import unbounded
+from ....model.warning_kinds import Notice, old_warning, warning_tuple
 from ...interpreted.program import Program, State
 from ...results.check_result import Counterexample, Step, Verdict, Violation
 from ..assumptions import check_assumptions
@@ -40,7 +41,7 @@ from .type_lemmas import find_type_invariant, write_missing_types
 from .vocabulary import Unusable
 
 UNCONFIRMED = "the final check does not confirm the lemmas"
-BEYOND_BOUNDS = "the invariant may still be violated by a behaviour that exceeds the bounds"
+BEYOND_BOUNDS = old_warning("the invariant may still be violated by a behaviour that exceeds the bounds")
 
 
 class Round(NamedTuple):
@@ -83,7 +84,7 @@ class Inference:
     """Why the search ended without lemmas."""
     obstacle: Obligation | None = None
     """The counterexample to induction at which the search ended, or the evaluation error if the answer is ERROR."""
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Notice, ...] = ()
     atoms: int = 0
     states: int = 0
     counterexamples: int = 0
@@ -141,7 +142,7 @@ def _add_verdict(result: Inference, proof: ProofResult, bounds: Bounds | None) -
         reason = UNCONFIRMED
     if any(failure.goal is Goal.BOUNDS for failure in proof.failures):
         reason = BEYOND_BOUNDS
-    return dataclasses.replace(result, answer=answer, proof=proof, reason=reason, warnings=warnings)
+    return dataclasses.replace(result, answer=answer, proof=proof, reason=reason, warnings=warning_tuple(*warnings))
 
 
 class _Inferrer:
@@ -237,14 +238,14 @@ class _Inferrer:
         """Leave it to the final check to report why there is nothing to search for."""
         return dataclasses.replace(self._result, text=self._write_definitions([]))
 
-    def _add_given(self, search: Search, user_atoms: Sequence[GivenAtom]) -> Iterator[str]:
+    def _add_given(self, search: Search, user_atoms: Sequence[GivenAtom]) -> Iterator[Notice]:
         """Add the user's atoms, and yield a warning for each that cannot be used."""
         for atom in user_atoms:
             try:
                 for text in atom_texts(self._program, self._sorts, atom):
                     search.vocabulary.add(text, GIVEN)
             except Unusable as unusable:
-                yield f"the atom `{atom.expr.span.brief()}` is not used: {unusable}"
+                yield old_warning(f"the atom `{atom.expr.span.brief()}` is not used: {unusable}")
 
     def _run_rounds(self, search: Search) -> list[Clause]:
         """Run the rounds until one succeeds. Raise Exhausted or Violated."""
