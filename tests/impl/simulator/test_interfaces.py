@@ -19,7 +19,17 @@ from ...protocols.support import replay
 
 INTERFACES = {"raft": raft, "pbft": pbft, "agreement": agreement, "replication": replication}
 INPUTS = {"raft": get_args(RaftInput), "replication": get_args(replication.Input)}
-QUERIES = {"would_install", "held_states", "held_snapshots", "durable_state", "snapshot", "status", "polkas"}
+QUERIES = {
+    "would_install",
+    "held_states",
+    "held_snapshots",
+    "durable_state",
+    "snapshot",
+    "status",
+    "polkas",
+    "can_elect",
+    "can_commit",
+}
 """Public methods that change nothing. Any other one counts as an input."""
 
 
@@ -96,8 +106,6 @@ def test_a_core_that_drops_an_effect_is_noticed(protocol, field):
 @pytest.mark.parametrize("context", [None, "another"])
 def test_a_raft_core_that_applies_with_a_wrong_context_is_noticed(context):
     def change(name, arguments, result):
-        if isinstance(result, bool):  # the answer of a query such as `can_elect`
-            return result
         return result and replace(result, apply=tuple(replace(entry, context=context) for entry in result.apply))
 
     with pytest.raises(OracleViolation, match="context"):
