@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from .config import ConfigName, Expression
-from .diagnostics import ConfigError, SemanticError, did_you_mean
+from .diagnostics import ConfigError, SemanticError, did_you_mean, tagged
 from .problem import NamedExpr, Problem
 from .properties import primed_init
 from .semantics import ir
@@ -83,7 +83,7 @@ def _undefined_error(module: ResolvedModule, name: str, span: Span, use: str) ->
         message = f"`{name}` is not defined in module {module.name}"
     else:
         message = f"`{name}` is not a definition"
-    if got == "an instance":
+    if _is_instance(module, name):
         hint = f"name one of its definitions: `{name}!…`"
     else:
         hint = _hint_below_end(module, name) or did_you_mean(name, module.definitions)
@@ -100,10 +100,14 @@ def describe_name(module: ResolvedModule, name: str) -> str | None:
         return "a theorem"
     if any(assumption.name == name for assumption in module.assumptions):
         return "an assumption"
-    if any(key.startswith(f"{name}!") for key in module.definitions):
+    if _is_instance(module, name):
         return "an instance"
     row = module.operators.get(name)
     return None if row is None else f"an operator of module {row.module}"
+
+
+def _is_instance(module: ResolvedModule, name: str) -> bool:
+    return any(key.startswith(f"{name}!") for key in module.definitions)
 
 
 def _hint_below_end(module: ResolvedModule, name: str) -> str | None:
@@ -133,9 +137,10 @@ def define(problem: Problem, name: str, expression: Expression, *, with_standard
         hint = error.hint
         if hint is None and error.expected is None:
             hint = f"an expression may use the names of module {module.name}, and model values assigned to constants"
-        raise ConfigError(
+        converted = ConfigError(
             error.message, error.span, expected=error.expected, got=error.got, hint=hint, notes=error.notes
-        ) from None
+        )
+        raise tagged(converted, error.tag, *error.subjects) from None
     for constant in model_values.values():
         if _mentions(definition.body, constant):
             problem.constants[constant] = model_value(constant.name)

@@ -9,11 +9,31 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable
-from typing import Any
+from enum import Enum, auto
+from typing import Any, TypeVar
 
 from . import exit_codes
 from .platforms import IS_POSIX, needs_posix
 from .source import Span
+
+
+class ErrorTag(Enum):
+    """Identifies an error that other code reacts to, so that its message may be reworded.
+
+    A subclass would not do: an error's class sets its exit code, and changes when a configuration passes the error on.
+    """
+
+    END_OF_TEXT = auto()
+    UNEXPECTED_TOKEN = auto()
+    MISSING_MODULE = auto()
+    UNKNOWN_IDENTIFIER = auto()
+    EARLY_USE_IN_INIT = auto()
+    EARLY_USE_IN_ACTION = auto()
+    UNASSIGNED_VARIABLES = auto()
+    COMPARED_WITH_SET = auto()
+    """Only the right operand of a comparison is a set."""
+    NOT_A_SET = auto()
+    DEEP_RECURSION = auto()
 
 
 class SpecError(Exception):
@@ -41,6 +61,9 @@ class SpecError(Exception):
         self.notes: list[tuple[str, Span | None]] = list(notes)
         self.others: list[SpecError] = []
         """Further errors that were found in the same pass, and that do not depend on this one."""
+        self.tag: ErrorTag | None = None
+        self.subjects: tuple[str, ...] = ()
+        """The token, names or value that a tagged error is about."""
 
     def located(self, span: Span | None) -> SpecError:
         """Set the location to `span` unless the error already has one, and return the error."""
@@ -50,6 +73,16 @@ class SpecError(Exception):
 
     def __str__(self) -> str:
         return render(error_object(self))
+
+
+E = TypeVar("E", bound=SpecError)
+
+
+def tagged(error: E, tag: ErrorTag | None, *subjects: str) -> E:
+    """Set the tag and the subjects of an error, and return the error."""
+    error.tag = tag
+    error.subjects = subjects
+    return error
 
 
 class InputError(SpecError):

@@ -10,14 +10,12 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import SemanticError, SpecError, error_object
+from ...model.diagnostics import ErrorTag, SemanticError, SpecError, error_object
 from ...model.modules.loader import load_module
 from ...model.semantics.resolved import ResolvedModule
 from ..lint import lint
 from ..targets.catalog import require_module
 from .target_options import library_option
-
-MISSING_MODULE = "there is no module "
 
 
 def _load(file: Path, library: tuple[Path, ...]) -> ResolvedModule:
@@ -31,7 +29,7 @@ def _load(file: Path, library: tuple[Path, ...]) -> ResolvedModule:
     # Each element is one list of folders to try: first that of the module's own suite, and then those of the suites
     # below the working directory that use the module as a library.
     libraries = [library_of(Path(os.path.abspath(file)), library)]
-    if failure.message.startswith(MISSING_MODULE):
+    if failure.tag is ErrorTag.MISSING_MODULE:
         from ..suite.discovery import folders_below
 
         with suppress(OSError):  # `comitia test` cannot list these folders either
@@ -41,7 +39,7 @@ def _load(file: Path, library: tuple[Path, ...]) -> ResolvedModule:
         try:
             return load_module(file, folders)
         except SpecError as error:
-            if failure.message.startswith(MISSING_MODULE):  # any other error says more
+            if failure.tag is ErrorTag.MISSING_MODULE:  # any other error says more
                 failure = error
     raise failure
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from ...model.diagnostics import ParseError, SpecError
+from ...model.diagnostics import ErrorTag, SpecError
 from ...model.values import show, to_itf
 from ..interactive.repl import Repl
 from ..interactive.session import Session
@@ -88,7 +88,7 @@ def repl(target: str | None, config: Path | None, library: Folders, constants: t
             if answer:
                 click.echo(answer)
         except SpecError as error:
-            if isinstance(error, ParseError) and error.got == "the end of the text" and line.strip():
+            if error.tag is ErrorTag.END_OF_TEXT and line.strip():
                 continue  # the input goes on in the next line
             click.echo(str(error), err=True)
             code = code or error.exit_code

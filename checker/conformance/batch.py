@@ -41,7 +41,7 @@ from .replay.coverage import with_exercised
 from .replay.search import Search
 from .replay.segments import Run
 from .reports.json_data import broken_objects, result_object
-from .reports.text import continued_report, provisional_report, text_report
+from .reports.text import STATE_HEADING, continued_report, provisional_report, text_report
 from .result import EXIT_CODES, Result, Verdict
 from .spec_lookup import SPECS, find_module, general_target, names_protocol
 from .trace import Event
@@ -353,7 +353,7 @@ def _page_data(judgement: Judgement, searched: tuple[Result, Search] | None, dia
         outcome = "fail"
 
     # The page shows the state before a refused event as a tree, so the end of the text report is left out.
-    text = judgement.text.partition("\n\n  The state before event")[0] if judgement.exit_code else ""
+    text = judgement.text.partition(f"\n\n  {STATE_HEADING}")[0] if judgement.exit_code else ""
     exercised = judgement.exercised
     verdict = exercised.qualified(str(judgement.verdict))
     run = ShownRun(

@@ -112,8 +112,10 @@ class HostLoop(VirtualLoop):
             self.record.refusal += f"\nhint: {hint}"
         self._finish()
 
-    def exited(self, reason: str, *, is_clean: bool) -> NoReturn:
+    def exited(self, reason: str, *, is_clean: bool, hint: str | None = None) -> NoReturn:
         """End the run, because the active program has ended. For a client, plan its next start and raise Killed."""
+        if hint:
+            reason += f"\nhint: {hint}"
         process = self.active
         if process.host in self.plan.clients and not process.is_dead:
             if not is_clean:
@@ -127,7 +129,7 @@ class HostLoop(VirtualLoop):
 
         self.switch(self.kernel)
         self.record.gap = f"the program of {process.host} has ended after {self.now:.2f} s: {reason}"
-        if self.record.shared and "hint:" not in reason:
+        if self.record.shared and not hint:
             self.record.gap += "\nhint: hosts share each installed package, unless `own` names it"
         self._finish()
 
@@ -211,10 +213,10 @@ class HostLoop(VirtualLoop):
         is_clean = isinstance(error, SystemExit) and not error.code
         if not is_clean:
             traceback.print_exception(error)
-        reason = self.describe(error)
+        hint = None
         if isinstance(error, FileNotFoundError):
-            reason += "\nhint: each host starts in an empty folder, so name other files by absolute paths"
-        self.exited(reason, is_clean=is_clean)
+            hint = "each host starts in an empty folder, so name other files by absolute paths"
+        self.exited(self.describe(error), is_clean=is_clean, hint=hint)
 
     def sleep(self, seconds: float) -> None:
         """Serve as `time.sleep`. Only a main function can be suspended, not a callback of the loop."""

@@ -15,6 +15,7 @@ from typing import Any
 from ...model.values.order import isolated
 from ..conformance.batch import Judge
 from ..conformance.judgement import Judgement
+from ..conformance.result import Verdict
 from ..page.data import python_diagram, run_data
 from ..page.document import report_page
 from ..page.options import DiagramOptions
@@ -116,14 +117,14 @@ class Runner:
 
     def _trace_finding(self, judgement: Judgement, record: Record) -> Finding | None:
         text = judgement.text.replace(f"{self.folder}{os.sep}", "")
-        if judgement.verdict == "does not conform":
+        if judgement.verdict is Verdict.DOES_NOT_CONFORM:
             _, line = judgement.place
             at = record.times[min(line, len(record.times)) - 1]
             rule = next(iter(judgement.rules), judgement.verdict)
             return Finding(rule, text, at)
         if not judgement.exit_code:
             return None
-        if record.gap and judgement.verdict == TOO_LITTLE:
+        if record.gap and judgement.verdict is Verdict.UNCHECKED:
             return None  # Both say that the run checks too little, and only the record's reason is reported.
         return Finding(judgement.verdict, text)
 

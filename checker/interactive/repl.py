@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
-from ...model.diagnostics import ConfigError, InputError, ParseError, SpecError, quantity
+from ...model.diagnostics import ConfigError, ErrorTag, InputError, ParseError, SpecError, quantity
 from ...model.semantics.ir import Level
 from ...model.source import Source
 from ...model.syntax import tree
@@ -100,7 +100,7 @@ class Repl:
         try:
             _require_valid(self._session, recursive, definitions)
         except ConfigError as error:
-            if any(error.message == f"unknown name `{name}`" for name in definitions):
+            if error.tag is ErrorTag.UNKNOWN_IDENTIFIER and error.subjects[0] in definitions:
                 error.hint = "an operator that is used before or in its definition must be declared RECURSIVE first"
             raise
         self._recursive = recursive

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 
-from ...model.diagnostics import EvaluationError, SpecError
+from ...model.diagnostics import ErrorTag, EvaluationError, SpecError, tagged
 from ...model.gc_pause import gc_paused
 from ...model.semantics import ir
 from ...model.values.base import FALSE, TRUE, Value
@@ -73,7 +73,8 @@ def reproduced(
         from .mistakes import recursion_hint
 
         span = checked.source_map.locate_recursion(error.__traceback__)
-        return EvaluationError("the evaluation recurses too deeply", span, hint=recursion_hint(checked, span))
+        too_deep = EvaluationError("the evaluation recurses too deeply", span, hint=recursion_hint(checked, span))
+        return tagged(too_deep, ErrorTag.DEEP_RECURSION)
 
     if isinstance(failure, EvaluationError):
         # With nondeterministic operators (RandomElement, TLCGet), the second evaluation may succeed.

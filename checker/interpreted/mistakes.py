@@ -2,13 +2,13 @@
 
 An error says what could not be evaluated. The mistake is often in the expression around it, which is looked up here.
 
-The wording of the message selects a recogniser, so a changed message must be changed in `add_advice` too. A recogniser
-searches the model for its pattern at the error's `span`. It changes the error in place, or does nothing.
+The error's tag selects a recogniser, which searches the model for its pattern at the error's `span`. The recogniser
+changes the error in place, or does nothing.
 """
 
 from __future__ import annotations
 
-from ...model.diagnostics import SpecError
+from ...model.diagnostics import ErrorTag, SpecError
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.values.text import brief
@@ -20,16 +20,15 @@ def add_advice(error: SpecError, program: Program) -> None:
     """Improve the hint and the place of an error that `program` raised, if it is a known mistake."""
     if error.span is None:
         return
-    message = error.message
-    if "' is used before the action has given it a value" in message:
+    if error.tag is ErrorTag.EARLY_USE_IN_ACTION:
         _recognise_partial_assignment(error, program, error.span)
-    elif " is used before Init has given it a value" in message:
+    elif error.tag is ErrorTag.EARLY_USE_IN_INIT:
         _recognise_init_by_entry(error, program, error.span)
-    elif " does not give a value to " in message:
+    elif error.tag is ErrorTag.UNASSIGNED_VARIABLES:
         _recognise_swallowed_conjunct(error, program, error.span)
-    elif message.startswith("cannot compare the ") and message.count(" the set ") == 1:
+    elif error.tag is ErrorTag.COMPARED_WITH_SET:
         _recognise_equality_for_membership(error, program, error.span)
-    elif message.endswith(" is not a set"):
+    elif error.tag is ErrorTag.NOT_A_SET:
         _recognise_union_with_element(error, program)
 
 
@@ -125,7 +124,6 @@ def _selector(argument: ir.Expr) -> str:
 
 def _recognise_swallowed_conjunct(error: SpecError, program: Program, span: Span) -> None:
     """Recognise `x' = IF p THEN a ELSE b /\\ y' = c`, where the last branch takes in the next conjunct."""
-    missing = error.message.rpartition(" does not give a value to ")[2].split(", ")
     for node in formula_nodes(program.problem):
         if not (_is_call(node, "=", "\\in") and _contains(span, node.span)):
             continue
@@ -137,7 +135,7 @@ def _recognise_swallowed_conjunct(error: SpecError, program: Program, span: Span
                 continue
             assigned = ir.children(conjunct)[0]
             variables = {part.variable.name for part in nodes_of(program, assigned) if isinstance(part, ir.VariableRef)}
-            if not variables.isdisjoint(missing):
+            if not variables.isdisjoint(error.subjects):
                 error.span = conjunct.span
                 error.hint = (
                     f"this conjunct is read as part of the {keyword} before it: put the {keyword} in parentheses"
@@ -167,9 +165,6 @@ def _last_part(node: ir.Node) -> tuple[str, ir.Node]:
 
 def _recognise_equality_for_membership(error: SpecError, program: Program, span: Span) -> None:
     """Recognise `x = S` for `x \\in S`."""
-    # The set must be the right operand.
-    if error.message.startswith("cannot compare the set "):
-        return
     for node in formula_nodes(program.problem):
         if node.span == span and _is_call(node, "=", "/=", "#"):
             left, right = (operand.span.brief(40) for operand in ir.children(node))
@@ -180,8 +175,9 @@ def _recognise_equality_for_membership(error: SpecError, program: Program, span:
 def _recognise_union_with_element(error: SpecError, program: Program) -> None:
     """Recognise `S \\cup e` for `S \\cup {e}`. A union is lazy, so it fails only where its elements are needed."""
     operands = program.non_set_operands
-    if any(error.message == f"{brief(value)} is not a set" for value, _ in operands):
+    if any(brief(value) in error.subjects for value, _ in operands):
         value, error.span = operands[-1]
         error.message = f"{brief(value)} is not a set"
+        error.subjects = (brief(value),)
         advice = f"to add one element, put it in braces: `{{{error.span.brief(40)}}}`"
         error.hint = advice if error.hint is None else f"{advice}; {error.hint}"

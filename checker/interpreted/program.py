@@ -20,7 +20,7 @@ from itertools import product
 from types import TracebackType
 from typing import Any
 
-from ...model.diagnostics import EvaluationError, SpecError, UnsupportedError
+from ...model.diagnostics import ErrorTag, EvaluationError, SpecError, UnsupportedError, tagged
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.levels import TOO_DEEP
@@ -265,12 +265,13 @@ class Program(AnalysedProblem):
             forms = "`x' = e`, `x' \\in S` or UNCHANGED"
             hint = f"if the step does not change them, add UNCHANGED <<{missing}>>"
         subject = f"`{name}`" if name else "the formula"
-        raise EvaluationError(
+        error = EvaluationError(
             f"{subject} does not give a value to {missing}",
             span,
             expected=f"a value for every variable, by {forms}",
             hint=hint,
         )
+        raise tagged(error, ErrorTag.UNASSIGNED_VARIABLES, *missing.split(", "))
 
     # --- constant folding ---------------------------------------------------------------------------------------------
     #

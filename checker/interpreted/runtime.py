@@ -21,7 +21,7 @@ from itertools import product as combinations  # noqa: F401
 from types import CellType, FunctionType
 from typing import Any, NoReturn, Self, TypeVar
 
-from ...model.diagnostics import EvaluationError, did_you_mean
+from ...model.diagnostics import ErrorTag, EvaluationError, did_you_mean, tagged
 from ...model.values.base import FALSE, TRUE, Bool, Value, expanded, kind_of
 from ...model.values.core import LazyFunction, as_frozenset, differ, domain_of, sequence_domain
 from ...model.values.enumeration import announce_enumeration
@@ -455,11 +455,12 @@ def unassigned(name: str, is_next: bool) -> NoReturn:
         giver = "the action"
     else:
         giver = "Init"
-    raise EvaluationError(
+    error = EvaluationError(
         f"{name} is used before {giver} has given it a value",
         expected=f"a conjunct `{name} = …` or `{name} \\in …` before this one",
         hint="conjuncts are evaluated in their order, and only these forms give a variable its value",
     )
+    raise tagged(error, ErrorTag.EARLY_USE_IN_ACTION if is_next else ErrorTag.EARLY_USE_IN_INIT)
 
 
 class PartialState(tuple[Any, ...]):

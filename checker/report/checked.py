@@ -31,7 +31,7 @@ def checked_by(result: CheckResult, problem: Problem, target: Target) -> Checked
     properties = names([*problem.initial_properties, *problem.action_properties, *problem.temporal_properties])
     skipped = set(map(subject_of, result.unchecked))
     postconditions = tuple(formula.name for formula in problem.postconditions if formula.name not in skipped)
-    skips_deadlock = problem.next is None or any("deadlock" in bound for bound in result.bounds)
+    skips_deadlock = problem.next is None or result.is_deadlock_undecided
 
     symmetry = result.symmetry or SymmetryUse()
     # Do not list the configuration's SYMMETRY if the search reports that it has permuted no set.

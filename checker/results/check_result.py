@@ -348,6 +348,8 @@ class CheckResult(Struct, eq=True):
     lemmas: LemmaFailure | None = None
     newer_warnings: tuple[Notice, ...] = ()
     """Those of `warnings` whose kinds are newer than the model's suite. They are printed, but pass `--strict`."""
+    is_deadlock_undecided: bool = False
+    """True if a symbolic check has given up looking for a deadlock."""
 
     @property
     def violates_only_lemmas(self) -> bool:

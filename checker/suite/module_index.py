@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from ...model.build import build_problem
 from ...model.config import ModelConfig
-from ...model.diagnostics import SpecError
+from ...model.diagnostics import ErrorTag, SpecError
 from ...model.files import read_source
 from ...model.modules.library import STANDARD_FOLDER
 from ...model.semantics.resolved import ResolvedModule
@@ -95,8 +95,8 @@ class ModuleIndex:
                 module = load_root_module(find_target(str(path), library=library))
                 return LoadedModule(module, library, self._doubt_about_library(path, module))
             except SpecError as error:
-                missing = re.fullmatch(r"there is no module `(\w+)`", error.message)
-            homes = [other for other in self.nearest_first(path) if missing and other.stem == missing[1]]
+                missing = error.subjects if error.tag is ErrorTag.MISSING_MODULE else ()
+            homes = [other for other in self.nearest_first(path) if other.stem in missing]
             if not homes or homes[0].parent in library:
                 return LoadedModule(None, library, "")
             library += (homes[0].parent,)

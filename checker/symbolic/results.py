@@ -121,6 +121,8 @@ class ProofResult:
     original: str | None = None
     """The specification to which the model is claimed to add only the variables in `history`."""
     history: tuple[str, ...] = ()
+    supersets: tuple[tuple[str, str], ...] = ()
+    """Each generalised constant that may be any subset of a set, with that set in TLA+."""
 
     @property
     def answer(self) -> Answer:

@@ -62,10 +62,11 @@ def reporting_errors() -> Iterator[None]:
 def showing_tls_hint() -> Iterator[None]:
     """Print the first hint about TLS that a client logs. The client keeps trying until its timeout."""
     from ..runtime.logs import LOGGER
-    from ..runtime.network.handshake import HANDSHAKE_CLOSED
+    from ..runtime.network.handshake import TlsHint
 
     def show(record: logging.LogRecord) -> bool:
-        if HANDSHAKE_CLOSED in (reason := getattr(record, "reason", "")):
+        reason = getattr(record, "reason", None)
+        if isinstance(reason, TlsHint):
             click.echo(f"Warning: {reason}", err=True)
             LOGGER.removeFilter(show)
         return True

@@ -16,7 +16,7 @@ from typing import TypeAlias
 from ..common.transfers import BYTES_PER_TIMEOUT, timeouts_to_send
 from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .network.caller import Caller, LocalCaller, Reply
-from .network.handshake import HANDSHAKE_CLOSED, Superseded
+from .network.handshake import Superseded, tls_hint_of
 from .network.requests import Kind, Status
 from .network.routes import DIAL_PATIENCE_SECONDS, Routes
 
@@ -170,7 +170,7 @@ class Delivery:
                     raise OutcomeUnknown(str(error)) from None
                 raise ClusterReplaced(str(error)) from None
             except (OSError, ServiceError, ValueError) as error:
-                self._note_failure(name, reason_of(error))
+                self._note_failure(name, error)
             else:
                 # If a member has got the request meanwhile, it has its time to answer.
                 if all(other in self._routes.silent for other in self._sent) and not self._is_in_progress:
@@ -186,7 +186,7 @@ class Delivery:
                 status, answer = reply.result()
             except OSError as error:
                 self._is_undecided = True
-                self._note_failure(name, reason_of(error))
+                self._note_failure(name, error)
                 continue
             routes.silent.discard(name)
             if status in (Status.NOT_LEADER, Status.UNDECIDED):
@@ -218,10 +218,12 @@ class Delivery:
             self._next_at = 0.0
             self._was_redirected = True
 
-    def _note_failure(self, name: str, reason: str) -> None:
+    def _note_failure(self, name: str, error: Exception) -> None:
+        reason = reason_of(error)
+        hint = tls_hint_of(error)
         # A restarting member behind a proxy looks the same as a mistake with TLS, so keep trying.
-        if HANDSHAKE_CLOSED in reason and reason != self._reasons.get(name):
-            self._routes.log.warning("cannot reach a member", extra={"peer": name, "reason": reason})
+        if hint and reason != self._reasons.get(name):
+            self._routes.log.warning("cannot reach a member", extra={"peer": name, "reason": hint})
         self._reasons[name] = reason
         self._routes.avoid(name)
         self._routes.reread()

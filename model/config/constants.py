@@ -12,7 +12,7 @@ An expression ends at the next configuration keyword, or at a name that directly
 
 from __future__ import annotations
 
-from ..diagnostics import ConfigError, ParseError, did_you_mean
+from ..diagnostics import ConfigError, ErrorTag, ParseError, did_you_mean
 from ..semantics.operators import CANONICAL_SYMBOLS
 from ..syntax.words import KEYWORDS as RESERVED_WORDS
 from ..warning_kinds import old_warning
@@ -20,7 +20,6 @@ from .literals import LiteralParser
 from .statements import KEYWORDS, Assignment, ConfigName, Expression, ModelConfig, Replacement
 from .tokens import NO_COMMAS, Cursor
 
-END_OF_TEXT = "the end of the text"
 OPENING = ("(", "[", "{", "<<", "LET")
 CLOSING = (")", "]", "}", ">>", "IN")
 ENDS_OPERAND = (")", "]", "}", ">>", "@", "'", "^+", "^*", "^#")
@@ -216,10 +215,10 @@ class Constants:
         got = error.got
         hint = error.hint
         notes = [*error.notes, (f"it is in the value of `{left.name}`", left.span)]
-        if error.got == END_OF_TEXT:
+        if error.tag is ErrorTag.END_OF_TEXT:
             message = f"the value of `{left.name}` ends too early"
             got = str(self._cursor.token)
             notes = error.notes
-        elif error.got == "`<-`":
+        elif error.tag is ErrorTag.UNEXPECTED_TOKEN and "<-" in error.subjects:
             hint = f"the value of `{left.name}` is incomplete before the next replacement"
         return ConfigError(message, error.span, expected=error.expected, got=got, hint=hint, notes=notes)

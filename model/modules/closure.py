@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..diagnostics import SemanticError, did_you_mean
+from ..diagnostics import ErrorTag, SemanticError, did_you_mean, tagged
 from ..files import read_source
 from ..pluscal.reading import read_module
 from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD, STANDARD_INSTANCES
@@ -117,12 +117,13 @@ def _find_source(module: tree.Ident, root: tree.Module, library: Library) -> Sou
         return None
 
     suggestion = did_you_mean(name, [*library.names(), *BUILT_IN_MODULES])
-    raise SemanticError(
+    error = SemanticError(
         f"there is no module `{name}`",
         module.span,
         expected=f"a file {name}{SUFFIX} {_describe_search_path(library)}",
         hint=suggestion or "if the file is in another folder, pass that folder with --library",
     )
+    raise tagged(error, ErrorTag.MISSING_MODULE, name)
 
 
 def _describe_search_path(library: Library) -> str:

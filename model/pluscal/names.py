@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from enum import IntEnum
+from typing import NamedTuple
 
 from ..diagnostics import SemanticError, did_you_mean
 from ..source import Span
@@ -47,14 +48,26 @@ class Symbol(Struct, frozen=False):
     """The name in the translation."""
 
 
-def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[tuple[Span, str]]]:
-    """Return the algorithm with distinct names, and a sentence on each changed name. Raises SemanticError."""
+class Renaming(NamedTuple):
+    """A changed name. `subject` describes its declaration, such as "Label a of process P"."""
+
+    span: Span
+    subject: str
+    new: str
+
+    @property
+    def sentence(self) -> str:
+        return f"{self.subject} at line {self.span.line} col {column_of(self.span)} changed to {self.new}"
+
+
+def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[Renaming]]:
+    """Return the algorithm with distinct names, and the changes. Raises SemanticError."""
     symbols = list(_symbols(algorithm))
     _check_declarations(symbols, algorithm)
     by_kind = sorted(symbols, key=lambda symbol: symbol.kind)
     _choose_names(by_kind)
     changed = [symbol for symbol in by_kind if symbol.new != symbol.name.text]
-    changes = [(symbol.name.span, _describe_change(symbol, algorithm)) for symbol in changed]
+    changes = [Renaming(symbol.name.span, _describe_symbol(symbol, algorithm), symbol.new) for symbol in changed]
 
     renamed = replace(
         algorithm,
@@ -76,14 +89,13 @@ def _choose_names(symbols: list[Symbol]) -> None:
         uses[symbol.new] += 1
 
 
-def _describe_change(symbol: Symbol, algorithm: tree.Algorithm) -> str:
+def _describe_symbol(symbol: Symbol, algorithm: tree.Algorithm) -> str:
     subject = f"{symbol.kind.words.capitalize()} {symbol.name.text}"
     if any(procedure.name.text == symbol.scope for procedure in algorithm.procedures):
         subject += f" of procedure {symbol.scope}"
     elif symbol.scope:
         subject += f" of process {symbol.scope}"
-    span = symbol.name.span
-    return f"{subject} at line {span.line} col {column_of(span)} changed to {symbol.new}"
+    return subject
 
 
 def _symbols(algorithm: tree.Algorithm) -> Iterator[Symbol]:

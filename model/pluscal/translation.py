@@ -69,15 +69,15 @@ class Translation:
         """Return the warnings, and one on renamed names for users who have not seen the translation yet."""
         if not self.renamings:
             return tuple(dict.fromkeys(self.warnings))
-        changes = "; ".join(re.sub(r" at line .* changed to ", " is ", sentence) for _, sentence in self.renamings)
+        changes = "; ".join(f"{renaming.subject} is {renaming.new}" for renaming in self.renamings)
         text = f"names that occur twice are changed, and properties must use the new ones: {changes}"
-        first_span, _ = self.renamings[0]
+        first_span = self.renamings[0].span
         return (*dict.fromkeys(self.warnings), (first_span, old_warning(text)))
 
     def _write_parts(self) -> Iterator[Part]:
         algorithm = self.algorithm
         variables = self._variables
-        head: list[Part] = [f"\\* {sentence}" for _, sentence in self.renamings]
+        head: list[Part] = [f"\\* {renaming.sentence}" for renaming in self.renamings]
         if any(not declaration.value for declaration in algorithm.declarations):
             head.append(f"CONSTANT {DEFAULT_VALUE}")
         if algorithm.definitions:  # the local variables are declared after the definitions, which must not use them

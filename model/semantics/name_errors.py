@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..diagnostics import SemanticError, UnknownName, did_you_mean
+from ..diagnostics import ErrorTag, SemanticError, UnknownName, did_you_mean, tagged
 from ..source import Span
 from .operators import BUILT_IN_MODULES
 from .resolver import Resolver
@@ -28,7 +28,7 @@ def unknown_name_error(resolver: Resolver, name: str, candidates: list[str], spa
     error.name = name
     # Only the first error with each cause is reported, so a module that is missing from EXTENDS gives one error.
     error.cause = name if home is None else f"module {home}"
-    return error
+    return tagged(error, ErrorTag.UNKNOWN_IDENTIFIER, name) if kind == "name" else error
 
 
 def _defining_module(resolver: Resolver, name: str) -> str | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from ..diagnostics import ParseError, did_you_mean
+from ..diagnostics import ErrorTag, ParseError, did_you_mean, tagged
 from ..source import Span
 from .hints import HINTS
 from .layout import ENDS_OPERAND, Layout
@@ -86,7 +86,10 @@ def explain(unexpected: object, accepts: frozenset[str], lexer: Lexer, layout: L
     if opened is not None and PAIRS[bracket(opened)] in accepts:
         notes.append((f"`{opened.text}` opens here", opened.span))
     message = f"unexpected {got}" if place.token else "the text ends too early"
-    return ParseError(message, place.span, expected=expectation(accepts), got=got, hint=hint, notes=notes)
+    error = ParseError(message, place.span, expected=expectation(accepts), got=got, hint=hint, notes=notes)
+    if place.token:
+        return tagged(error, ErrorTag.UNEXPECTED_TOKEN, place.token.text)
+    return tagged(error, ErrorTag.END_OF_TEXT)
 
 
 def unknown_operator(place: Place) -> ParseError | None:

@@ -22,7 +22,7 @@ from functools import cmp_to_key
 from threading import RLock
 from typing import Any, NamedTuple
 
-from ..diagnostics import EvaluationError
+from ..diagnostics import ErrorTag, EvaluationError, tagged
 from .base import (
     ATOMIC,
     ATOMS,
@@ -386,16 +386,21 @@ def incomparable(a: Value, b: Value) -> EvaluationError:
     expected = "two values of one kind (model values compare with anything)"
     if type(a) is ModelValue or type(b) is ModelValue:
         expected = "model values of one type: a name such as `A_x` has the type A"
-    return EvaluationError(
+    error = EvaluationError(
         f"cannot compare the {kind_of(a)} {_brief(a)} with the {kind_of(b)} {_brief(b)}", expected=expected
     )
+    if comparison_class(a) is frozenset or comparison_class(b) is not frozenset:
+        return error
+    return tagged(error, ErrorTag.COMPARED_WITH_SET)
 
 
 def not_a_set(value: Value) -> EvaluationError:
     """Build the error for using another kind of value as a set."""
     elements = "{s[i] : i \\in DOMAIN s}"
     hint = f"the set of the elements of a sequence s is {elements}" if kind_of(value) == "tuple" else None
-    return EvaluationError(f"{_brief(value)} is not a set", expected="a set", got=kind_of(value), hint=hint)
+    text = _brief(value)
+    error = EvaluationError(f"{text} is not a set", expected="a set", got=kind_of(value), hint=hint)
+    return tagged(error, ErrorTag.NOT_A_SET, text)
 
 
 def _brief(value: Value) -> str:

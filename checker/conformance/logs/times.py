@@ -27,6 +27,10 @@ GO_ZONE = re.compile(r" ([+-]\d{4}) [\w+-]+(?: m=[+-][\d.]+)?$")
 """Matches the end of Go's `2026-05-01 12:00:00.5 +0200 CEST m=+0.01`."""
 BELOW_MICROSECONDS = re.compile(r"(?<=\.\d{6})\d{1,3}")
 TIME_OF_DAY = "a time of day"
+ZONED_TIME = "a time of day with a zone"
+LOCAL_TIME = "a time of day without a zone"
+ZONED_DATE = "a date with a zone"
+LOCAL_DATE = "a date without a zone"
 DAY_OF_YEAR = "a date without a year"
 LEAP_YEAR = 2000
 RECENT_SECONDS = range(1_000_000_000, 4_000_000_000)
@@ -57,7 +61,7 @@ class Times:
         if not self.form:
             self.form = form
             self._first = moment
-            self._max_distance = DAY // 2 if form.startswith(TIME_OF_DAY) else YEAR
+            self._max_distance = DAY // 2 if form in (TIME_OF_DAY, ZONED_TIME, LOCAL_TIME) else YEAR
         if form == DAY_OF_YEAR:
             moment -= round((moment - self._first) / YEAR) * YEAR  # The run may cross New Year.
 
@@ -81,7 +85,7 @@ class Times:
             if self.form in UNITS and 0 < end * UNIT_RATIO < start:
                 return True
             # The gap is longer than the smallest difference between zones, and than the whole run before it.
-            if self.form.endswith("without a zone") and start - end > max(ZONE_STEP, end - spans[0][0]):
+            if self.form in (LOCAL_TIME, LOCAL_DATE) and start - end > max(ZONE_STEP, end - spans[0][0]):
                 return True
         return False
 
@@ -147,11 +151,11 @@ def _from_text(text: str) -> tuple[str, int]:
         text = GO_ZONE.sub(r"\1", text).replace(" UTC", "Z")
     try:
         moment = datetime.fromisoformat(text)
-        form = "a date"
+        form = ZONED_DATE if moment.tzinfo else LOCAL_DATE
     except ValueError:
         moment = datetime.combine(EPOCH, time.fromisoformat(text))
-        form = TIME_OF_DAY
-    return f"{form} {'with' if moment.tzinfo else 'without'} a zone", _since_epoch(moment, text)
+        form = ZONED_TIME if moment.tzinfo else LOCAL_TIME
+    return form, _since_epoch(moment, text)
 
 
 def _since_epoch(moment: datetime, text: str) -> int:

@@ -38,6 +38,7 @@ MAX_SHOWN = 3
 MAX_RECENT = 4
 MAX_SILENT_STEPS = 10
 """Maximum number of silent steps that the text report lists."""
+STATE_HEADING = "The state before event"
 WIDTH = 110
 """The values of a rule share a line up to this length."""
 
@@ -322,7 +323,7 @@ def _state_lines(result: Result, refusal: Refusal) -> Iterator[str]:
     table = list(_state_table(result.variables, state, refusal.parts, refusal.breach))
     if table:
         yield ""
-        yield f"The state before event {result.refused.seq}{silent}{reader}:"
+        yield f"{STATE_HEADING} {result.refused.seq}{silent}{reader}:"
         yield from table
 
 

@@ -143,6 +143,8 @@ class Constants:
         self._values: dict[Name, Value | ir.Definition] = {}
         self.generalised: dict[str, str] = {}
         """For each generalised constant that has been used, the values that it may have."""
+        self.supersets: dict[str, str] = {}
+        """For each generalised constant that may be any subset of a set, that set in TLA+."""
         self.kept: dict[str, str] = {}
         """For each other constant that has been used, its line of the configuration."""
 
@@ -214,14 +216,14 @@ class Constants:
         if sorts:
             elements, text = self._shape(name, [configured])
             self._note_sorts(sorts)
-            return sets.pick(elements, source), f"any element of {text}"
+            return self._any_element(name, elements, text, source)
         if type(configured) is int:
             return (source.term(INT), "any integer") if name in self._assumed else None
         if assumed_type is None or not isinstance(configured, frozenset | ir.Definition):
             return None
-        return self._any_of_type(assumed_type, source)
+        return self._any_of_type(name, assumed_type, source)
 
-    def _any_of_type(self, assumed_type: _AssumedType, source: Unknown) -> tuple[Value, str] | None:
+    def _any_of_type(self, name: Name, assumed_type: _AssumedType, source: Unknown) -> tuple[Value, str] | None:
         """Return an arbitrary value of a type and its description, or None if the type is inexact or merely listed."""
         type_expr, is_subset = assumed_type
         exact = self._translate(type_expr)
@@ -233,8 +235,15 @@ class Constants:
             return None
         type_text = " ".join(type_expr.span.text.split())
         if is_subset:
+            self.supersets[name.name] = type_text
             return sets.pick(sets.powerset(bound), source), f"any subset of {type_text}"
-        return sets.pick(bound, source), f"any element of {type_text}"
+        return self._any_element(name, bound, type_text, source)
+
+    def _any_element(self, name: Name, elements: Set, formula: str, source: Unknown) -> tuple[Value, str]:
+        """Return an arbitrary element of a set and its description. `formula` is the set in TLA+."""
+        if formula.startswith("SUBSET "):
+            self.supersets[name.name] = formula.removeprefix("SUBSET ")
+        return sets.pick(elements, source), f"any element of {formula}"
 
     def _note_sorts(self, sorts: Iterable[str]) -> None:
         for sort in sorted(sorts):

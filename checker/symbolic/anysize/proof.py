@@ -97,6 +97,7 @@ def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: Solve
         inherited=tuple(encoding.inherited),
         original=goals.original and goals.original.name,
         history=tuple(encoding.history),
+        supersets=tuple(translator.constants.supersets.items()),
     )
 
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass
 
 from ....model import exit_codes
 from ....model.diagnostics import EvaluationError, SpecError, UnsupportedError
@@ -48,12 +49,23 @@ Evaluation = Callable[[Program, Sequence[State]], None]
 """Repeats an evaluation in the interpreter, given the states of a behaviour."""
 
 
+@dataclass
+class _Gaps:
+    """The parts of a model that a search has left unchecked. This record outlasts an interrupted search."""
+
+    bounds: list[str]
+    is_deadlock_undecided: bool = False
+
+    def added_to(self, result: CheckResult) -> CheckResult:
+        return replace(result, bounds=tuple(self.bounds), is_deadlock_undecided=self.is_deadlock_undecided)
+
+
 def check_bounded(
     problem: Problem, limits: Limits, observer: Observer | None, options: SolverOptions | None = None
 ) -> CheckResult:
     """Check all behaviours of at most `limits.max_depth` states. Errors in the specification are in the result."""
     skipped = dict.fromkeys(check.name for check in (*problem.possible, *problem.postconditions))
-    bounds = [f"{name} is not checked, because it needs an explicit engine" for name in skipped]
+    gaps = _Gaps([f"{name} is not checked, because it needs an explicit engine" for name in skipped])
     supported = replace(
         problem,
         constraints=[constraint for constraint in problem.constraints if not isinstance(constraint, Possible)],
@@ -68,13 +80,14 @@ def check_bounded(
 
     stats = Stats(queries=0)
     try:
-        engine = Engine(lambda run: _Search(run, stats, bounds, observer, options))
+        engine = Engine(lambda run: _Search(run, stats, gaps, observer, options))
         result = engine.check(supported, limits, None, Options(vacuity=False))
     except Interrupted as interrupt:
         warnings = (*interrupt.result.warnings, old_warning(f"the check was stopped before depth {limits.max_depth}"))
-        partial = replace(interrupt.result, stats=stats, bounds=tuple(bounds), warnings=warning_tuple(*warnings))
-        raise Interrupted(partial) from interrupt
-    return replace(result, stats=stats, bounds=() if result.violations else tuple(bounds))
+        partial = replace(interrupt.result, stats=stats, warnings=warning_tuple(*warnings))
+        raise Interrupted(gaps.added_to(partial)) from interrupt
+    result = replace(result, stats=stats)
+    return result if result.violations else gaps.added_to(result)
 
 
 def with_only_invariants(problem: Problem, invariants: Sequence[NamedExpr]) -> Problem:
@@ -110,14 +123,14 @@ class _Search(EngineSearch):
     name = NAME
 
     def __init__(
-        self, run: Run, stats: Stats, bounds: list[str], observer: Observer | None, options: SolverOptions | None
+        self, run: Run, stats: Stats, gaps: _Gaps, observer: Observer | None, options: SolverOptions | None
     ) -> None:
         super().__init__(run)
         self._program = run.program
         self._problem = run.problem
         self._warnings = run.warnings
         self._stats = stats
-        self._bounds = bounds
+        self._gaps = gaps
         self._observer = observer
         self._started = time.monotonic()
         self._encoder = Encoder(run.program, Bounds())
@@ -129,10 +142,9 @@ class _Search(EngineSearch):
         self._negated_properties: list[Formula] = []
         """The negation of each temporal property, with the fairness conditions."""
         self._atoms: dict[tuple[Atom, tuple[int, ...], Lit], Lit] = {}
-        self._checks_deadlock = run.problem.check_deadlock
 
     def prepare(self) -> None:
-        self._bounds += expand_generators(self._program)
+        self._gaps.bounds += expand_generators(self._program)
 
     def explore(self, task: Limits | Simulation) -> CheckResult:
         assert isinstance(task, Limits) and task.max_depth is not None
@@ -145,7 +157,7 @@ class _Search(EngineSearch):
         except _Ended as ended:
             return ended.result
         finally:
-            self._bounds += self._encoder.bounds_used
+            self._gaps.bounds += self._encoder.bounds_used
             self._stats.seconds = time.monotonic() - self._started
 
     def _result(self, verdict: Verdict, *warnings: Notice) -> CheckResult:
@@ -153,7 +165,7 @@ class _Search(EngineSearch):
 
     def _result_of_exhaustion(self) -> CheckResult:
         """Build the result for a model in which every behaviour has ended before the depth limit."""
-        verdict = Verdict.INCOMPLETE if self._bounds or self._encoder.bounds_used else Verdict.PASS
+        verdict = Verdict.INCOMPLETE if self._gaps.bounds or self._encoder.bounds_used else Verdict.PASS
         if self._stats.depth:
             return self._result(verdict)
         if self._path:
@@ -195,7 +207,7 @@ class _Search(EngineSearch):
                 checked.compile_init(init)(lambda _: None)
 
         self._rule_out(step.fault, enumerate_states if step.is_enumerable else None)
-        if self._path and self._checks_deadlock:
+        if self._path and self._problem.check_deadlock and not self._gaps.is_deadlock_undecided:
             self._check_deadlock(relation, step, last_free)
         if step.state is None or not self._is_possible(step.holds):
             return False
@@ -282,8 +294,8 @@ class _Search(EngineSearch):
                 is_stuck = None  # there may be a step beyond the bounds
 
         if is_stuck is None:
-            self._bounds.append(f"deadlock is undecided at depth {len(self._path)}, and not checked after it")
-            self._checks_deadlock = False
+            self._gaps.bounds.append(f"deadlock is undecided at depth {len(self._path)}, and not checked after it")
+            self._gaps.is_deadlock_undecided = True
         elif is_stuck:
             steps = self._replay(solver.assignment())
             with _best_effort():

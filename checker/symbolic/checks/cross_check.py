@@ -91,7 +91,8 @@ def cross_checked(
     checker = _CrossChecker(proof, load, bounds, replace(options, recheck=False, smtlib=None), guide)
     try:
         checker.examine(problem, claim, ())
-        checker.examine_others(variations(problem, [claim.invariant, *claim.implied], proof.generality.generalised))
+        claims = [claim.invariant, *claim.implied]
+        checker.examine_others(variations(problem, claims, proof.generality.generalised, dict(proof.supersets)))
     except _Refuted as refuted:
         result = refuted.result
         if checker.is_proved and result.answer is Answer.REFUTED:

@@ -19,10 +19,12 @@ OFFSETS = (1, -1, 2)
 """The amounts that are added to a number, in this order."""
 
 
-def variations(problem: Problem, claims: Iterable[NamedExpr], generalised: Mapping[str, str]) -> list[str]:
+def variations(
+    problem: Problem, claims: Iterable[NamedExpr], generalised: Mapping[str, str], supersets: Mapping[str, str]
+) -> list[str]:
     """List assignments that each change one generalised constant. Some may violate the ASSUMEs.
 
-    `generalised` describes the values that the proof allows for each, in the words of `anysize/constants.py`. For
+    `generalised` and `supersets` describe the values that the proof allows for each; see `anysize/constants.py`. For
     `N = 3` and `Node = {a, b, c}`, the list begins with `N = 4`, `Node = {a, b}` and `N = 2`.
     """
     constants = {name.name: value for name, value in (*problem.constants.items(), *problem.overrides.items())}
@@ -32,13 +34,20 @@ def variations(problem: Problem, claims: Iterable[NamedExpr], generalised: Mappi
         for constant in (*problem.constants, *problem.overrides)
         if constant in used and constant.name in generalised
     ]
-    rows = [[f"{name} = {text}" for text in _other_values(problem, name, constants, generalised)] for name in names]
+    rows = [
+        [f"{name} = {text}" for text in _other_values(problem, name, constants, generalised, supersets)]
+        for name in names
+    ]
     # Take the first value of each constant, then the second of each, so that any prefix varies many constants.
     return [text for text in chain(*zip_longest(*rows)) if text]
 
 
 def _other_values(
-    problem: Problem, name: str, constants: Mapping[str, object], generalised: Mapping[str, str]
+    problem: Problem,
+    name: str,
+    constants: Mapping[str, object],
+    generalised: Mapping[str, str],
+    supersets: Mapping[str, str],
 ) -> Iterator[str]:
     """Yield other values for a constant: nearby numbers, or sets of model values of other sizes."""
     value = constants[name]
@@ -54,7 +63,7 @@ def _other_values(
     else:  # it is a subset of another constant, so add one or two of that constant's other elements
         outsiders: list[str] = []
         for other, other_value in constants.items():
-            if generalised[name] in (f"any subset of {other}", f"any element of SUBSET {other}"):
+            if supersets.get(name) == other:
                 outsiders += [x.name for x in model_values(other_value) if x not in value]
         outsiders.sort()
         choices = [[*members, *outsiders[:size]] for size in (1, 2) if size <= len(outsiders)]

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import Any, TypeVar
 
-from ....model.diagnostics import EvaluationError, InfiniteSetError, SpecError
+from ....model.diagnostics import ErrorTag, EvaluationError, InfiniteSetError, SpecError
 from ....model.problem import NamedExpr
 from ....model.values.sets import TooManyElements
 from ....model.values.steps import DeadlineExceeded, deadline
@@ -260,7 +260,7 @@ def _compile_test(formula: Formula, program: Program) -> Callable[[Path], bool]:
 
 def _is_limit(error: EvaluationError) -> bool:
     """Test whether an error comes from a limit of the interpreter, although the expression may have a value."""
-    return isinstance(error, TooManyElements | InfiniteSetError) or "recurses too deeply" in error.message
+    return isinstance(error, TooManyElements | InfiniteSetError) or error.tag is ErrorTag.DEEP_RECURSION
 
 
 def _parts(value: Any) -> Iterator[object]:

@@ -24,7 +24,7 @@ from ...interpreted.program import Program
 from ..circuit import NO, YES, Assignment, Lit
 from ..parts import conjuncts_of
 from .comparison import member
-from .evaluator import UNASSIGNED, Evaluator, Way
+from .evaluator import Evaluator, Way
 from .faults import Fault, Outcome
 from .scopes import Scope
 from .sets import Subsets, within_defaults
@@ -285,4 +285,4 @@ def _reads_unassigned(fault: Fault, seen: set[int]) -> bool:
     if id(fault) in seen:
         return False
     seen.add(id(fault))
-    return fault.message.endswith(UNASSIGNED) or any(_reads_unassigned(part, seen) for part in fault.parts)
+    return fault.is_unassigned or any(_reads_unassigned(part, seen) for part in fault.parts)

@@ -53,7 +53,6 @@ Pattern = tuple[ir.Local, ...] | ir.Local
 """A bound variable, or the variables of a tuple such as `<<x, y>>`."""
 Ranges = list[tuple[Pattern, Sequence[Guarded]]]
 """The possible values of each bound variable of a quantifier."""
-UNASSIGNED = "is used before it has a value"
 
 MAX_LISTED = 8
 r"""An `\E` over a set that depends on the state, or is lazy, is expanded if the set has at most this many elements."""
@@ -371,7 +370,7 @@ class Evaluator:
         value = scope.state[node.variable.index]
         if value is None:
             self.space.span = node.span
-            self.space.undefined(f"the variable {node.variable.name} {UNASSIGNED}")
+            self.space.undefined(f"the variable {node.variable.name} is used before it has a value", is_unassigned=True)
         return value
 
     def next_value(self, node: ir.Expr, scope: Scope) -> Value:

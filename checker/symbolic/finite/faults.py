@@ -31,6 +31,8 @@ class Fault(NamedTuple):
     is_limit: bool = False
     """True if the encoder gives up here, although the interpreter might compute a value."""
     parts: Sequence[Fault] = ()
+    is_unassigned: bool = False
+    """True if a variable is used before it has a value."""
 
     def cause(self, assignment: Assignment) -> Fault:
         """Return the first single cause that applies under an assignment that makes `lit` true."""

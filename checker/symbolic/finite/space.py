@@ -89,9 +89,9 @@ class Space:
             if lit == YES:
                 raise Undefined
 
-    def undefined(self, message: str, *, is_limit: bool = False) -> NoReturn:
+    def undefined(self, message: str, *, is_limit: bool = False, is_unassigned: bool = False) -> NoReturn:
         """Record that the current operation always fails, and abandon it."""
-        self.faults.append(Fault(YES, message, self.span, is_limit))
+        self.faults.append(Fault(YES, message, self.span, is_limit, is_unassigned=is_unassigned))
         raise Undefined
 
     def refuse(self, construct: str, hint: str | None = None) -> NoReturn:

@@ -32,7 +32,6 @@ from .tls import Tls
 
 VERSION = 3
 OLD_VERSION = 2
-HANDSHAKE_CLOSED = "has closed the connection during the handshake"
 HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_BYTES = 4096
 KEEPALIVE_SECONDS = 1.0
@@ -73,6 +72,14 @@ class Welcome(NamedTuple):
     """The first frame of the accepting side."""
 
     refusal: str = ""
+
+
+class TlsHint(str):
+    """The reason for a failure that may come from a mistake with TLS. Its type identifies it in a log record too."""
+
+
+def tls_hint_of(error: Exception) -> TlsHint | None:
+    return next((argument for argument in error.args if isinstance(argument, TlsHint)), None)
 
 
 class Refused(ServiceError):
@@ -270,7 +277,9 @@ async def _dial(connection: Kind, version: int, address: tuple[str, int], contex
             advice = "if this recurs, check the certificate"
             if context is None:
                 advice = "if the cluster uses TLS, pass a certificate"
-            raise ConnectionError(f"{connection.dest} {HANDSHAKE_CLOSED}; {advice}")
+            raise ConnectionError(
+                TlsHint(f"{connection.dest} has closed the connection during the handshake; {advice}")
+            )
         raise connection.failure
     return connection
 

@@ -14,7 +14,7 @@ from typing import Generic, TypeVar
 from ..errors import ServiceError, reason_of
 from ..logs import Log
 from .connection import LARGE_FRAME_BYTES
-from .handshake import OLD_VERSION, Dialled, Superseded, dial, parse_address
+from .handshake import OLD_VERSION, Dialled, Superseded, dial, parse_address, tls_hint_of
 
 MAX_UNSENT_BYTES = 64 * 2**20
 SAMPLE_BYTES = 512
@@ -104,7 +104,7 @@ class Link(Generic[Kind]):
                 self._addresses.rotate()
                 if self.reason != logged_reasons.get(address):
                     logged_reasons[address] = self.reason
-                    fields = {"peer": self._dest, "address": address, "reason": self.reason}
+                    fields = {"peer": self._dest, "address": address, "reason": tls_hint_of(error) or self.reason}
                     self._log.warning("cannot reach a member", extra=fields)
             else:
                 delay = FIRST_DELAY_SECONDS
