@@ -37,11 +37,9 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
         definition = problem.module.definitions[name.name]
         parts = [part for part in all_parts if part.span is name.span]
         if problem.levels.definition_level(definition) == Level.STATE:
-            yield (
-                old_warning(
-                    f"{name.span.place}: the property {name.name} is checked in initial states only; "
-                    f"write `INVARIANT {name.name}` to check it in all states"
-                )
+            yield old_warning(
+                f"{name.span.place}: the property {name.name} is checked in initial states only; "
+                f"write `INVARIANT {name.name}` to check it in all states"
             )
         elif parts and all(part.expr in problem.fairness for part in parts):
             yield old_warning(f"{name.span.place}: {name.name} cannot be violated: it is part of the specification")

@@ -135,9 +135,7 @@ def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[Noti
     for keyword, items in limits.items():
         limit = ", ".join(item.name for item in items if not isinstance(item, Possible))
         if limit:
-            yield (
-                old_warning(
-                    f"{names}: the verdict on a temporal property may be wrong, as behaviours that leave the "
-                    f"{keyword} {limit} are not checked"
-                )
+            yield old_warning(
+                f"{names}: the verdict on a temporal property may be wrong, as behaviours that leave the "
+                f"{keyword} {limit} are not checked"
             )

@@ -45,11 +45,9 @@ def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> 
         return
     shared = _shared_identifiers(program, sets)
     if shared:
-        yield (
-            old_warning(
-                f"{span.place}: several processes have an identifier in {brief(shared)}. "
-                "They share one entry of `pc`, so only the first of them runs"
-            )
+        yield old_warning(
+            f"{span.place}: several processes have an identifier in {brief(shared)}. "
+            "They share one entry of `pc`, so only the first of them runs"
         )
 
 

@@ -209,11 +209,9 @@ def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: Re
             if new:
                 alternatives = "|".join(map(re.escape, new))
                 quoted = re.sub(rf'(?<!")\b({alternatives})\b(?!")', r'"\1"', text)
-                yield (
-                    old_warning(
-                        f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
-                        f"for a string, write --constant '{name}={quoted}'"
-                    )
+                yield old_warning(
+                    f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
+                    f"for a string, write --constant '{name}={quoted}'"
                 )
 
 

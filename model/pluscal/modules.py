@@ -126,7 +126,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
 
 def _unmarked_warning(
     source: Source, host: tree.Module, translation: Translation, ours: tuple[tree.Unit, ...], *, prefers_algorithm: bool
-) -> tuple[Span, str] | None:
+) -> tuple[Span, Notice] | None:
     """Return a warning if the module has a translation without markers, which is checked instead of the algorithm."""
     declared = {name for unit in host.units for name in declared_names(unit)}
     clashes = declared & _behaviour_names(ours)

@@ -83,11 +83,9 @@ def _settings(problem: Problem) -> dict[str, str]:
 def environment_warnings(problem: Problem) -> Iterator[Notice]:
     """Warn, before a checkpoint is written, if resuming it will need the whole environment."""
     if variables_read(problem) is None:
-        yield (
-            old_warning(
-                "IOEnv may read any variable, so resuming needs the same whole environment: "
-                "write IOEnv.NAME, or start each run with `env -i`"
-            )
+        yield old_warning(
+            "IOEnv may read any variable, so resuming needs the same whole environment: "
+            "write IOEnv.NAME, or start each run with `env -i`"
         )
 
 
