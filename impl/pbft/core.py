@@ -1093,7 +1093,10 @@ class PbftCore:
 
     def _is_proven(self, content: ViewChange) -> bool:
         """Return True if the view change has valid certificates for its checkpoint and its prepared batches."""
-        return self._view_changes.is_valid(content, self._checkpoints_needed(), self._prepares_needed())
+        # Up to 0.6.0, a subclass that waited for more PREPAREs still stored certificates of the default size. Accepting
+        # those is safe, because two quorums of the default size share a correct replica.
+        prepares = min(self._prepares_needed(), self.config.quorum - 1)
+        return self._view_changes.is_valid(content, self._checkpoints_needed(), prepares)
 
     def _has_quorum_of_view_changes(self, content: NewView) -> bool:
         """Return True if a NEW-VIEW has view changes from 2f + 1 distinct senders, and only one from each."""

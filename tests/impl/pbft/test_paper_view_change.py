@@ -70,6 +70,14 @@ def test_a_replica_joins_when_f_plus_1_others_ask_for_later_views_and_asks_for_t
     assert (core.view, core.is_active) == (5, False)
 
 
+def test_a_replica_that_waits_for_more_prepares_accepts_a_stored_certificate_of_the_default_size(monkeypatch) -> None:
+    monkeypatch.setattr(PbftCore, "_prepares_needed", lambda core: 3)
+    core = replica("r4")
+    for message in view_changes(ViewChange(1, GENESIS, (prepared(0, 1, "r2", "r3"),)), "r1", "r3"):
+        core.step(message)
+    assert core.view == 1
+
+
 def test_the_primary_leads_when_it_has_2f_view_changes_of_others_and_sends_them_along() -> None:
     core = replica("r3")
     core.step(sign("r1", ViewChange(2, GENESIS, ())))
