@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import cache
 from typing import Any
 
@@ -127,6 +127,12 @@ class Simulations(Report):
     def _find(self, verdict: Verdict, violated: str, headline: str, span: Span | None = None) -> None:
         self.result = replace(self.result, verdict=verdict, violated=violated, violated_at=span)
         self._headline = headline
+
+    def _notes(self) -> Iterator[str]:
+        yield from super()._notes()
+        if self.result.verdict in (Verdict.INVARIANT, Verdict.DEADLOCK):
+            yield "docs/reference/simulator.md explains the guarantees."
+            yield "`--html FILE` draws this run, and `--save FILE` keeps it for `--replay FILE`."
 
     def _with_behaviour(self, run: ShownRun) -> ShownRun:
         return run if self._validated is None else trace_run(run, *self._validated)

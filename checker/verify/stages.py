@@ -10,6 +10,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
+from shlex import quote
 from typing import NamedTuple
 
 from ...impl.simulator.entry import RANDOM
@@ -155,4 +156,6 @@ class Stages(Report):
         for model in self._models:
             if model.distinct > MAX_MODEL_STATES:
                 yield f"left out: {self._folder.model_name(model.name)}, with {model.distinct:,} states"
+        if self._folder.is_copy:
+            yield f"A mistake that the core shares with the copy can pass. Run `comitia check {quote(self.name)}` too."
         yield "The models are small, and the other stages are samples. This is no proof."
