@@ -16,11 +16,13 @@ Anyone == [term \in 1..MaxTerm |-> Server]
 
 (*****************************************************************************)
 (* Replacements for Plan. In the first, s1 leaves, may lose its disk, and    *)
-(* returns. The second has an odd and an even number of voters.              *)
+(* returns. The second has an odd and an even number of voters. In the last, *)
+(* a leader and the learners are a majority of five servers.                 *)
 (*****************************************************************************)
 Rotate == <<Group(Server, {}), Group({s2}, {s3}), Group({s1, s2}, {}),
             Group({s2, s3}, {})>>
 LoseOne == <<Group(Server, {}), Group(Server \ {s1}, {s1})>>
+TwoLearners == <<Group(Server \ {s2, s3}, {s2, s3})>>
 
 (*****************************************************************************)
 (* A replacement for Targets, without a plan: each leader may add or remove  *)

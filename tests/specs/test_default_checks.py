@@ -150,8 +150,25 @@ def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
             r"\/ \E j \in Server : c.voters \ {j} = latest.members.voters \ {j}",
             "LeaderCompleteness",
         ),
+        (
+            "raft/RaftExtended.tla",
+            'Without("AskQuorum")',
+            r"2 * Cardinality({j \in Members(Latest(i).members) : j = i \/ answered[i][j] >= read.round})"
+            " > Cardinality(Server)",
+            "ReadsAreCurrent",
+        ),
+        ("pbft/PBFT.tla", r"Replica \ {Primary(v)} : Exists(Prepare", "Replica : Exists(Prepare", "CoreAgreement"),
+        ("pbft/PBFT.tla", "c[1] <= b[1]", "c[1] >= b[1]", "CoreAgreement"),
     ],
-    ids=["pbft-empty-view-change", "raft-two-copies", "raft-extended-two-copies-of-five", "raft-single-server-change"],
+    ids=[
+        "pbft-empty-view-change",
+        "raft-two-copies",
+        "raft-extended-two-copies-of-five",
+        "raft-single-server-change",
+        "raft-learner-confirms-a-read",
+        "pbft-primary-prepares",
+        "pbft-earliest-certificate",
+    ],
 )
 def test_an_unsafe_edit_is_shown_with_its_harm(file, old, new, violated, tmp_path):
     module = tmp_path / file
