@@ -2,6 +2,9 @@
 
 A lemma is a formula that a suite lists under `lemmas`. It is a step of the argument for safety, and fails long before
 any harm is done. But a changed protocol may break it and be safe for another reason.
+
+The second search allows deadlocks, and writes no checkpoint. The counts, `--coverage` and `--dump` concern the first. A
+formula that `--invariant`, `--property` or `violated` names is no lemma in that check. With `--config`, none is.
 """
 
 from __future__ import annotations

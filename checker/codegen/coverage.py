@@ -10,6 +10,10 @@ action.
 
 A "wrapped" action is one that Next conjoins with something else, like A in `Guard /\\ (A \\/ B)`. Its steps carry the
 name of the enclosing definition, so it needs a point of its own to tell whether it ever changes the state.
+
+The compiled engine gives the interpreter's counts, with three exceptions. It also counts within library operators that
+only the interpreter implements natively. It counts the whole last state of a search that a violation ends. And with
+SYMMETRY, VIEW or `--continue`, the predicates of a state count twice if two workers find it at the same moment.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 A breadth-first search comes first, because its counterexamples are shortest. Random walks then go deeper. Each part
 ends after a fixed number of states or of evaluation steps, so the result does not depend on the machine.
 A history that the VIEW omits may double in each step, so a state that has grown too much is not expanded.
+
+A model with very many initial states is sampled from only some of them. A model that reads its level gets no walks. A
+long compiled search adds hunts (`runs/side_hunt.py`), unless its symmetry is proved.
 """
 
 from __future__ import annotations

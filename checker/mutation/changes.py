@@ -3,6 +3,9 @@
 The kinds of change are: `drop` a guard, `shift` a comparison (`<` to `<=`), `reverse` it (`<` to `>`, `=` to `#`),
 `plus` or `minus` 1 on a number, and leave an assigned variable `unchanged`. They apply only to "rules": expressions
 that restrict or compute a step. The ids of mutants depend on the order in which the changes are yielded.
+
+Switches for seeded bugs are never changed. Nor are the arguments of Assert, of TLCSet, and of operators that print or
+write. A failed Assert is no kill, because a definition that its condition uses may have changed too.
 """
 
 from __future__ import annotations

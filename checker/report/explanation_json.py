@@ -1,4 +1,4 @@
-"""Converts explanations to JSON data. docs/reference/cli.md describes the keys."""
+"""Converts explanations to JSON data. `commands/report-schema.json` describes the keys."""
 
 from __future__ import annotations
 

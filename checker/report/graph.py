@@ -2,6 +2,9 @@
 
 Each node is a state, labelled as TLC prints it. Each edge is a step, labelled with its action and arguments. In dot
 output, initial states are drawn as filled nodes. In GraphML, their attribute `initial` is true.
+
+In GraphML the arguments are in `call`. In JSON, `arguments` has an object for each choice that gives the step. Under
+symmetry, a step may give a permutation of the state that its edge leads to.
 """
 
 from __future__ import annotations

@@ -17,7 +17,7 @@ EngineName = Literal["interpreted", "compiled", "symbolic", "python"]
 
 
 class ExplanationData(TypedDict):
-    """The explanation of a violation, as in the JSON report. docs/reference/cli.md describes the keys."""
+    """The explanation of a violation, as in the JSON report. `commands/report-schema.json` describes the keys."""
 
     state: int | None
     conjunct: dict[str, Any] | Any

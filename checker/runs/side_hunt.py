@@ -2,6 +2,9 @@
 
 The walks run in a process of their own, so they cannot change the counts, coverage or checkpoints of the search. A
 violation that they find is shown at once, and `hunted` carries it to the result.
+
+There are no timed walks in `comitia test` and `comitia-tlc`, or with `--continue`, `--coverage` or `--distributed`. Nor
+are there any if the model has side effects, reads its level, or creates strings.
 """
 
 from __future__ import annotations

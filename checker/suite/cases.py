@@ -30,6 +30,7 @@ from .discovery import folders_below, is_aside, model_files
 ADOPT_HINT = f"`comitia new FOLDER --adopt` drafts a {MODELS} for the models that are there"
 QUICK_STATES = 5_000
 QUICK_SECONDS = 5
+"""`--quick` leaves out an entry that records more states or seconds, unless it is a default or sets `quick`."""
 MISNAMED = re.compile(r"(models?|suite|comitia)\.toml(\.txt)?", re.I)
 
 

@@ -15,6 +15,9 @@ predicates that do tell them apart. Its set can stay only if the engine renames 
 A permutation is a dictionary from each moved value to its image, such as `{a: b, b: a}`. A `Group` is given by its
 `generators`. Its `points` are the values that it moves. If it consists of all permutations of some sets, these are
 its `full_sets`. A `Doubt` is an expression that stands in the way of a proof (see `proof.py`).
+
+The proof covers Next, the constraints, the properties and the postconditions. With temporal properties it also covers
+Init and fairness. For an undeclared set it always covers Init. `liveness/orbits.py` has the limits of renaming.
 """
 
 from __future__ import annotations

@@ -6,6 +6,15 @@ asks whether the set holds symmetric values, and whether the guards before the o
 
 Most quantifiers skip nothing in a search that passes: an `\A` of an invariant holds for all values, and an `\E` of an
 action gives a successor for each. `Role` tells these from the others.
+
+The partial operations are Assert, CASE without OTHER, Head, Tail, SubSeq, CHOOSE, division, and the application of a
+sequence, of a function whose domain varies, or of a function on model values. A proved set can still hide:
+
+- a type error, a missing field, or a key outside a fixed domain. Records, recursive functions and constant tables count
+  as fixed, even if a variable holds several with different keys;
+- an error in any other built-in operator, or a limit such as the depth of recursion;
+- an error in a lazy set or function, if the order decides which elements are needed;
+- an error in ENABLED or in fairness, with arguments that Next never gives the action.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 The TLA+ definition of such an operator is often a placeholder, such as TRUE. Evaluating it would give a pass that
 means nothing, so the user must say that the definitions are meant.
+
+A class counts if it lies beside the module or on the class path. It must have the module's name, or name the module in
+an annotation such as `@TLAPlusOperator`.
 """
 
 from __future__ import annotations

@@ -55,7 +55,7 @@ INTERPRETED_STATES = 2_000
 QUICK_STATES = 20_000
 """For models that generate more states than this, TLC runs with Java's optimising compiler."""
 REPEATED_STATES = {"pbft/core-without-backups-check": 439}
-"""How many more states a current TLC generates, as it repeats elements of a UNION (see docs/reference/tlc.md)."""
+"""How many more states a current TLC generates, as it repeats elements of a UNION (see tlc-differences.toml)."""
 
 pytestmark = pytest.mark.usefixtures("tlc_installed")
 

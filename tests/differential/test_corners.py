@@ -85,7 +85,7 @@ def test_a_single_entry_fails_where_it_has_no_value(engine, argument, message, t
 @pytest.mark.slow
 @pytest.mark.parametrize("entry", ["[F EXCEPT ![1] = 0][x + 1]", "[g |-> F].g[x + 1]"])
 def test_a_function_that_is_built_whole_fails_at_the_entry_without_a_value(engine, entry, tmp_path):
-    """TLC evaluates only the entry that is used here; see docs/reference/tlc.md."""
+    """TLC evaluates only the entry that is used here; see tlc-differences.toml."""
     body = COUNT + f"F[i \\in 0..9] == 6 \\div (i - x)\nInv == {entry} >= 0"
     error = engine.check(load_problem(find_target(str(Corner(body, INVARIANT, "").write(tmp_path))))).error
     assert "zero" in error.message

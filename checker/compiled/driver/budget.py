@@ -2,6 +2,13 @@
 
 As a compiled search grows, it gives up memory in stages. Its queue moves to files ("spills"), then the links from
 states to their parents, and the state graph. At last the whole search moves to disk (`../external`).
+
+The limit includes the Python process. It excludes the compiler, and the states that are loaded for `--why`, `--dump` or
+a temporal counterexample. The constants, the initial values, one block's successors and a counterexample must fit.
+
+The links and the graph are mapped files without names, so nothing is left after `kill -9`. On Linux their pages count
+while they are in the process. They return from the file cache so fast that the limit can be exceeded for a moment. If
+the files cannot be written, the search goes on in memory, and exits with 153 when that runs out.
 """
 
 from __future__ import annotations

@@ -13,4 +13,8 @@ body, audit: the data of the interpreter's checkpoint; whether its states can be
 layouts: restores how compiled code packs the variables.
 legacy, originals: old formats; old versions of the bundled modules.
 folders: locks, and moves another search's checkpoint out of the way.
+
+A search resumes in the engine that saved it, and with the bundled modules that it began with. If those have changed, a
+pass fails `--strict`. A complete search is saved before its hunts and `--reachable`; the hunts start again. A
+checkpoint of a search in memory must fit in memory again, while that of a search on disk resumes with any `--memory`.
 """

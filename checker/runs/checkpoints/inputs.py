@@ -2,6 +2,9 @@
 
 These are the expressions of `--invariant` and `--property`, `--retranslate`, the seed, the data files that the
 specification has read, and the environment variables that it can read.
+
+The compiled engine can verify only the files that constant definitions read. For other files, and for IOExec, resuming
+gives a warning.
 """
 
 from __future__ import annotations

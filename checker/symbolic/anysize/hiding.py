@@ -3,6 +3,9 @@
 `values.unknown` would take `Op(log[i])` and `Op(log[leader[t]])` for different functions, of i and of t. Here the
 function depends only on the form of the arguments, and takes their largest scalar parts. So a lemma about all i applies
 to `leader[t]`. The form and those parts determine the arguments, so the real operator is one of the interpretations.
+
+The types, the assumptions and the check that expressions have values still use the definition. A call is also expanded
+if it has an operator as an argument, assigns a next value, or reads a next value before that is assigned.
 """
 
 from __future__ import annotations

@@ -10,6 +10,9 @@ premise that its sets are finite. So the choice of sums and points is only a heu
 
 Throughout, `free` holds the variables that are constants of the query. A law is quantified over all others. The *share*
 of an element is what it adds to a sum, or to a difference of sums.
+
+The elements must be scalars, or records or tuples of scalars, all of one form. Of any other size, the solver knows only
+whether it is 0, 1 or more.
 """
 
 from __future__ import annotations

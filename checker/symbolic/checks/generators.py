@@ -3,6 +3,9 @@ collection.
 
 The result is plain TLA+, `\E seed \in Seeds : x = Decode(seed)`, which the encoder and the interpreter both evaluate.
 `seeds.py` writes both expressions as text, which is parsed here.
+
+Gen may also be the value of a primed variable, or the body of an assigned function. Its strings are those of the
+specification and n + 1 others. A proof can use it only in Init and Next.
 """
 
 from __future__ import annotations

@@ -40,7 +40,7 @@ VIOLATION = re.compile(f"STARTMSG ({'|'.join(EXIT_CODES)}):")
 
 
 def _result(case: Case, output: str, code: int) -> Result:
-    """Return the exit code, and what the search printed. docs/reference/tlc.md has the two adjustments.
+    """Return the exit code, and what the search printed. tlc-differences.toml has the two adjustments.
 
     After a violation TLC evaluates the actions of the counterexample again. That repeats their effects, and fails if
     they take other steps now.

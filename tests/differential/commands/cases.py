@@ -81,11 +81,11 @@ class _Generator:
         self.has = {name for name, share in FEATURES.items() if self.chance(share)}
         self.simulates = mode == "simulation"
         if "liveness" in self.has:
-            # TLC evaluates fair actions again, on other steps than Comitia (docs/reference/tlc.md).
+            # TLC evaluates fair actions again, on other steps than Comitia (tlc-differences.toml).
             # It also evaluates the constants of a temporal property without their guards.
             self.has -= {"registers", "statistics", "printing", "exit", "random", "guarded"}
         if self.simulates:
-            # A simulation skips a property whose fair action reads the level (docs/reference/tlc.md).
+            # A simulation skips a property whose fair action reads the level (tlc-differences.toml).
             self.has -= {"subsets", "level"} if "liveness" in self.has else {"subsets"}
         self.case = Case(mode, self.has)
         self.grammars = [grammar.PLAIN, *[grammar.GUARDED] * ("guarded" in self.has)]

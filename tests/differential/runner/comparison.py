@@ -134,8 +134,8 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
 }
 """Maps each known difference between Comitia and TLC to a predicate that recognises it, so that it is tolerated.
 
-Each difference is documented in docs/reference/tlc.md. Generated specs never trigger the other differences on
-that page.
+Each difference is documented in docs/reference/tlc.md or tlc-differences.toml. Generated specs never trigger the
+other differences that are listed there.
 """
 
 
