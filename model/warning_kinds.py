@@ -37,6 +37,7 @@ class WarningKind(Enum):
     NO_FAIR_BEHAVIOUR = "no_fair_behaviour", "0.6.0"
     REPEATS_FAIRNESS = "repeats_fairness", "0.6.0"
     DROPPED_SYMMETRY = "dropped_symmetry", "0.6.0"
+    """A set of the SYMMETRY is not used. A suite without `warnings_version` then does not compare its counts."""
     TRUSTED_SYMMETRY = "trusted_symmetry", "0.6.0"
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
