@@ -105,7 +105,7 @@ def specification_row(model: CatalogModel, result: Summary) -> Row:
         cells,
         (result.verdict, result.violated) == (model.verdict, model.violated),
         {"model": model.name, "bug": model.bug, **result.data},
-        result.warnings,
+        result.strict_warnings,
     )
 
 
@@ -135,7 +135,7 @@ def variant_rows(variants: Iterable[dict[str, str]], results: Iterable[Summary])
         if result.killer is None:
             for warning in result.warnings:
                 warn(warning)
-        yield Row(cells, result.killer is not None, {"constants": values, **result.data}, result.warnings)
+        yield Row(cells, result.killer is not None, {"constants": values, **result.data}, result.strict_warnings)
 
 
 TABLES = {

@@ -87,7 +87,8 @@ class SuiteRun:
         for warning in outcome.warnings:
             self._print(f"         warning: {warning}")
             if is_strict and not is_known_to(case.warnings_version, warning):
-                self._print(f"           --strict allows this kind unless {MODELS} has `{VERSION_LINE}`")
+                remedy = f"{MODELS} has" if case.suite else f"you list the model in a {MODELS} with"
+                self._print(f"           --strict allows this kind unless {remedy} `{VERSION_LINE}`")
 
     def _record(self, case: Case, measured: dict[str, Any]) -> None:
         assert case.suite is not None

@@ -10,7 +10,7 @@ import click
 from ...model import exit_codes
 from ...model.diagnostics import quantity
 from ...model.structs import replace
-from ...model.warning_kinds import reworded
+from ...model.warning_kinds import kind_of, reworded
 from ..control.notices import listening, warn
 from ..report.checked import checked_lines
 from ..report.summary import Summary
@@ -107,7 +107,9 @@ def _report(
     if shared.prints_text:
         _print_checked(finished, names)
     report["verdict"] = str(_worst_verdict(finished))
-    return shared.conclude("sweep", _exit_code(finished, until, expect), lambda: report, outcomes, warnings)
+    newer_kinds = {kind for result in finished for kind in result.newer_kinds}
+    counted = [warning for warning in warnings if kind_of(warning) not in newer_kinds]
+    return shared.conclude("sweep", _exit_code(finished, until, expect), lambda: report, outcomes, counted)
 
 
 def _exit_code(results: Sequence[Summary], until: str | None, expect: str | None) -> int:

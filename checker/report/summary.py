@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from ...model.diagnostics import error_object
 from ...model.source import Span
-from ...model.warning_kinds import Notice
+from ...model.warning_kinds import Notice, WarningKind, kind_of
 from ..results.check_result import Checked, CheckResult, Stats, Verdict
 from ..results.outcome import Outcome
 from .explanation_text import explanation_lines
@@ -33,6 +33,8 @@ class Summary(NamedTuple):
     """The explanation of the violation, as text."""
     hunted_in: str | None = None
     violates_only_lemmas: bool = False
+    newer_kinds: frozenset[WarningKind] = frozenset()
+    """The kinds of those warnings that are newer than the model's suite. `--strict` allows them."""
 
     def outcome(self, name: str, target: str, text: str, code: int) -> Outcome:
         """Describe the result for a CI server. It has passed if `code` is 0."""
@@ -62,6 +64,10 @@ class Summary(NamedTuple):
         return row
 
     @property
+    def strict_warnings(self) -> tuple[Notice, ...]:
+        return tuple(warning for warning in self.warnings if kind_of(warning) not in self.newer_kinds)
+
+    @property
     def killer(self) -> str | None:
         """The violated property, or else the kind of violation. An evaluation error kills no bug."""
         if self.verdict in (*NOTHING_VIOLATED, Verdict.ERROR):
@@ -87,6 +93,7 @@ def summary_of(result: CheckResult) -> Summary:
         reason="\n".join(line.plain for line in reason_lines),
         hunted_in=result.hunted_in,
         violates_only_lemmas=result.violates_only_lemmas,
+        newer_kinds=frozenset(map(kind_of, result.newer_warnings)),
     )
 
 

@@ -101,8 +101,11 @@ def test_a_kind_of_a_later_release_fails_no_strict_suite(counter, monkeypatch, r
     counter.with_name("models.toml").write_text(suite)
     monkeypatch.setattr(WarningKind.OMITTED, "suite_version", WARNINGS_VERSION + releases_later)
     monkeypatch.setattr(run_results, "omitted_actions", lambda _: [Notice(WarningKind.OMITTED, "a new text", "x")])
-    for command, target in (("test", counter.parent), ("check", counter.with_name("m"))):
-        result = CliRunner().invoke(main, [command, str(target), "--strict"])
+    counter.write_text(counter.read_text().replace("VARIABLE", "CONSTANT N\nVARIABLE"))
+    counter.with_suffix(".cfg").write_text("INIT Init NEXT Next CONSTANT N = 1")
+    model = str(counter.with_name("m"))
+    for command in (["test", str(counter.parent)], ["check", model], ["sweep", model, "--constant", "N=1..2"]):
+        result = CliRunner().invoke(main, [*command, "--strict"])
         assert "a new text" in result.output
         assert result.exit_code == exit_code
 
