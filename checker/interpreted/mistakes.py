@@ -30,6 +30,7 @@ def add_advice(error: SpecError, program: Program) -> None:
         _recognise_equality_for_membership(error, program, error.span)
     elif error.tag is ErrorTag.NOT_A_SET:
         _recognise_union_with_element(error, program)
+        _recognise_colon_in_record(error, program)
 
 
 def recursion_hint(program: Program, span: Span | None) -> str:
@@ -181,3 +182,16 @@ def _recognise_union_with_element(error: SpecError, program: Program) -> None:
         error.subjects = (brief(value),)
         advice = f"to add one element, put it in braces: `{{{error.span.brief(40)}}}`"
         error.hint = advice if error.hint is None else f"{advice}; {error.hint}"
+
+
+def _recognise_colon_in_record(error: SpecError, program: Program) -> None:
+    """Recognise `[a : 0]` for `[a |-> 0]`. A set of records is lazy, so the error's place may be far away."""
+    if error.hint is not None:
+        return
+    for node in formula_nodes(program.problem):
+        for name, field in node.fields if isinstance(node, ir.RecordSet) else ():
+            if not isinstance(field, ir.Literal) or field.span.brief() not in error.subjects:
+                continue
+            error.span = field.span
+            error.hint = f"`:` makes a set of records; for one record, write `{name} |-> {field.span.brief()}`"
+            return
