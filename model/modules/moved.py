@@ -1,18 +1,24 @@
-"""Keeps models working that take `GeneralSpec` from RaftGeneral, which defined it up to release 0.4.0.
+"""Keeps models working that were written for the bundled modules of earlier releases.
 
-It has moved to RaftPipelined. RaftGeneral cannot export it again: such models also need `Init`, `vars` and `TypeOK` of
-Raft.tla, and later models use these names for other variables. So a model that cannot be loaded gets a second try, in
-which RaftGeneral stands for RaftPipelined. A model that can be loaded never changes its meaning.
+A model that cannot be loaded gets a second try, in which a module has another text. A model that can be loaded never
+changes its meaning.
+
+- Up to 0.4.0, RaftGeneral defined `GeneralSpec`, which has moved to RaftPipelined. RaftGeneral cannot export it again:
+  such models also need `Init`, `vars` and `TypeOK` of Raft.tla, and later models use these names for other variables.
+  So RaftGeneral stands for RaftPipelined.
+- Up to 0.6.0, each module stated its own quorums. They have moved to Raft and PBFTReplicas. An older copy of just one
+  of those two gains the definitions with which the bundled modules mean what they meant in 0.6.0.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
 from ..diagnostics import ConfigError, SemanticError, SpecError
-from ..files import UNSAVED, is_file
+from ..files import UNSAVED, is_file, read_source
 from ..warning_kinds import old_warning
 
 OLD_HOME = "RaftGeneral.tla"
@@ -22,32 +28,61 @@ WARNING = old_warning(
     "RaftGeneral is read as RaftPipelined, to which GeneralSpec and the other definitions that this model needs have "
     "moved; name that module instead"
 )
+QUORUM_DEFINITIONS = {
+    "Raft.tla": {
+        "ElectionQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
+        "CommitQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
+        "SufficeToElect": "(Q_) == IsQuorum(Q_)",
+        "SufficeToCommit": "(Q_) == IsQuorum(Q_)",
+    },
+    "PBFTReplicas.tla": {
+        f"{phase}QuorumSize": " == Quorum" for phase in ("Prepare", "Commit", "ViewChange", "Checkpoint")
+    },
+}
 T = TypeVar("T")
 
 
 def with_moved_definitions(load: Callable[[], T]) -> T:
     """Call `load`, a second time if need be. If both tries fail, raise the first error."""
     # `files.read_source` asks the function in UNSAVED for a text that replaces a file. The first try uses this hook
-    # only to learn whether RaftGeneral is read, and the second to replace it.
+    # only to learn which files are read, and the second to replace some.
     unsaved_text = UNSAVED.get()
-    old_homes: set[Path] = set()
+    paths: set[Path] = set()
 
-    def note_old_home(path: Path) -> str | None:
-        if path.name == OLD_HOME and is_file(path.with_name(NEW_HOME)):
-            old_homes.add(path)
+    def note_path(path: Path) -> str | None:
+        paths.add(path)
         return unsaved_text(path)
 
-    token = UNSAVED.set(note_old_home)
+    token = UNSAVED.set(note_path)
     try:
         return load()
     except (SemanticError, ConfigError) as error:
-        # The second try must not hide a mistake in an edited RaftGeneral.
-        if not old_homes or error.span is None or error.span.source.path in old_homes:
+        if error.span is None:
             raise
-        UNSAVED.set(lambda path: FORWARDING_MODULE if path in old_homes else unsaved_text(path))
+        failed = error.span.source.path
+        texts = {path: text for path in list(paths) if (text := _second_text(path, failed))}
+        # The second try must not hide a mistake in a module that it replaces.
+        if not texts or failed in texts:
+            raise
+        UNSAVED.set(lambda path: texts.get(path) or unsaved_text(path))
         try:
             return load()
         except SpecError:
             raise error from None
     finally:
         UNSAVED.reset(token)
+
+
+def _second_text(path: Path, failed: Path | None) -> str | None:
+    """Return the text that replaces a module after an error in the file `failed`, or None to keep the module."""
+    if path.name == OLD_HOME and is_file(path.with_name(NEW_HOME)):
+        return FORWARDING_MODULE
+    definitions = QUORUM_DEFINITIONS.get(path.name)
+    if definitions is None or failed is None:
+        return None
+    hides_a_module = failed.parent != path.parent and is_file(failed.with_name(path.name))
+    text = read_source(path).text
+    if not hides_a_module or any(name in text for name in definitions):
+        return None
+    addition = "".join(f"{name}{rest}\n" for name, rest in definitions.items())
+    return re.sub(r"(?m)^(?=====)", addition, text, count=1)

@@ -1,5 +1,6 @@
-"""Models that were written against the RaftGeneral of 0.4.0 still load."""
+"""Models that were written against the bundled modules of earlier releases still load."""
 
+import re
 import shutil
 
 import pytest
@@ -40,3 +41,21 @@ def test_a_mistake_in_an_edited_copy_is_reported(tmp_path):
     copy.write_text(copy.read_text().replace("OpenSpec == Init", "OpenSpec == Unknown"))
     result = CliRunner().invoke(main, ["parse", str(copy)])
     assert result.exit_code != 0 and "Unknown" in result.output
+
+
+@pytest.mark.parametrize(
+    ("protocol", "base", "module"), [("raft", "Raft", "RaftRefinement"), ("pbft", "PBFTReplicas", "PBFT")]
+)
+def test_a_lone_module_without_quorum_definitions_serves_the_bundled_ones(tmp_path, protocol, base, module):
+    bundled = specs_folder() / protocol
+    text = (bundled / f"{base}.tla").read_text()
+    (tmp_path / f"{base}.tla").write_text(re.sub("Quorum(?=Rule|Size)|Suffice", "Own", text))
+    (tmp_path / "Mine.tla").write_text(f"---- MODULE Mine ----\nEXTENDS {module}\n====\n")
+    arguments = ["parse", str(tmp_path / "Mine.tla"), f"--library={bundled}"]
+    assert CliRunner().invoke(main, arguments).exit_code == 0
+
+    # In a whole copy, a missing definition is the user's mistake.
+    for path in bundled.glob("*.tla"):
+        if path.stem != base:
+            shutil.copyfile(path, tmp_path / path.name)
+    assert re.search("Quorum(Rule|Size)", CliRunner().invoke(main, arguments).stderr)
