@@ -580,7 +580,7 @@ class PbftCore:
         wanted = self._checkpoints.wanted
         if certificate.sequence <= max(self.low, wanted.sequence if wanted is not None else 0):
             return Refusal.NOT_WANTED
-        if not is_stable(self.authentication, self.config, certificate, self._checkpoints_needed()):
+        if not is_stable(self.authentication, self.config, certificate, self._checkpoints_accepted()):
             return Refusal.BAD_CERTIFICATE
         self._reach(certificate)
         self._propose()
@@ -611,7 +611,7 @@ class PbftCore:
             return Refusal.NOT_WANTED
         if not self._is_certified(state, certificate):
             return Refusal.WRONG_STATE
-        if not is_stable(self.authentication, self.config, certificate, self._checkpoints_needed()):
+        if not is_stable(self.authentication, self.config, certificate, self._checkpoints_accepted()):
             return Refusal.BAD_CERTIFICATE
         return None
 
@@ -1055,6 +1055,20 @@ class PbftCore:
         """The sizes that this replica's rule methods give to the quorums of the three phases."""
         return QuorumSizes(self._prepares_needed() + 1, self._commits_needed(), self._view_changes_needed())
 
+    # A subclass that waits for more votes still accepts a certificate of the default size, wherever that is safe. Its
+    # peers may run the unchanged core, and its own disk may have such a certificate from release 0.6.0.
+
+    def _prepares_accepted(self) -> int:
+        return min(self._prepares_needed(), self.config.quorum - 1)
+
+    def _checkpoints_accepted(self) -> int:
+        return min(self._checkpoints_needed(), self.config.quorum)
+
+    def _view_changes_accepted(self) -> int:
+        if self._commits_needed() < self.config.quorum:
+            return self._view_changes_needed()
+        return min(self._view_changes_needed(), self.config.quorum)
+
     def _view_changes_to_join(self) -> int:
         return self.config.witness
 
@@ -1093,15 +1107,12 @@ class PbftCore:
 
     def _is_proven(self, content: ViewChange) -> bool:
         """Return True if the view change has valid certificates for its checkpoint and its prepared batches."""
-        # Up to 0.6.0, a subclass that waited for more PREPAREs still stored certificates of the default size. Accepting
-        # those is safe, because two quorums of the default size share a correct replica.
-        prepares = min(self._prepares_needed(), self.config.quorum - 1)
-        return self._view_changes.is_valid(content, self._checkpoints_needed(), prepares)
+        return self._view_changes.is_valid(content, self._checkpoints_accepted(), self._prepares_accepted())
 
     def _has_quorum_of_view_changes(self, content: NewView) -> bool:
         """Return True if a NEW-VIEW has view changes from 2f + 1 distinct senders, and only one from each."""
         senders = senders_of(content.view_changes)
-        return len(senders) == len(content.view_changes) >= self._view_changes_needed()
+        return len(senders) == len(content.view_changes) >= self._view_changes_accepted()
 
     def _plan(self, view_changes: Iterable[ViewChange]) -> Plan:
         """Return what the new view must propose: the digests of the highest views, and null requests in the gaps."""

@@ -10,6 +10,7 @@ from comitia.impl.pbft.encoding import digest_of
 from comitia.impl.pbft.messages import (
     GENESIS,
     NULL_DIGEST,
+    Checkpoint,
     CheckpointCertificate,
     Commit,
     NewView,
@@ -21,7 +22,7 @@ from comitia.impl.pbft.messages import (
 )
 from comitia.impl.pbft.view_change import make_plan
 
-from .messages import new_view_of, prepared, sign, view_changes
+from .messages import new_view_of, prepared, sign, view_changes, votes
 from .support import Cluster, make_config
 
 A, B = b"a" * 32, b"b" * 32
@@ -70,12 +71,23 @@ def test_a_replica_joins_when_f_plus_1_others_ask_for_later_views_and_asks_for_t
     assert (core.view, core.is_active) == (5, False)
 
 
-def test_a_replica_that_waits_for_more_prepares_accepts_a_stored_certificate_of_the_default_size(monkeypatch) -> None:
-    monkeypatch.setattr(PbftCore, "_prepares_needed", lambda core: 3)
+@pytest.mark.parametrize("rule", ["_prepares_needed", "_checkpoints_needed"])
+def test_a_replica_that_waits_for_more_votes_accepts_certificates_of_the_default_size(monkeypatch, rule):
+    monkeypatch.setattr(PbftCore, rule, lambda core: 4)
     core = replica("r4")
-    for message in view_changes(ViewChange(1, GENESIS, (prepared(0, 1, "r2", "r3"),)), "r1", "r3"):
+    stable = CheckpointCertificate(4, A, votes(Checkpoint(4, A), "r1", "r2", "r3"))
+    for message in view_changes(ViewChange(1, stable, (prepared(0, 5, "r2", "r3"),)), "r1", "r3"):
         core.step(message)
     assert core.view == 1
+
+
+@pytest.mark.parametrize(("commits", "view"), [(3, 1), (2, 0)])
+def test_a_new_view_of_the_default_size_suffices_unless_the_commit_quorum_is_smaller(monkeypatch, commits, view):
+    monkeypatch.setattr(PbftCore, "_view_changes_needed", lambda core: 4)
+    monkeypatch.setattr(PbftCore, "_commits_needed", lambda core: commits)
+    core = replica("r4")
+    core.step(new_view_of(1, view_changes(ViewChange(1, GENESIS, ()), "r1", "r2", "r3")))
+    assert core.view == view
 
 
 def test_the_primary_leads_when_it_has_2f_view_changes_of_others_and_sends_them_along() -> None:
