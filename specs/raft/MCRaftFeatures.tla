@@ -51,6 +51,12 @@ LearntTermsAreSaved ==
                     \/ votedFor[i] = i
 
 (*****************************************************************************)
+(* A crash cannot erase the term of a leader.                                *)
+(*****************************************************************************)
+LeadersTermsAreSaved ==
+  \A i \in HasRole("Leader") : stable[i].term = currentTerm[i]
+
+(*****************************************************************************)
 (* A server takes part only after a committed entry has admitted it.         *)
 (*****************************************************************************)
 AdmissionsAreCommitted ==

@@ -107,6 +107,15 @@ def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
         ("raft/Raft.tla", "LeaveOffice(i) ==", r"[matchIndex EXCEPT ![i] = [j \in Server |-> 0]]", "matchIndex"),
         ("pbft/PBFTCore.tla", "Prepared(v, n, d) ==", "QuorumSize - 1\n", "QuorumSize\n"),
         ("epaxos/EPaxos.tla", "\nE ==", r"ELSE (N + 1 - F) \div 2", "ELSE F"),
+        (
+            "raft/RaftExtended.tla",
+            "IsConfirmed(i, read) ==",
+            'Without("AskQuorum")',
+            r"LET c == Latest(i).members IN c.outgoing = {} /\ "
+            r"HasMajority(c.voters \cup c.learners, {j \in Server : j = i \/ answered[i][j] >= read.round})",
+        ),
+        ("raft/Raft.tla", "\nCommitQuorumRule(", "== isMajority", r"== isMajority \/ Cardinality(Q) >= 3"),
+        ("pbft/PBFT.tla", 'Dropped("WeakReplies")', "ELSE WeakQuorum", "ELSE 2"),
     ],
     ids=[
         "quorum-rounded-down",
@@ -114,6 +123,9 @@ def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
         "match-index-never-reset",
         "one-prepare-too-many",
         "fast-majority",
+        "learner-confirms-a-read",
+        "three-copies",
+        "two-replies",
     ],
 )
 def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_at_a_lemma):
@@ -150,13 +162,6 @@ def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
             r"\/ \E j \in Server : c.voters \ {j} = latest.members.voters \ {j}",
             "LeaderCompleteness",
         ),
-        (
-            "raft/RaftExtended.tla",
-            'Without("AskQuorum")',
-            r"2 * Cardinality({j \in Members(Latest(i).members) : j = i \/ answered[i][j] >= read.round})"
-            " > Cardinality(Server)",
-            "ReadsAreCurrent",
-        ),
         ("pbft/PBFT.tla", r"Replica \ {Primary(v)} : Exists(Prepare", "Replica : Exists(Prepare", "CoreAgreement"),
         ("pbft/PBFT.tla", "c[1] <= b[1]", "c[1] >= b[1]", "CoreAgreement"),
     ],
@@ -165,7 +170,6 @@ def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
         "raft-two-copies",
         "raft-extended-two-copies-of-five",
         "raft-single-server-change",
-        "raft-learner-confirms-a-read",
         "pbft-primary-prepares",
         "pbft-earliest-certificate",
     ],
