@@ -78,11 +78,13 @@ def _second_text(path: Path, failed: Path | None) -> str | None:
     if path.name == OLD_HOME and is_file(path.with_name(NEW_HOME)):
         return FORWARDING_MODULE
     definitions = QUORUM_DEFINITIONS.get(path.name)
-    if definitions is None or failed is None:
+    if definitions is None or failed is None or not is_file(path):
         return None
     hides_a_module = failed.parent != path.parent and is_file(failed.with_name(path.name))
+    if not hides_a_module:
+        return None
     text = read_source(path).text
-    if not hides_a_module or any(name in text for name in definitions):
+    if any(name in text for name in definitions):
         return None
     addition = "".join(f"{name}{rest}\n" for name, rest in definitions.items())
     return re.sub(r"(?m)^(?=====)", addition, text, count=1)
