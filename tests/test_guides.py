@@ -1,7 +1,7 @@
 """Follows each guide as a reader would, in an empty folder, and compares the output with the page.
 
 The guides are the README and the pages in the folders `SECTIONS` of docs/, except those in `NO_GUIDES`.
-`pytest tests/test_guides.py --all-cases -k NAME` selects one.
+`pytest tests/test_guides.py --all-cases -k NAME` selects one. A page in `SEQUELS` runs with the page that it continues.
 
 A code block whose introduction ends in a file's name, as in "Save this as `Lock.tla`:", is about that file:
 
@@ -29,7 +29,8 @@ PAGES = [page for section in SECTIONS for page in sorted((ROOT / "docs" / sectio
 GUIDES = ["README.md", *(page.relative_to(ROOT).as_posix() for page in PAGES if page.name not in NO_GUIDES)]
 SEQUELS = {
     "docs/learn/design.md": ["docs/learn/implement.md"],
-    "docs/check/proofs.md": ["docs/check/history-variables.md"],
+    "docs/check/invariants.md": ["docs/check/mutation-testing.md"],
+    "docs/check/proofs.md": ["docs/check/refinement-proofs.md", "docs/check/history-variables.md"],
     "docs/test-code/trace-validation.md": ["docs/test-code/traces-in-ci.md"],
     "docs/run/embed-raft.md": ["docs/run/check-a-driver.md"],
 }
