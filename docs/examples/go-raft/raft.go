@@ -1,8 +1,9 @@
 // Package raft is a small Raft with goroutines and one mutex, to show the use of recorder.go.
-// Its state machine adds up integers.
+// Its state machine is a key-value store.
 package raft
 
 import (
+	"errors"
 	"math/rand"
 	"time"
 )
@@ -19,13 +20,40 @@ const (
 	snapshotEvery = 5
 )
 
-type Entry struct{ Term, Command int }
+var (
+	ErrNotLeader = errors.New("this node is no leader")
+	ErrUnknown   = errors.New("the command may still be committed")
+)
+
+// Command sets a key. The zero value is a no-op.
+type Command struct{ Key, Value string }
+
+type Entry struct {
+	Term    int
+	Command Command
+}
+
+// Store is the state machine. It is never changed in place, so snapshots can share it.
+type Store map[string]string
+
+func (store Store) with(command Command) Store {
+	if command == (Command{}) {
+		return store
+	}
+	changed := Store{}
+	for key, value := range store {
+		changed[key] = value
+	}
+	changed[command.Key] = command.Value
+	return changed
+}
 
 // Disk is what a node keeps through a crash. Its log starts with a dummy, which stands for the entry at index base.
 type Disk struct {
-	term, vote    int
-	base, baseSum int
-	log           []Entry
+	term, vote int
+	base       int
+	baseStore  Store
+	log        []Entry
 }
 
 // Request is a request for a vote, for appending entries, or for installing a snapshot.
@@ -34,7 +62,8 @@ type Request struct {
 	From, Term       int
 	Index, IndexTerm int // a candidate's last entry, the entry before Entries, or a snapshot's last entry
 	Entries          []Entry
-	Commit, Sum      int
+	Commit           int
+	Store            Store
 }
 
 // Reply is the zero value if the request or the reply was lost.
@@ -52,17 +81,18 @@ type Host interface {
 type Raft struct {
 	mu RecordingMutex
 	Disk
-	host                 Host
-	me, count            int
-	role, votes          int
-	commit, applied, sum int
-	next, match          []int
-	deadline             time.Time
-	killed               bool
+	host            Host
+	me, count       int
+	role, votes     int
+	commit, applied int
+	store           Store
+	next, match     []int
+	deadline        time.Time
+	killed          bool
 }
 
 func Make(me, count int, host Host, disk Disk) *Raft {
-	rf := &Raft{Disk: disk, host: host, me: me, count: count, commit: disk.base, applied: disk.base, sum: disk.baseSum}
+	rf := &Raft{Disk: disk, host: host, me: me, count: count, commit: disk.base, applied: disk.base, store: disk.baseStore}
 	rf.log = append([]Entry{}, disk.log...)
 	rf.resetTimer()
 	rf.mu.StartRecording(me, count, func() RecordedState {
@@ -87,9 +117,13 @@ func (rf *Raft) Kill() {
 }
 
 // Submit appends a command, if this node is a leader.
-func (rf *Raft) Submit(command int) bool {
+func (rf *Raft) Submit(command Command) bool {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
+	return rf.submit(command)
+}
+
+func (rf *Raft) submit(command Command) bool {
 	if rf.role == leader {
 		rf.log = append(rf.log, Entry{rf.term, command})
 		rf.save()
@@ -98,10 +132,39 @@ func (rf *Raft) Submit(command int) bool {
 	return rf.role == leader
 }
 
-func (rf *Raft) Sum() int {
+// Execute submits a command, waits until it is applied, and returns the store.
+func (rf *Raft) Execute(command Command) (Store, error) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
-	return rf.sum
+	if !rf.submit(command) {
+		return nil, ErrNotLeader
+	}
+	term, index := rf.term, rf.last()
+	for attempt := 0; attempt < 25 && rf.term == term; attempt++ {
+		if rf.applied >= index {
+			return rf.store, nil
+		}
+		rf.mu.Unlock()
+		time.Sleep(heartbeat)
+		rf.mu.Lock()
+	}
+	return nil, ErrUnknown
+}
+
+// Local returns the store without asking any other node, if this node believes that it leads.
+func (rf *Raft) Local() (Store, error) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	if rf.role != leader {
+		return nil, ErrNotLeader
+	}
+	return rf.store, nil
+}
+
+func (rf *Raft) Applied() int {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	return rf.applied
 }
 
 func (rf *Raft) last() int { return rf.base + len(rf.log) - 1 }
@@ -113,7 +176,7 @@ func (rf *Raft) has(index, term int) bool {
 }
 
 func (rf *Raft) save() {
-	rf.host.Save(Disk{term: rf.term, vote: rf.vote, base: rf.base, baseSum: rf.baseSum, log: append([]Entry{}, rf.log...)})
+	rf.host.Save(Disk{term: rf.term, vote: rf.vote, base: rf.base, baseStore: rf.baseStore, log: append([]Entry{}, rf.log...)})
 }
 
 func (rf *Raft) resetTimer() {
@@ -146,11 +209,11 @@ func (rf *Raft) tick() bool {
 func (rf *Raft) apply() {
 	for rf.applied < rf.commit {
 		rf.applied++
-		rf.sum += rf.log[rf.applied-rf.base].Command
+		rf.store = rf.store.with(rf.log[rf.applied-rf.base].Command)
 	}
 	if rf.applied >= rf.base+snapshotEvery {
 		rf.log = rf.log[rf.applied-rf.base:]
-		rf.base, rf.baseSum = rf.applied, rf.sum
+		rf.base, rf.baseStore = rf.applied, rf.store
 		rf.save()
 	}
 }
@@ -171,7 +234,7 @@ func (rf *Raft) requestFor(peer int) Request {
 	case rf.role == candidate:
 		request.Kind, request.Index = "vote", rf.last()
 	case rf.next[peer] <= rf.base:
-		request.Kind, request.Index, request.Sum = "snapshot", rf.base, rf.baseSum
+		request.Kind, request.Index, request.Store = "snapshot", rf.base, rf.baseStore
 	default:
 		request.Kind, request.Index = "append", rf.next[peer]-1
 		request.Entries = append(request.Entries, rf.log[rf.next[peer]-rf.base:]...)
@@ -243,8 +306,8 @@ func (rf *Raft) Handle(request Request) Reply {
 	rf.resetTimer()
 	if request.Kind == "snapshot" && !rf.has(request.Index, request.IndexTerm) {
 		rf.log = []Entry{{Term: request.IndexTerm}}
-		rf.base, rf.baseSum = request.Index, request.Sum
-		rf.commit, rf.applied, rf.sum = rf.base, rf.base, rf.baseSum
+		rf.base, rf.baseStore = request.Index, request.Store
+		rf.commit, rf.applied, rf.store = rf.base, rf.base, rf.baseStore
 	}
 	return Reply{rf.term, rf.appendEntries(request)}
 }

@@ -57,7 +57,7 @@ func newCluster(t *testing.T) *cluster {
 	NewRecording(t.Name())
 	c := &cluster{t: t, isolated: nobody}
 	for node := 0; node < nodeCount; node++ {
-		c.disks[node] = Disk{vote: nobody, log: []Entry{{}}}
+		c.disks[node] = EmptyDisk()
 		c.start(node)
 	}
 	t.Cleanup(func() {
@@ -93,15 +93,15 @@ func (c *cluster) isolate(node int) {
 
 // agree submits commands until each connected node has applied a new one, and returns the last node that took one.
 func (c *cluster) agree() (taker int) {
-	_, before := c.sums()
+	_, before := c.appliedRange()
 	for attempt := 0; attempt < 500; attempt++ {
 		for node, h := range c.hosts {
-			if node != c.isolated && h.raft.Submit(1) {
+			if node != c.isolated && h.raft.Submit(Command{"x", "agreed"}) {
 				taker = node
 			}
 		}
 		time.Sleep(3 * heartbeat)
-		if lowest, _ := c.sums(); lowest > before {
+		if lowest, _ := c.appliedRange(); lowest > before {
 			return taker
 		}
 	}
@@ -109,15 +109,15 @@ func (c *cluster) agree() (taker int) {
 	return nobody
 }
 
-func (c *cluster) sums() (lowest, highest int) {
+func (c *cluster) appliedRange() (lowest, highest int) {
 	lowest = 1 << 30
 	for node, h := range c.hosts {
-		sum := h.raft.Sum()
-		if node != c.isolated && sum < lowest {
-			lowest = sum
+		applied := h.raft.Applied()
+		if node != c.isolated && applied < lowest {
+			lowest = applied
 		}
-		if sum > highest {
-			highest = sum
+		if applied > highest {
+			highest = applied
 		}
 	}
 	return lowest, highest
@@ -130,7 +130,7 @@ func TestPartitions(t *testing.T) {
 		c.isolate(deposed)
 		for command := 0; command < missed; command++ {
 			c.agree()
-			c.hosts[deposed].raft.Submit(100)
+			c.hosts[deposed].raft.Submit(Command{"x", "lost"})
 		}
 		c.isolate(nobody)
 		c.agree()

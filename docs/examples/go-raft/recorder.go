@@ -1,5 +1,5 @@
 // This file records a Raft for `comitia validate FOLDER --spec raft/RaftGeneral --strict`. Copy it into your package.
-// The nodes must share one process, and each must guard its state with one mutex.
+// Each node must guard its state with one mutex.
 //
 //  1. Give that mutex the type RecordingMutex.
 //  2. Call StartRecording when a node has loaded its disk, before it starts any goroutine.
@@ -8,6 +8,7 @@
 //  5. Call NewRecording before a test creates a cluster.
 //
 // The environment variable RAFT_LOGS names the folder. Without it, nothing is recorded.
+// If each node has its own process, skip steps 4 and 5, and call JoinRecording before StartRecording.
 
 package raft
 
@@ -114,10 +115,25 @@ func NewRecording(name string) {
 	}
 }
 
+var hasJoinedRecording bool
+
+// JoinRecording replaces NewRecording in a node that has its own process. All nodes append to the same file.
+func JoinRecording(path string, node int, restarted bool) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0666)
+	checkRecording(err)
+	latestRecording.Lock()
+	defer latestRecording.Unlock()
+	latestRecording.recording = &recordingFile{file: file, instances: map[int]*RecordingMutex{}}
+	hasJoinedRecording = true
+	if restarted {
+		latestRecording.recording.instances[node] = nil
+	}
+}
+
 // StartRecording records the first state of a node, or its restart. The nodes are numbered from 0 to count-1.
 // The function view runs with the lock held, so it must not take it.
 func (m *RecordingMutex) StartRecording(node, count int, view func() RecordedState) {
-	if os.Getenv("RAFT_LOGS") == "" {
+	if os.Getenv("RAFT_LOGS") == "" && !hasJoinedRecording {
 		return
 	}
 	latestRecording.Lock()
