@@ -17,6 +17,8 @@ from typing import Any
 
 from ... import specs
 
+ALONE = "alone"
+"""`PROTOCOL/alone` names the test of one core alone, if the protocol has `alone_runs`."""
 PROBE = "z"
 PROBES = 7
 """The first letter and the number of the commands that only the suffix of a walk proposes."""
@@ -29,6 +31,8 @@ class CodeModel:
     name: str
     distinct: int = 0
     default: bool = False
+    is_redundant: bool = False
+    """True if the model finds no known bug that the test of one core alone misses. That test then replaces it."""
     nodes: str = "abc"
     members: str | None = None
     """Raft's first membership, as `VOTERS/LEARNERS`. By default all nodes vote."""
@@ -82,11 +86,12 @@ class CodeModel:
 
 @dataclass(frozen=True, kw_only=True)
 class StageSizes:
-    """The work of `comitia verify PROTOCOL` after the small models."""
+    """The work of `comitia verify PROTOCOL` besides the small models."""
 
     seeds_per_mix: int
     random_seeds: int
     hunt_steps: int
+    alone_runs: int = 0
 
 
 def stage_sizes(protocol: str) -> StageSizes:

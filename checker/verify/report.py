@@ -38,6 +38,13 @@ class Stage(TypedDict):
     summary: str
 
 
+class Exercised(TypedDict):
+    """The number of times that the test of one core alone has taken each action, and checked each of its own rules."""
+
+    actions: dict[str, int]
+    rules: dict[str, int]
+
+
 class Verified(Result, eq=True):
     """The outcome of `verify`. docs/reference/python-systems.md describes the fields that it adds."""
 
@@ -46,6 +53,7 @@ class Verified(Result, eq=True):
     untaken: tuple[str, ...] = ()
     steps: dict[str, Any] | None = None
     stages: tuple[Stage, ...] = ()
+    exercised: Exercised | None = None
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the counterexample to a file, for `replay`. Raise ValueError if there is none."""
@@ -64,7 +72,7 @@ def refusal_text(refused: validation.Result, place: Span | None = None) -> str:
 
 
 class Report:
-    """The base of `Verification`, `Simulations` and `Stages`, which fill in its fields as they run.
+    """The base of `Verification`, `Alone`, `Simulations` and `Stages`, which fill in its fields as they run.
 
     It can be printed at any time, as after Ctrl-C. Its verdict is `incomplete` until the subclass sets another.
     """
@@ -77,6 +85,7 @@ class Report:
         self.untaken: list[str] = []
         """The actions of the specification that no event has matched."""
         self.stages: list[Stage] = []
+        self.exercised: Exercised | None = None
         self.steps: dict[str, Any] | None = None
         """The counterexample as JSON data, from which it can be replayed."""
         self._headline: str | None = None
@@ -88,12 +97,21 @@ class Report:
     def _warn(self, *warnings: Notice) -> None:
         self.result = replace(self.result, warnings=warning_tuple(*dict.fromkeys((*self.result.warnings, *warnings))))
 
-    def _name_rule(self, refused: validation.Result) -> None:
+    def _name_rule(self, refused: validation.Result, *, names_action: bool = False) -> None:
         """Name the broken rule in the first line and in the last, since the report on a core is long."""
         breach = refused.refusals[0].breach if refused.refusals else None
-        if breach is not None and not breach.is_action:
+        if breach is not None and (names_action or not breach.is_action):
             self._headline = f"{self._headline}; it breaks {breach.name}"
             self._explanation += f"\n\nbroken rule: {breach.name}. {breach.comment or ''}".rstrip()
+
+    def _exercised_notes(self) -> Iterator[str]:
+        if self.exercised is None:
+            return
+        rules = self.exercised["rules"]
+        yield f"actions of the core alone: {', '.join(self.exercised['actions'])}"
+        yield f"further rules checked: {', '.join(rule for rule, count in rules.items() if count)}"
+        if unchecked := [rule for rule, count in rules.items() if not count]:
+            yield f"rules that never applied: {', '.join(unchecked)}"
 
     def _notes(self) -> Iterator[str]:
         """Yield the lines that follow the statistics. Subclasses add their own."""
@@ -118,6 +136,7 @@ class Report:
             "headline": self._headline,
             "notes": list(self._notes()),
             "stages": self.stages,
+            "exercised": self.exercised,
         }
 
     def page(self) -> dict[str, Any]:
@@ -137,4 +156,5 @@ class Report:
         self.print(text)
         fields = values_of(plain_result(self.result, Converter())) | {"report": text.getvalue(), "steps": self.steps}
         fields["stages"] = tuple(self.stages)
+        fields["exercised"] = self.exercised
         return Verified(**fields, bounds=self.result.bounds, unreached=self.unreached, untaken=tuple(self.untaken))

@@ -7,11 +7,15 @@ A file names moves by their titles, so that it still works after the code has ch
     choices    the names of the options that the handler has chosen
     in_flight  the titles of the messages afterwards, which decide what a full network loses
     draw       only for a drawn forgery: its seed
+
+A run of one core alone has the `start` and the `moves` of its protocol's harness. A harness trusts their shape, so a
+`checksum` detects a damaged or edited file.
 """
 
 from __future__ import annotations
 
 import json
+import zlib
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -21,6 +25,13 @@ from ...model.files import read_source
 
 FORMAT = "comitia verify 1"
 SIMULATION_FORMAT = "comitia verify simulation 1"
+ALONE_FORMAT = "comitia verify alone 1"
+
+
+def saved_alone_run(protocol: str, start: object, moves: Sequence[object]) -> dict[str, Any]:
+    """Return the JSON data of a run of one core alone."""
+    saved = {"format": ALONE_FORMAT, "protocol": protocol, "start": start, "moves": moves}
+    return saved | {"checksum": zlib.crc32(json.dumps(saved, sort_keys=True).encode())}
 
 
 def read_saved(path: Path) -> dict[str, Any]:
@@ -37,6 +48,10 @@ def read_saved(path: Path) -> dict[str, Any]:
         case {"format": kind, "protocol": str(), "mix": str(), "seed": seed}:
             if kind == SIMULATION_FORMAT and _is_count(seed):
                 return saved
+        case {"format": kind, "protocol": str(protocol), "start": start, "moves": [*moves]} if kind == ALONE_FORMAT:
+            if saved != saved_alone_run(protocol, start, moves):
+                raise TraceError(f"{path} has changed since `comitia verify --save` wrote it")
+            return saved
     raise TraceError(f"{path} is no saved counterexample", expected="a file that `comitia verify --save` has written")
 
 

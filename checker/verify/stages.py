@@ -1,8 +1,8 @@
 """`comitia verify PROTOCOL`: all checks of a core in turn, until the first finding.
 
-The small models come first, because their counterexamples are the shortest. Simulations add clocks, torn writes and
-attacks. The hunt adds the orders of events that a simulated clock makes rare. Each stage has a fixed amount of work, so
-the verdict does not depend on the machine.
+The test of one core alone comes first, where a protocol has one, because it finds most bugs soonest. The small models
+add whole clusters. Simulations add clocks, torn writes and attacks. The hunt adds the orders of events that a simulated
+clock makes rare. Each stage has a fixed amount of work, so the verdict does not depend on the machine.
 """
 
 from __future__ import annotations
@@ -20,8 +20,10 @@ from ...model.structs import replace
 from ..control.interface import Limits
 from ..report.progress import ProgressLine
 from ..results.check_result import Stats, Verdict
-from ..targets.code_models import CodeModel, code_models, stage_sizes
+from ..targets.code_models import ALONE, CodeModel, code_models, stage_sizes
 from ..targets.protocol_folders import ProtocolFolder
+from .alone.harness import Unsupported
+from .alone.stage import Alone
 from .report import Report, Stage, Verified
 from .run import PrefixError
 from .simulations import Simulations
@@ -58,10 +60,19 @@ class Stages(Report):
         models = [model for model in code_models() if model.protocol == folder.protocol]
         self._models = sorted(models, key=lambda model: model.distinct)
         self._default_search: Verification | None = None
+        self._tests_alone = self._sizes.alone_runs > 0
 
     def run(self) -> Report:
         """Run the stages. Return the report of the first finding, or else this one."""
         started = time.perf_counter()
+        try:
+            return self._run_plan(started)
+        except Unsupported as reason:
+            self._tests_alone = False
+            self._explanation = f"left out: {self._folder.name}/{ALONE}, since {reason}"
+            return self._run_plan(started)
+
+    def _run_plan(self, started: float) -> Report:
         plan = list(self._plan())
         total = self.result.stats
         for number, (name, run_stage) in enumerate(plan, 1):
@@ -86,8 +97,10 @@ class Stages(Report):
         return self
 
     def _plan(self) -> Iterator[tuple[str, Callable[[], _Outcome]]]:
+        if self._tests_alone:
+            yield f"{self._folder.name}/{ALONE}", self._test_alone
         for model in self._models:
-            if model.distinct <= MAX_MODEL_STATES:
+            if model.distinct <= MAX_MODEL_STATES and not self._is_replaced(model):
                 yield self._folder.model_name(model.name), partial(self._search, model)
         simulator = SIMULATORS[self._protocol]
         sizes = self._sizes
@@ -96,6 +109,20 @@ class Stages(Report):
         yield title, partial(self._simulate, [(mix, seed) for seed in range(sizes.seeds_per_mix) for mix in mixes])
         yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in range(sizes.random_seeds)])
         yield f"hunt in {self._folder.name}/wide", self._hunt
+
+    def _is_replaced(self, model: CodeModel) -> bool:
+        """Return True if the test of one core alone stands in for a model.
+
+        That test compares the core with the specification. A copy may be wrong itself, which only a cluster can show.
+        """
+        return model.is_redundant and self._tests_alone and not self._folder.is_copy
+
+    def _test_alone(self) -> _Outcome:
+        alone = Alone(self._folder, self._subclass)
+        alone.run(range(self._sizes.alone_runs), self._show_progress)
+        self.exercised = alone.exercised
+        runs = quantity(self._sizes.alone_runs, "run")
+        return _Outcome(alone, True, f"{runs} from made-up disks, {alone.result.stats.generated:,} events validated")
 
     def _show_progress(self, stats: Stats) -> None:
         if self._progress is not None:
@@ -153,6 +180,10 @@ class Stages(Report):
         for stage in self.stages:
             remark = "" if stage["outcome"] == "pass" else "INCOMPLETE: "
             yield f"  {stage['name']:{width}}  {remark}{stage['summary']}"
+        yield from self._exercised_notes()
+        yield from super()._notes()
+        if replaced := [model.name.partition("/")[2] for model in self._models if self._is_replaced(model)]:
+            yield f"left out, since the first stage covers them: {', '.join(replaced)}"
         for model in self._models:
             if model.distinct > MAX_MODEL_STATES:
                 yield f"left out: {self._folder.model_name(model.name)}, with {model.distinct:,} states"

@@ -7,9 +7,11 @@ from pathlib import Path
 from ...model.diagnostics import InputError, TraceError
 from ..control.interface import HUNT, Limits
 from ..report.progress import ProgressLine
-from ..targets.protocol_folders import COPY_HINT
+from ..targets.code_models import ALONE, stage_sizes
+from ..targets.protocol_folders import COPY_HINT, ProtocolFolder
+from .errors import CodeError
 from .report import Report
-from .saved_runs import SIMULATION_FORMAT, read_saved
+from .saved_runs import ALONE_FORMAT, SIMULATION_FORMAT, read_saved
 from .system import System
 from .targets import CoreTarget, find_core_target
 from .verification import Verification
@@ -57,6 +59,14 @@ class Task:
             simulations = Simulations(target.folder, self._subclass)
             self.report = simulations
             simulations.follow(saved)
+        elif saved is not None and saved["format"] == ALONE_FORMAT:
+            if target is None or target.folder.protocol != saved["protocol"]:
+                raise TraceError(f"the saved run is of a core of {saved['protocol']}, and not of this target")
+            self._test_alone(target.folder, progress)
+        elif target is not None and target.model == f"{target.folder.protocol}/{ALONE}":
+            if asks_for_one_search:
+                raise InputError(f"{self._target} takes no search, no limit on states or depth, and no model's steps")
+            self._test_alone(target.folder, progress)
         elif target is not None and target.model is None and not asks_for_one_search:
             from .stages import Stages
 
@@ -68,6 +78,23 @@ class Task:
             self.report = verification
             show_progress = progress.progress if progress else lambda stats: None
             verification.run(limits, show_progress, seed, hunt_seconds)
+
+    def _test_alone(self, folder: ProtocolFolder, progress: ProgressLine | None) -> None:
+        from .alone.harness import Unsupported
+        from .alone.stage import HARNESSES, Alone
+
+        if folder.protocol not in HARNESSES:
+            raise InputError(f"{folder.protocol} has no test of one core alone", expected=" or ".join(HARNESSES))
+        try:
+            alone = Alone(folder, self._subclass)
+            self.report = alone
+            if self._saved is None:
+                seeds = range(stage_sizes(folder.protocol).alone_runs)
+                alone.run(seeds, progress.progress if progress else lambda stats: None)
+            else:
+                alone.follow(self._saved)
+        except Unsupported as reason:
+            raise CodeError(f"the core cannot be tested alone: {reason}") from None
 
     def _model(self) -> str | System | CoreTarget:
         """Return the target or, if that is a whole protocol, the model in which the saved steps were found."""

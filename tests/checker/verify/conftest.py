@@ -7,8 +7,10 @@ from comitia.checker.verify import hunt, stages
 
 @pytest.fixture
 def shrink(monkeypatch):
-    def shrunk(model_states=0, seeds_per_mix=0, random_seeds=0, hunt_steps=1):
-        sizes = StageSizes(seeds_per_mix=seeds_per_mix, random_seeds=random_seeds, hunt_steps=hunt_steps)
+    def shrunk(model_states=0, seeds_per_mix=0, random_seeds=0, hunt_steps=1, alone_runs=0):
+        sizes = StageSizes(
+            seeds_per_mix=seeds_per_mix, random_seeds=random_seeds, hunt_steps=hunt_steps, alone_runs=alone_runs
+        )
         monkeypatch.setattr(stages, "stage_sizes", lambda protocol: sizes)
         monkeypatch.setattr(stages, "MAX_MODEL_STATES", model_states)
         monkeypatch.setattr(stages, "MIN_STATE_LIMIT", 1)

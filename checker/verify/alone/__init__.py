@@ -1,0 +1,12 @@
+"""Tests one core alone: the first stage of `comitia verify raft` and `comitia verify pbft`.
+
+A handler reads only its own node's state and one input. So a test needs no cluster to reach a rare state: it starts one
+real core from a made-up disk, gives it made-up inputs, and has trace validation judge each step. The made-up peers obey
+only facts that hold in every cluster. docs/reference/core-alone.md lists them.
+
+harness: what a protocol supplies. Start there.
+runs: draws or repeats one run.
+judge: validates a run against `RaftAlone.tla` or its like.
+shrinking: reduces a failing run.
+stage: many runs, and their report.
+"""

@@ -1,0 +1,112 @@
+"""Judges a run of a core alone, by the bundled specification or by a user's copy."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import Counter
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from ....impl.trace import TraceRecorder
+from ....model.diagnostics import SemanticError, TraceError
+from ....model.modules.loader import load_module
+from ....model.semantics.resolved import ResolvedModule
+from ....model.source import Source
+from ...conformance import validation
+from ...conformance.mapping import SUFFIX, read_mapping
+from ...conformance.reports.text import text_report
+from ...conformance.trace import parse_trace
+from ...results.check_result import Verdict
+from ...targets.protocol_folders import FOLLOWED_MODULES, ProtocolFolder, bundled_folder
+from ..errors import CodeError
+from .harness import BrokenRule, Unsupported
+from .runs import Run
+
+
+class Finding(NamedTuple):
+    """A run's first fault, after `length` moves. Shrinking keeps `verdict` and `subject`."""
+
+    verdict: Verdict
+    subject: str
+    """The refused event, the broken rule, or the type of the exception."""
+    length: int
+
+
+class Judge:
+    """Validates runs against a module of this folder. Raises Unsupported if that cannot extend a user's copy."""
+
+    def __init__(self, folder: ProtocolFolder, module_name: str) -> None:
+        self.followed = FOLLOWED_MODULES[folder.protocol]
+        self.actions = Counter[str]()
+        """The steps of each action, in the runs that conform."""
+        path = folder.module(self.followed)
+        self._path = Path(__file__).with_name(f"{module_name}.tla")
+        self._module = self._extend_copy(folder, path) if folder.is_copy else load_module(self._path, [folder.path])
+        self._mapping = replace(
+            read_mapping(path.with_suffix(SUFFIX)),
+            specification=None,
+            next="AloneNext",
+            invariants=(),
+            properties=(),
+            situations=(),
+            at_end=(),
+        )
+        self._validators: dict[str, validation.Validator] = {}
+
+    def _extend_copy(self, folder: ProtocolFolder, path: Path) -> ResolvedModule:
+        copy = load_module(path)
+        original = load_module(bundled_folder(folder.protocol).module(self.followed))
+        if changed := _variable_names(copy) ^ _variable_names(original):
+            raise Unsupported(f"no state can be made up for a copy with other variables: {', '.join(sorted(changed))}")
+        try:
+            return load_module(self._path, [folder.path])
+        except SemanticError as error:
+            raise Unsupported(f"{self._path.name} cannot extend the copy: {error.message}") from None
+
+    def followed_actions(self) -> list[str]:
+        """Return the exercised actions, without those that only serve the test."""
+        definitions = self._module.definitions
+        own = {name for name, definition in definitions.items() if definition.span.source.path == self._path}
+        return sorted(self.actions.keys() - own)
+
+    def validate(self, run: Run, *, explained: bool = False) -> validation.Result:
+        """Validate the events of a run. Raise TraceError if they do not fit the specification's names."""
+        header = run.harness.header()
+        key = header.to_json()
+        if key not in self._validators:
+            self._validators[key] = validation.Validator(self._module, self._mapping)
+        lines = TraceRecorder(header, run.harness.events).lines()
+        trace = parse_trace(Source("events", "".join(f"{line}\n" for line in lines)))
+        result = self._validators[key].validate(trace, explained=explained, hinted=False)
+        if result.verdict is validation.Verdict.INCONCLUSIVE:
+            raise CodeError(f"too many steps of {self.followed} may match a run", got=text_report(result))
+        return result
+
+    def finding(self, run: Run) -> Finding | None:
+        """Return the first fault of a run. A refused event precedes the failure that has ended the run."""
+        if not run.harness.events:
+            return failure_of(run)
+        try:
+            result = self.validate(run)
+        except TraceError as error:
+            return Finding(Verdict.ACTION, error.message, len(run.moves))
+        if result.verdict is validation.Verdict.CONFORMS:
+            self.actions += result.actions
+            return failure_of(run)
+        event = result.refused
+        assert event is not None
+        return Finding(Verdict.ACTION, event.title, bisect_left(run.event_counts, event.seq))
+
+
+def failure_of(run: Run) -> Finding | None:
+    """Return the finding that needs no specification, if the run has one."""
+    if run.failure is None:
+        return None
+    if isinstance(run.failure, BrokenRule):
+        return Finding(Verdict.INVARIANT, run.failure.rule, len(run.moves))
+    return Finding(Verdict.ASSERT, type(run.failure).__name__, len(run.moves))
+
+
+def _variable_names(module: ResolvedModule) -> set[str]:
+    return {variable.name for variable in module.variables}

@@ -1,0 +1,162 @@
+"""Takes many runs of one core alone, or a saved one, and reports the first finding."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace as with_fields
+from typing import Any
+
+from ....model.diagnostics import TraceError
+from ....model.structs import replace
+from ...conformance.reports.answer import trace_answer
+from ...page.answer import Answer
+from ...page.run import ShownRun
+from ...report.page import step_frames
+from ...results.check_result import Counterexample, Stats, Step, Verdict
+from ...targets.code_models import ALONE
+from ...targets.protocol_folders import ProtocolFolder
+from ..display import snapshot, value_of
+from ..errors import CodeError, failure_span, failure_text
+from ..report import Exercised, Report, refusal_text
+from ..saved_runs import saved_alone_run
+from ..subclasses import Subclass
+from .harness import BrokenRule, Harness, Json
+from .judge import Finding, Judge
+from .runs import Run, draw_run, repeat_run
+from .shrinking import Shrinker
+
+HARNESSES: dict[str, type[Harness]] = {}
+MADE_UP = (
+    "The starting state and the inputs were made up; no cluster has run. See docs/reference/core-alone.md.",
+    "`--save FILE` keeps this run for `--replay FILE`.",
+)
+
+
+class Alone(Report):
+    """The test of one core alone. Its methods raise Unsupported if it does not fit a user's core or specification."""
+
+    def __init__(self, folder: ProtocolFolder, subclass: Subclass | None) -> None:
+        super().__init__(f"{folder.name}/{ALONE}")
+        self._protocol = folder.protocol
+        self._harness_class = HARNESSES[folder.protocol]
+        self._make_core = subclass.make_core if subclass else None
+        self._judge = Judge(folder, self._harness_class.MODULE)
+        self._answer: Answer | None = None
+        if self._make_core is not None:
+            self._harness_class.probe(self._make_core)
+
+    def run(self, seeds: Iterable[int], progress: Callable[[Stats], None] = lambda stats: None) -> None:
+        """Take one run for each seed, until the first finding."""
+        started = time.perf_counter()
+        stats = Stats(behaviours=0)
+        self.result = replace(self.result, stats=stats, seed=0)
+        checks = Counter[str]()
+        for count, seed in enumerate(seeds, 1):
+            run = draw_run(self._harness_class, self._make_core, seed)
+            finding = self._judge.finding(run)
+            if finding is not None:
+                shrinker = Shrinker(self._judge, self._make_core, run, finding)
+                shrinker.shrink()
+                self.result = replace(self.result, seed=seed)
+                if not self._report(shrinker.start, shrinker.moves):
+                    raise CodeError("the core is not deterministic: a failing run passes when it is repeated")
+            checks += run.harness.exercised
+            stats.behaviours = count
+            stats.generated += len(run.harness.events)
+            stats.depth = max(stats.depth, len(run.harness.events))
+            stats.seconds = time.perf_counter() - started
+            if finding is not None:
+                return
+            progress(stats)
+
+        actions = {name: self._judge.actions[name] for name in self._judge.followed_actions()}
+        rules = dict.fromkeys(self._harness_class.RULES, 0) | checks
+        self.exercised = Exercised(actions=actions, rules=rules)
+        self.result = replace(self.result, verdict=Verdict.PASS)
+        self._explanation = "This is a test with random inputs, and no proof."
+
+    def follow(self, saved: dict[str, Any]) -> None:
+        """Repeat a saved run."""
+        self._report(saved["start"], saved["moves"])
+        count = len(self._shown.steps) if self._shown else 0
+        self.result = replace(self.result, stats=Stats(count, count, count), engine="replay")
+
+    def _report(self, start: Json, moves: list[Json]) -> bool:
+        """Repeat a run, and record its states and its verdict. Return True if it has a finding."""
+        run = repeat_run(self._harness_class, self._make_core, start, moves)
+        finding = self._judge.finding(run)
+        self.steps = saved_alone_run(self._protocol, start, moves)
+        self._record_states(start, run.moves[: finding.length] if finding else run.moves)
+        if finding is not None:
+            self._explain(run, finding)
+        elif run.impossible is not None:
+            self._headline = f"the saved inputs violate nothing, until one is impossible: {run.impossible}"
+        else:
+            self._headline = "the saved inputs violate nothing"
+            self.result = replace(self.result, verdict=Verdict.PASS)
+        return finding is not None
+
+    def _record_states(self, start: Json, moves: list[Json]) -> None:
+        run = repeat_run(self._harness_class, self._make_core, start, ())
+        if run.has_ended:  # There may be no core to show.
+            return
+        shown: list[Step] = []
+        exported: list[Step] = []
+
+        def record(title: str) -> None:
+            state = run.harness.state()
+            shown.append(Step({name: snapshot(value) for name, value in state.items()}, title, None))
+            exported.append(Step({name: value_of(value) for name, value in state.items()}, title, None))
+
+        record("a made-up starting state")
+        for move in moves:
+            title = run.harness.title(move)
+            run.take(move)
+            record(title)
+        self._shown = Counterexample(tuple(shown))
+        self.result = replace(self.result, counterexample=Counterexample(tuple(exported)))
+
+    def _explain(self, run: Run, finding: Finding) -> None:
+        failure = run.failure
+        self.result = replace(self.result, verdict=finding.verdict)
+        if finding.verdict is Verdict.ACTION:
+            self._explain_refusal(run)
+        elif isinstance(failure, BrokenRule):
+            statement = self._harness_class.RULES[failure.rule]
+            self.result = replace(self.result, violated=failure.rule)
+            self._headline = f"the code breaks {failure.rule}"
+            self._explanation = f"In the last step, {failure.detail}\n\nbroken rule: {failure.rule}. {statement}"
+            self._answer = Answer(failure.rule, statement)
+        else:
+            assert failure is not None
+            text = failure_text(failure)
+            self.result = replace(self.result, violated=text, violated_at=failure_span(failure))
+            self._headline = f"the code raises {text}"
+            self._answer = Answer(text, None)
+
+    def _explain_refusal(self, run: Run) -> None:
+        module = self._judge.followed
+        self.result = replace(self.result, violated=module)
+        self._headline = f"the code takes a step that {module} does not allow"
+        try:
+            refused = self._judge.validate(run, explained=True)
+        except TraceError as error:
+            self._explanation = str(error)
+            return
+        self._explanation = refusal_text(refused)
+        self._answer = trace_answer(refused, links_events=False)
+        self._name_rule(refused, names_action=True)
+
+    def _notes(self) -> Iterator[str]:
+        if self.result.violated is not None:
+            yield from MADE_UP
+        yield from self._exercised_notes()
+        yield from super()._notes()
+
+    def _with_behaviour(self, run: ShownRun) -> ShownRun:
+        if self._shown is None:
+            return run
+        frames = step_frames(self._shown.steps, None)
+        return with_fields(run, frames=frames, answer=self._answer, ends_in_violation=self.result.violated is not None)
