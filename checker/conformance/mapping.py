@@ -12,12 +12,12 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from collections.abc import Mapping as MappingType
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.files import is_file, read_source
@@ -27,8 +27,8 @@ from ...model.warning_kinds import Notice, old_warning
 from ..results.exercised import ALL
 from .conditions import Selections, references
 from .logs.table import Log, read_log
+from .mapping_base import SUFFIX, bundled_mappings, merge_mappings
 
-SUFFIX = ".trace.toml"
 # As the source of an argument, NODE means the node that logged the event, and OPEN means any value.
 NODE = "$node"
 OPEN = "*"
@@ -45,6 +45,8 @@ UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "const
 SITUATION_NAME = re.compile(r"\w[\w-]*")
 FREE_TABLES = ("values", "log.defaults")
 """The tables whose keys the user chooses, so that a misplaced setting is not noticed as an unknown key."""
+
+Entry = TypeVar("Entry")
 
 
 class MappingError(TraceError):
@@ -161,6 +163,8 @@ class Mapping:
     """
 
     source: Source | None = None
+    extends: Source | None = None
+    """The bundled mapping that this one adds to. Its settings are already merged in."""
     init: str = "Init"
     next: str = "Next"
     specification: str | None = None
@@ -212,13 +216,13 @@ class Mapping:
         """Return True if a trace may begin in the middle of a run."""
         return self.init == OBSERVED
 
-    def place(self, name: str) -> Span | None:
+    def place(self, name: str, entry: str | None = None) -> Span | None:
         """Return the location of the first occurrence of `name` in the mapping file, for use in an error message.
 
         tomllib reports no positions, so this is a text search. If `name` occurs several times, the location may not be
-        the one that caused the error.
+        the one that caused the error. The search starts at the key `entry`, such as an event's name, if that is given.
         """
-        return None if self.source is None else _place(self.source, name)
+        return _place((self.source, self.extends), name, entry)
 
     def rule(self, event: str) -> Rule:
         """Return the rule for an event. By default an event stands for the action of the same name."""
@@ -252,13 +256,21 @@ def parse_mapping(source: Source) -> Mapping:
     return _Reader(source).read(data)
 
 
-def _place(source: Source, name: str) -> Span | None:
+def _place(sources: Iterable[Source | None], name: str, entry: str | None) -> Span | None:
     word = re.compile(rf"(?<!\w){re.escape(name)}(?!\w)")
-    for number, line in enumerate(source.lines, 1):
-        match = word.search(line)
-        if match is not None:
-            return Span(source, number, match.start() + 1, number, match.end())
+    for source in filter(None, sources):
+        start = 0 if entry is None else _line_of_key(source, entry)
+        for number, line in enumerate(source.lines[start:], start + 1):
+            match = word.search(line)
+            if match is not None:
+                return Span(source, number, match.start() + 1, number, match.end())
     return None
+
+
+def _line_of_key(source: Source, key: str) -> int:
+    """Return the index of the first line that assigns to `key` or opens its table, or 0 if there is none."""
+    definition = re.compile(rf"""\s*\[*(\w+\.)?["']?{re.escape(key)}["']?\s*[=.\]]""")
+    return next((index for index, line in enumerate(source.lines) if definition.match(line)), 0)
 
 
 class _Reader:
@@ -266,12 +278,18 @@ class _Reader:
 
     def __init__(self, source: Source) -> None:
         self.source = source
+        self.base: Source | None = None
         self.log: Log | None = None
+        self._entry: str | None = None
+        """The key of the event, silent action or situation that is being read. Errors are located from there on."""
 
     def read(self, data: dict[str, Any]) -> Mapping:
         keys = [name for name in Mapping.__dataclass_fields__ if name != "source"]
         self._check_keys(data, keys, "the mapping")
         self._check_placement(data)
+        if "extends" in data:
+            self.base = self._read_base(self._text(data["extends"], "extends"))
+            data = merge_mappings(parse_toml(self.base, MappingError), data)
         if "specification" in data and ("init" in data or "next" in data):
             raise self._error("specification", "both a specification and init or next are given", "one of the two")
 
@@ -284,6 +302,7 @@ class _Reader:
 
         return Mapping(
             source=self.source,
+            extends=self.base,
             init=self._text(data.get("init", "Init"), "init"),
             next=self._text(data.get("next", "Next"), "next"),
             specification=self._optional_text(data, "specification"),
@@ -295,8 +314,8 @@ class _Reader:
             variables={key: self._text(name, key) for key, name in self._table(data, "variables").items()},
             values=self._table(data, "values"),
             values_of={variable: self._table(values_of, variable) for variable in values_of},
-            events={name: self._rule(name, form) for name, form in self._table(data, "events").items()},
-            silent={name: self._budget(name, budget) for name, budget in self._table(data, "silent").items()},
+            events=self._entries(data, "events", self._rule),
+            silent=self._entries(data, "silent", self._budget),
             log=self.log,
             history=self._table(data, "history"),
             constants_from=self._optional_text(data, "constants_from"),
@@ -304,8 +323,23 @@ class _Reader:
             waivers={rule: self._text(reason, rule) for rule, reason in self._table(data, "waivers").items()},
             unwaivable=tuple(self._texts(data.get("unwaivable", []), "unwaivable")),
             at_end=tuple(self._texts(data.get("at_end", []), "at_end")),
-            situations=tuple(self._situation(name, form) for name, form in self._table(data, "situations").items()),
+            situations=tuple(self._entries(data, "situations", self._situation).values()),
         )
+
+    def _read_base(self, name: str) -> Source:
+        bundled = bundled_mappings()
+        if name not in bundled:
+            of_protocol = [known for known in bundled if known.startswith(name.partition("/")[0] + "/")]
+            raise self._error("extends", "`extends` names no bundled mapping", ", ".join(of_protocol or bundled), name)
+        return read_source(bundled[name])
+
+    def _entries(self, data: dict[str, Any], table: str, convert: Callable[[str, object], Entry]) -> dict[str, Entry]:
+        entries: dict[str, Entry] = {}
+        for name, form in self._table(data, table).items():
+            self._entry = name
+            entries[name] = convert(name, form)
+        self._entry = None
+        return entries
 
     def _situation(self, name: str, form: object) -> Situation:
         title = f"the situation `{name}`"
@@ -351,7 +385,7 @@ class _Reader:
         """
         log = self._table(data, "log")
         values_of = self._table(data, "values_of")
-        tables = {name: data.get(name) for name in ("values", "history")}
+        tables = {name: data.get(name) for name in ("values", "history", "waivers")}
         tables |= {f"values_of.{name}": table for name, table in values_of.items()}
         tables |= {f"log.{name}": log.get(name) for name in ("patterns", "only", "observe", "before", "defaults")}
 
@@ -361,7 +395,8 @@ class _Reader:
             for key, value in table.items():
                 # `ignore` and `sending` could be real entries. They are settings of [log] only if they hold a list.
                 is_of_log = key in ("ignore", "sending") and isinstance(value, list) and name.startswith(FREE_TABLES)
-                is_setting = is_of_log or key in UNMISTAKABLE_KEYS
+                names_base = key == "extends" and isinstance(value, str) and value in bundled_mappings()
+                is_setting = is_of_log or names_base or key in UNMISTAKABLE_KEYS
                 # TOML data does not show quotes, so look for the bare key in the text.
                 if is_setting and re.search(rf"^[ \t]*{key}[ \t]*=", self.source.text, re.MULTILINE):
                     where = "under [log]" if is_of_log else "before the first table"
@@ -487,4 +522,4 @@ class _Reader:
         return [self._text(element, name) for element in value]
 
     def _error(self, name: str, message: str, expected: str, got: str | None = None) -> MappingError:
-        return MappingError(message, _place(self.source, name), expected=expected, got=got)
+        return MappingError(message, _place((self.source, self.base), name, self._entry), expected=expected, got=got)

@@ -25,7 +25,10 @@ TRACE_KEY = re.compile(r'"seq"\s*:.*"(action|obs|pre)"|"(action|obs|pre)"\s*:.*"
 """Recognises a line of a trace among other output."""
 EVENT_PART = re.compile(r'"(seq|action|args|obs|pre)"\s*:')
 EVENT_START = re.compile(r'\{"seq": ?([1-9][0-9]{0,17}),')
-LOG_HINT = "a log needs a mapping with [log], such as that of --spec raft/RaftGeneral or pbft/PBFTGeneral"
+LOG_HINT = (
+    "a log needs a mapping with [log], such as that of --spec raft/RaftGeneral or pbft/PBFTGeneral; "
+    'to add to one of these, begin your mapping with a line such as `extends = "raft/RaftGeneral"`'
+)
 DERIVED = "#derived"
 """The field that marks an event which was derived from a logged state. It holds the suspicions about that line."""
 TRACE_ROOT = ("args",)

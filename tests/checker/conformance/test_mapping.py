@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from comitia.checker.conformance.mapping import Mapping, MappingError, Member, parse_mapping
+from comitia.checker.conformance.mapping import Mapping, MappingError, Member, parse_mapping, read_mapping
+from comitia.checker.conformance.mapping_base import bundled_mappings
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
 from .support import event, mapping_of, trace_of, validate
+
+EXTENDS = 'extends = "raft/RaftGeneral"\n'
 
 
 def test_the_empty_mapping() -> None:
@@ -25,6 +29,11 @@ def test_the_empty_mapping() -> None:
     [
         ("[events]\ninit =", "=", "this is not TOML: Invalid value"),
         ('init = "Init"\nnext Next', "N", "this is not TOML: Expected '=' after a key"),
+        ("extends = []", "extends", "`extends` is malformed"),
+        ('extends = "raft"', "extends", "names no bundled mapping"),
+        ("[waivers]\n" + EXTENDS, "extends", "stands under [waivers]"),
+        (EXTENDS + "invariants = 1", "invariants", "`invariants` is malformed"),
+        (EXTENDS + "[log]\ndefaults = 1", "defaults", "`defaults` is not a table"),
         ("init = 1", "init", "`init` is malformed"),
         ("colour = 1", "colour", "the mapping has an unknown key `colour`"),
         ('init = "Init"\nspecification = "Spec"', "specification", "both a specification and init or next"),
@@ -121,3 +130,34 @@ def test_the_examples_in_the_manual_parse() -> None:
     blocks = [block.partition("```")[0] for block in manual.split("```toml\n")[1:]]
     parsed = [parse_mapping(Source("mappings.md", block)) for block in blocks]
     assert set(parsed[0].events) == {"Elected", "Flushed"} and parsed[-1].log.is_folder
+
+
+@pytest.mark.parametrize("name", bundled_mappings())
+def test_extending_without_changes_gives_the_bundled_mapping(name: str) -> None:
+    bundled = read_mapping(bundled_mappings()[name])
+    assert replace(mapping_of(f'extends = "{name}"'), source=bundled.source, extends=None) == bundled
+    assert bundled.constants_from is None, "the path would be relative to the extending file"
+    assert bundled.extends is None, "only one level is merged"
+
+
+def test_a_mapping_adds_to_its_base() -> None:
+    base = mapping_of(EXTENDS)
+    mapping = mapping_of(
+        EXTENDS + 'invariants = ["LogMatching", "Mine"]\nunwaivable = []\nnext = "OpenNext"\n'
+        '[log]\nnode = "id"\n[log.defaults]\nterm = 0\n[events]\nvoted.action = "SendVote"'
+    )
+    assert mapping.invariants == (*base.invariants, "Mine")
+    assert mapping.unwaivable == base.unwaivable
+    assert (mapping.specification, mapping.next) == (None, "OpenNext")
+    assert mapping.log == replace(base.log, node="id", defaults=base.log.defaults | {"term": 0})
+    assert mapping.events == base.events | {"voted": Mapping().rule("SendVote")}
+    assert mapping.place("Mine").source is mapping.source
+    assert mapping.place("WinElection").source is mapping.extends
+
+
+@pytest.mark.parametrize("entry", ["second = { any = ['Open'], where = 'x' }", "[events.second]\nany = []\nwhere = 1"])
+def test_an_error_points_into_its_own_event(entry: str) -> None:
+    text = f"[events]\nfirst = {{ action = 'Open', where = 'second' }}\n{entry}"
+    with pytest.raises(MappingError, match="unknown key `where`") as caught:
+        mapping_of(text)
+    assert caught.value.span.line == len(text.splitlines())
