@@ -7,7 +7,6 @@ time, or never. A "frugal" search uses as few of these as possible, and so refut
 
 from __future__ import annotations
 
-import json
 import time
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
@@ -23,10 +22,11 @@ from ..interpreted.failures import prepared_interpreter
 from ..targets.java_classes import refuse_java_classes
 from .effects import Effects
 from .history import History, Operation, read_history
-from .mapping import find_specification, read_history_mapping
+from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
 from .search import Call, Outcome, Search
 from .shrinking import minimal_part
 from .values import canonical
+from .wording import MAX_VALUE_CHARACTERS, call_text, shortened, value_text
 
 MAX_STEPS = 2_000_000
 TURN_STEPS = 10_000
@@ -35,7 +35,6 @@ TURN_STEPS = 10_000
 A key that is not decided in its first turn, and has unknown calls, also gets a frugal search.
 """
 MAX_STATES_SHOWN = 5
-MAX_VALUE_CHARACTERS = 100
 
 LINEARIZABLE = "linearizable"
 NOT_LINEARIZABLE = "not linearizable"
@@ -54,7 +53,7 @@ ObjectCalls = list[tuple[Operation, Call]]
 
 @dataclass(frozen=True, slots=True)
 class HistoryResult:
-    """The verdict on one history. `str` gives the report.
+    """The verdict on one history. `report` and `str` give the text that the command prints.
 
     `operations` counts by outcome, and `ignored` by reason. No order explains the return of `operation`, and `states`
     has up to six possible states before it. The operations in `part` cannot all be right, if `given` earlier ones are.
@@ -81,11 +80,15 @@ class HistoryResult:
     def exit_code(self) -> int:
         return EXIT_CODES[self.verdict]
 
+    @property
+    def report(self) -> str:
+        return "\n".join(_report(self))
+
     def __bool__(self) -> bool:
         return self.verdict == LINEARIZABLE
 
     def __str__(self) -> str:
-        return "\n".join(_report(self))
+        return self.report
 
     __repr__ = __str__
 
@@ -107,17 +110,22 @@ class HistoryChecker:
         self._module = load_module(module, library)
         refuse_java_classes(self._module, library)
         rules = read_history_mapping(mapping, self._module)
-        self._rules = replace(rules, is_independent=rules.is_independent or has_key_pairs)
+        self.rules = replace(rules, is_independent=rules.is_independent or has_key_pairs)
         self._constants = constants or {}
         self._has_key_pairs = has_key_pairs
         self._is_strict = is_strict
         self._max_steps = max_steps
 
     def check(self, path: Path) -> HistoryResult:
+        return self.judge(self.read(path))
+
+    def read(self, path: Path) -> History:
+        return read_history(path, has_key_pairs=self._has_key_pairs)
+
+    def judge(self, history: History) -> HistoryResult:
         started = time.perf_counter()
-        history = read_history(path, has_key_pairs=self._has_key_pairs)
         outcomes = Counter(operation.outcome for operation in history.operations)
-        if not outcomes["ok"]:
+        if not history.has_success:
             raise TraceError(
                 "the history has no successful operation" if outcomes else "the history has no operations",
                 expected="Jepsen's EDN, JSON or text log, with `invoke` and `ok` entries",
@@ -141,9 +149,9 @@ class HistoryChecker:
         return replace(result, seconds=round(time.perf_counter() - started, 6))
 
     def _search(self, history: History, result: HistoryResult) -> HistoryResult:
-        effects = Effects(self._module, self._rules, history, self._constants)
+        effects = Effects(self._module, self.rules, history, self._constants)
         result = replace(result, warnings=(*result.warnings, *map(str, effects.warnings)))
-        if self._rules.is_independent:
+        if self.rules.is_independent:
             _require_keys(history)
 
         objects = self._calls_by_key(history, effects)
@@ -163,7 +171,7 @@ class HistoryChecker:
             outcome = search.run(min(TURN_STEPS, self._max_steps - total))
             total += outcome.steps - before
             if outcome.is_linearizable is False:
-                return _explain(replace(result, steps=total), history, objects[key], outcome, effects)
+                return _explain(replace(result, steps=total), history, objects[key], outcome, effects, self.rules)
             if outcome.is_linearizable:
                 del objects[key]
                 continue
@@ -178,7 +186,7 @@ class HistoryChecker:
         objects: dict[str, ObjectCalls] = {}
         for operation, effect in zip(history.operations, effects.of_operations, strict=True):
             if effect is not None:
-                key = canonical(operation.key) if self._rules.is_independent else ""
+                key = canonical(operation.key) if self.rules.is_independent else ""
                 objects.setdefault(key, []).append((operation, Call(effect, operation.called, operation.returned)))
         return objects
 
@@ -193,7 +201,12 @@ def _require_keys(history: History) -> None:
 
 
 def _explain(
-    result: HistoryResult, history: History, pairs: ObjectCalls, outcome: Outcome, effects: Effects
+    result: HistoryResult,
+    history: History,
+    pairs: ObjectCalls,
+    outcome: Outcome,
+    effects: Effects,
+    rules: HistoryMapping,
 ) -> HistoryResult:
     """Add the explanation of a violation to the result. Raises TraceError if a truncated value may be its cause."""
     assert outcome.stuck is not None
@@ -211,17 +224,21 @@ def _explain(
         result,
         verdict=NOT_LINEARIZABLE,
         warnings=(*result.warnings, *hints),
-        operation=_operation_data(stuck, effects),
+        operation=operation_data(stuck, history, rules),
         states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
-        part=tuple(_operation_data(pairs[index][0], effects) for index in sorted(part.calls)),
+        part=tuple(operation_data(pairs[index][0], history, rules) for index in sorted(part.calls)),
         given=len(part.given),
         is_minimal=part.is_minimal,
     )
 
 
-def _operation_data(operation: Operation, effects: Effects) -> dict[str, Any]:
+def operation_data(operation: Operation, history: History, rules: HistoryMapping) -> dict[str, Any]:
     names = ("line", "end_line", "process", "function", "key", "input", "outcome", "output")
-    return {name: getattr(operation, name) for name in names} | {"checks_output": effects.checks_output(operation)}
+    return {name: getattr(operation, name) for name in names} | {
+        "checks_output": any(path[0] == "output" for path in parts_read(rules.events[operation.function])),
+        "position": operation.called,
+        "context": history.context(operation),
+    }
 
 
 # --- the report -------------------------------------------------------------------------------------------------------
@@ -245,27 +262,16 @@ def _report(result: HistoryResult) -> Iterator[str]:
         yield "\n  These operations cannot all be right, whether or not the others took effect:"
     for operation in result.part:
         yield f"    lines {operation['line']}-{operation['end_line']}: {_title(operation)}"
+        if operation.get("context"):
+            yield f"      {operation['context']}"
     if not (result.is_minimal or result.given):
         yield "  A smaller part may exist: the search for it reached its limit."
     yield "\n  Possible states just before that return:"
-    yield from (f"    {_shortened(state, 2 * MAX_VALUE_CHARACTERS)}" for state in result.states[:MAX_STATES_SHOWN])
+    yield from (f"    {shortened(state, 2 * MAX_VALUE_CHARACTERS)}" for state in result.states[:MAX_STATES_SHOWN])
     if len(result.states) > MAX_STATES_SHOWN:
         yield "    and others"
 
 
 def _title(operation: dict[str, Any]) -> str:
     """Format an operation as `process 3: cas [1, 2] -> ok`."""
-    arguments = [_value(operation[name]) for name in ("key", "input") if operation[name] is not None]
-    # Many logs repeat a write's input as its output. Show `ok` for such an echo, unless the mapping checks it.
-    is_echo = operation["input"] is not None and operation["output"] in (None, operation["input"])
-    is_shown = operation["outcome"] == "ok" and (operation["checks_output"] or not is_echo)
-    returned = _value(operation["output"]) if is_shown else operation["outcome"]
-    return f"process {_value(operation['process'])}: {' '.join([operation['function'], *arguments])} -> {returned}"
-
-
-def _value(data: Any) -> str:
-    return "nil" if data is None else _shortened(json.dumps(data), MAX_VALUE_CHARACTERS)
-
-
-def _shortened(text: str, limit: int) -> str:
-    return text if len(text) <= limit else f"{text[: limit // 2]}…{text[-limit // 2 :]}"
+    return f"process {value_text(operation['process'])}: {call_text(operation)}"

@@ -74,9 +74,6 @@ class Effects:
 
     # --- explanations -------------------------------------------------------------------------------------------------
 
-    def checks_output(self, operation: Operation) -> bool:
-        return "output" in self._operations.fields_read[operation.function]
-
     def inputs_outside_constants(self, operation: Operation) -> Iterator[str]:
         """Yield a warning for each input of a completed operation that no fixed constant set of its type contains."""
         effect = self._operations.effect_of(operation)

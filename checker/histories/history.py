@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections import Counter
 from dataclasses import dataclass, field
 from itertools import pairwise
@@ -13,8 +14,10 @@ from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
 from ..conformance.logs.files import read_recording
 from ..conformance.logs.times import NUMERAL, Times
+from .faults import Fault, faults_text, read_faults
 from .formats import NEMESIS, TYPES, Entry, line_place, read_entries
 from .values import canonical
+from .wording import name_text
 
 
 @dataclass(slots=True)
@@ -34,6 +37,8 @@ class Operation:
     output: Any = None
     returned: int | None = None
     end_line: int | None = None
+    ended: int | None = None
+    """The position of the completion, even if that is "info"."""
 
 
 @dataclass(slots=True)
@@ -48,9 +53,33 @@ class History:
     """The positions of the entries that have no field `value`."""
     doubtful_line: int | None = None
     """The last line of a text log, if it has no newline and ends in a value that may be truncated."""
+    entries: list[Entry] = field(default_factory=list)
+    faults: list[Fault] = field(default_factory=list)
+
+    @property
+    def has_success(self) -> bool:
+        return any(operation.outcome == "ok" for operation in self.operations)
 
     def place(self, line: int) -> Span:
         return line_place(self.source, line)
+
+    def seconds(self, position: int) -> float | None:
+        """Return an entry's field `seconds`, if it is a number. The field `time` has no fixed unit."""
+        value = self.entries[position].fields.get("seconds")
+        return value if isinstance(value, int | float) and abs(value) <= sys.float_info.max else None
+
+    def context(self, operation: Operation) -> str:
+        """Describe the node, the times and the faults of an operation, as far as the history has them."""
+        ended = len(self.entries) - 1 if operation.ended is None else operation.ended
+        node = self.entries[operation.called].fields.get("node")
+        start, end = self.seconds(operation.called), self.seconds(ended)
+        parts = []
+        if node is not None:
+            parts.append(f"at node {name_text(node)}")
+        if start is not None and end is not None:
+            parts.append(f"from {start:.3f} s to {end:.3f} s")
+        parts.append(faults_text(self.faults, operation.called, ended))
+        return ", ".join(filter(None, parts))
 
 
 def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
@@ -60,14 +89,17 @@ def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
     """
     recording = read_recording(path)
     history = History(recording.source, warnings=list(recording.warnings))
-    entries = list(read_entries(recording.source, history.ignored))
+    entries = history.entries = list(read_entries(recording.source, history.ignored))
     pending: dict[int | str, Operation] = {}
+    nemesis: list[tuple[int, Entry]] = []
     for position, entry in enumerate(entries):
         if entry.fields.get("process") in (NEMESIS, f":{NEMESIS}"):
             history.ignored[NEMESIS] += 1
+            nemesis.append((position, entry))
             continue
         recording.check_encoding(entry.line)
         _add_entry(history, pending, position, entry, has_key_pairs)
+    history.faults = read_faults(nemesis)
 
     if entries and entries[-1].is_open_ended and entries[-1].line == recording.last_line:
         history.doubtful_line = recording.last_line
@@ -104,6 +136,7 @@ def _add_entry(
         raise TraceError(f"the function or key differs from that of the call in line {operation.line}", place)
     operation.outcome = kind
     operation.end_line = entry.line
+    operation.ended = position
     if kind != "info":
         operation.output = value
         operation.returned = position

@@ -25,32 +25,19 @@ from typing import Any
 from ...model.diagnostics import ConfigError, InputError, quantity, require_posix
 from ..conformance.batch import Judge
 from ..results.exercised import ALL, Exercised
+from .failures import TOO_LITTLE, Finding, RunFailed, failure_folder, seed_list
 from .plan import CRASH, KINDS, PARTITION, PBFT, RAFT, TWINS, Command, Plan, draw_faults
 from .programs import encode_program, pickle_functions
-from .runs import TOO_LITTLE, UNSIMULATED, Finding, Run, Runner, States
+from .runs import UNSIMULATED, Run, Runner, States
 from .shrinking import shrink_faults
 
 OPEN_SPECS = {"raft": RAFT, RAFT: RAFT, "pbft": PBFT, PBFT: PBFT}
 LEADER_CHANGED = "LeaderChanged"
-FAILED_RUNS = "failed-runs"
 REPEAT_EVERY = 20
 """One in this many seeds is run twice, to check that it is deterministic."""
 MAX_EXCEPTIONS = 8
-MAX_FOLDER_NAME = 200
 NOT_REPEATED = """the seed does not repeat: two runs of it differ, so nothing that they show can be trusted
 hint: the program may depend on addresses (`id`, or the order of a set of objects), or on a file outside its folder"""
-
-
-class RunFailed(AssertionError):
-    """A run breaks `rule`, or has checked too little. `faults` has the numbers of the faults that it needs."""
-
-    __module__ = "comitia"
-
-    def __init__(self, report: str, rule: str = "", seed: int = 0, faults: Sequence[int] = ()) -> None:
-        super().__init__(report)
-        self.rule = rule
-        self.seed = seed
-        self.faults = list(faults)
 
 
 @dataclass(frozen=True)
@@ -173,11 +160,8 @@ class Hosts:
     def check(self, seeds: int | Iterable[int] = 20) -> str:
         """Run some seeds, or that many, and return a report. Raise RunFailed at the first run that fails."""
         __tracebackhide__ = True
-        seeds = list(range(1, seeds + 1) if isinstance(seeds, int) else seeds)
+        seeds = seed_list(seeds)
         runs = list[Run]()
-        if not seeds or not all(type(seed) is int for seed in seeds):
-            raise ValueError("seeds must be a positive number, or a list of integers")
-
         with self._runner() as runner:
             for seed in seeds:
                 plan = self._plan(seed)
@@ -329,7 +313,7 @@ class Hosts:
             if self._is_raft and any("executor" in text for _, text in run.record.faults.values()):
                 lines.append("If `state` shows data that is still being written, give it `durable` too.")
 
-        folder = _failure_folder()
+        folder = failure_folder()
         lines += [*_exception_lines([run]), f"Repeat it with replay(seed={seed}, faults={numbers})."]
         lines.append(f"The folder {folder} has {', '.join(runner.keep(run, folder))}.")
         return RunFailed("\n".join(lines), run.finding.rule, seed, numbers)
@@ -356,13 +340,6 @@ def _repeat(runner: Runner, run: Run) -> Run:
     if again.digest != run.record.digest:
         return replace(run, finding=Finding(UNSIMULATED, NOT_REPEATED))
     return replace(run, record=again)
-
-
-def _failure_folder() -> Path:
-    """Return the folder for the files of a failing run, named after pytest's current test."""
-    test = os.environ.get("PYTEST_CURRENT_TEST", "run").removesuffix(" (call)").rpartition("/")[2]
-    safe_name = re.sub(r"[^\w-]+", "-", test.replace(".py::", "-")).strip("-")
-    return Path(FAILED_RUNS, safe_name[:MAX_FOLDER_NAME])
 
 
 def _exception_lines(runs: Iterable[Run]) -> Iterator[str]:

@@ -29,6 +29,7 @@ FAULTY_SHARE = 0.65
 PLAN = "plan.pickle"
 RECORD = "record.pickle"
 TRACE = "run.ndjson"
+HISTORY = "history.jsonl"
 OUTPUT = "output.txt"
 
 

@@ -25,26 +25,17 @@ from ..results.python_values import PythonValue
 from ..verify.display import snapshot, text_of
 from ..verify.errors import failure_text, truth
 from .events import declare_faulty
+from .failures import TOO_LITTLE, Finding
 from .plan import OUTPUT, PLAN, RECORD, TRACE, Plan, Record
 
 States = dict[str, Any]
 PAGE = "run.html"
 UNSIMULATED = "cannot be simulated"
-TOO_LITTLE = "checks too little"
 ANSWER_RULE = "AnswerAfterCommit"
 SLOW_SECONDS = 30
 SLOW = """note: seed {seed} is still running after {seconds} real seconds
 hint: every callback takes real time, so lengthen any timer of a few milliseconds, or lower `seconds`
 """
-
-
-@dataclass(frozen=True)
-class Finding:
-    """A failure at the virtual time `at`. Findings with the same `rule` count as the same failure."""
-
-    rule: str
-    text: str
-    at: float = float("inf")
 
 
 @dataclass(frozen=True)

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from .failures import Finding
 from .plan import Fault, Plan
-from .runs import UNSIMULATED, Finding, Run, Runner
+from .runs import UNSIMULATED, Run, Runner
 
 
 def shrink_faults(runner: Runner, run: Run) -> Run:

@@ -12,6 +12,7 @@ from string import Template
 from .data import Data
 
 STYLES = ("theme.css", "layout.css", "answer.css", "timeline.css", "values.css", "logs.css", "source.css")
+HISTORY_STYLES = ("theme.css", "layout.css", "history.css")
 SCRIPTS = (
     "dom.js",
     "values.js",
@@ -34,15 +35,22 @@ EXPLORER_SCRIPTS = (*SCRIPTS, "graph.js", "choices.js", "explorer.js")
 
 def report_page(runs: Sequence[Data]) -> str:
     """Return the page that `--html` writes."""
-    return _page(STYLES, REPORT_SCRIPTS, runs, "'none'")
+    return _page("page.html", STYLES, REPORT_SCRIPTS, runs, "'none'")
 
 
 def explorer_page() -> str:
     """Return the page of `comitia explore`, which asks its own server for the data."""
-    return _page((*STYLES, "explorer.css"), EXPLORER_SCRIPTS, (), "'self'")
+    return _page("page.html", (*STYLES, "explorer.css"), EXPLORER_SCRIPTS, (), "'self'")
 
 
-def _page(styles: Sequence[str], scripts: Sequence[str], runs: Sequence[Data], may_connect_to: str) -> str:
+def history_page(histories: Sequence[Data]) -> str:
+    """Return the page that shows the calls of clients. `histories/page.py` builds its data."""
+    return _page("history.html", HISTORY_STYLES, ("dom.js", "history.js"), histories, "'none'")
+
+
+def _page(
+    template: str, styles: Sequence[str], scripts: Sequence[str], runs: Sequence[Data], may_connect_to: str
+) -> str:
     style = "\n".join(map(_asset, styles))
     script = "\n".join(['"use strict";', *map(_asset, scripts)])
     policy = (
@@ -51,7 +59,7 @@ def _page(styles: Sequence[str], scripts: Sequence[str], runs: Sequence[Data], m
     )
     # Without `<`, no string in the data can end the script element or open a comment in it.
     data = json.dumps(list(runs), separators=(",", ":")).replace("<", "\\u003c")
-    return Template(_asset("page.html")).substitute(policy=policy, style=style, script=script, data=data)
+    return Template(_asset(template)).substitute(policy=policy, style=style, script=script, data=data)
 
 
 def _asset(name: str) -> str:

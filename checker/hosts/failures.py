@@ -1,0 +1,100 @@
+"""The failures that `Hosts` and `Processes` share: the exception, the folder, and the check of the clients' history."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ...model.values.order import isolated
+from ..histories.checking import INCONCLUSIVE, HistoryChecker, HistoryResult
+from ..histories.faults import faults_text
+from ..histories.history import History, read_history
+from ..histories.page import history_data
+from ..page.document import history_page
+from .plan import HISTORY
+
+HISTORY_PAGE = "history.html"
+TOO_LITTLE = "checks too little"
+FAILED_RUNS = "failed-runs"
+MAX_FOLDER_NAME = 200
+UNDECIDED = """the check of the history is inconclusive after {steps:,} steps
+hint: make the run shorter, or run `comitia linearize {file} --spec {spec}` with a larger --max-steps"""
+
+
+class RunFailed(AssertionError):
+    """A run breaks `rule`, or has checked too little. `faults` has the numbers of the faults that it needs."""
+
+    __module__ = "comitia"
+
+    def __init__(self, report: str, rule: str = "", seed: int = 0, faults: Sequence[int] = ()) -> None:
+        super().__init__(report)
+        self.rule = rule
+        self.seed = seed
+        self.faults = list(faults)
+
+
+@dataclass(frozen=True)
+class Finding:
+    """A failure `at` seconds into a run. Findings with the same `rule` count as the same failure."""
+
+    rule: str
+    text: str
+    at: float = math.inf
+
+
+def seed_list(seeds: int | Iterable[int]) -> list[int]:
+    """Return the given seeds, or that many. Raise ValueError if there are none."""
+    seeds = list(range(1, seeds + 1) if isinstance(seeds, int) else seeds)
+    if not seeds or not all(type(seed) is int for seed in seeds):
+        raise ValueError("seeds must be a positive number, or a list of integers")
+    return seeds
+
+
+def failure_folder() -> Path:
+    """Return the folder for the files of a failing run, named after pytest's current test."""
+    test = os.environ.get("PYTEST_CURRENT_TEST", "run").removesuffix(" (call)").rpartition("/")[2]
+    safe_name = re.sub(r"[^\w-]+", "-", test.replace(".py::", "-")).strip("-")
+    return Path(FAILED_RUNS, safe_name[:MAX_FOLDER_NAME])
+
+
+def history_finding(path: Path, spec: str) -> Finding | None:
+    """Check a `Recorder`'s history against a bundled object. Return None if it is linearizable."""
+    history = read_history(path)
+    if not history.has_success:
+        return Finding(TOO_LITTLE, "no call has succeeded")
+    _, result = _check(history, spec)
+    if result.verdict == INCONCLUSIVE:
+        return Finding(INCONCLUSIVE, UNDECIDED.format(steps=result.steps, file=HISTORY, spec=spec))
+    if result.operation is None:
+        return None
+    returned = result.operation["end_line"] - 1  # A recorder writes one entry in each line.
+    return Finding(result.verdict, result.report, history.seconds(returned) or 0)
+
+
+def draw_history(path: Path, spec: str) -> bool:
+    """Write the page of a `Recorder`'s history beside it. Return False, and write none, if no call has succeeded."""
+    history = read_history(path)
+    if history.has_success:
+        checker, result = _check(history, spec)
+        page = history_page([history_data(checker, history, result)])
+        path.with_name(HISTORY_PAGE).write_text(page, encoding="utf-8")
+    return history.has_success
+
+
+def moment_text(path: Path, seconds: float) -> str:
+    """Describe a moment of a `Recorder`'s history, as in `at 3.20 s, during the partition of n1`."""
+    history = read_history(path)
+    earlier = sum((history.seconds(position) or 0) <= seconds for position in range(len(history.entries)))
+    between_entries = earlier - 0.5
+    faults = faults_text(history.faults, between_entries, between_entries)
+    return f"at {seconds:.2f} s, {faults or 'before any fault'}"
+
+
+def _check(history: History, spec: str) -> tuple[HistoryChecker, HistoryResult]:
+    with isolated():
+        checker = HistoryChecker(spec)
+        return checker, replace(checker.judge(history), history=HISTORY)

@@ -1,0 +1,142 @@
+// Draws the calls of each client on a time line, with the faults behind them.
+// Only the order of the entries affects a verdict, so the axis keeps that order and makes room for each label.
+
+const CLIENT_WIDTH = 140;
+const GAP = 12;
+const CHARACTER_WIDTH = 6.8;
+const MAX_LABEL = 36;
+const MOMENT_WIDTH = 90;
+const NEIGHBOURS = 3;
+
+const endOf = (span) => span.end ?? Infinity;
+const labelWidth = (span) => Math.min(span.text.length, MAX_LABEL) * CHARACTER_WIDTH + GAP;
+
+function grouped(items, keyOf) {
+  const groups = new Map();
+  for (const item of items) {
+    if (!groups.has(keyOf(item))) groups.set(keyOf(item), []);
+    groups.get(keyOf(item)).push(item);
+  }
+  return groups;
+}
+
+/** Return the selections of calls that the menu offers. The first is shown at the start. */
+function viewsOf(run) {
+  const views = [];
+  const byKey = grouped(run.calls, (call) => call.key);
+  const unexplained = run.calls.find((call) => call.mark === "unexplained");
+  if (unexplained) {
+    const calls = byKey.get(unexplained.key).filter((call) => call.mark || call.outcome !== "fail");
+    const around = (index) => calls.slice(Math.max(0, index - NEIGHBOURS), index + NEIGHBOURS + 1);
+    const near = calls.filter((_, index) => around(index).some((call) => call.mark));
+    if (near.length < run.calls.length) views.push({ name: "Near the contradiction", calls: near, isExcerpt: true });
+  }
+  const isExcerpt = run.calls.length < run.total;
+  views.push({ name: isExcerpt ? "All calls of this page" : "All calls", calls: run.calls, isExcerpt });
+  if (byKey.size > 1) for (const [key, calls] of byKey) views.push({ name: `Key ${key}`, calls, isExcerpt: true });
+  return views;
+}
+
+/** Return the x coordinate of each position at which a call or a fault starts or ends, in ascending order. */
+function layOut(spans) {
+  const ending = grouped(spans, endOf);
+  const positions = new Set([...spans.map((span) => span.start), ...ending.keys(), Infinity]);
+  const xs = new Map();
+  let x = CLIENT_WIDTH;
+  for (const position of [...positions].sort((a, b) => a - b)) {
+    x += GAP;
+    for (const span of ending.get(position) ?? []) {
+      if (span.start < position) x = Math.max(x, xs.get(span.start) + labelWidth(span));
+    }
+    xs.set(position, x);
+  }
+  return xs;
+}
+
+function placed(element, span, xs) {
+  element.style.left = `${xs.get(span.start)}px`;
+  element.style.width = `${xs.get(endOf(span)) - xs.get(span.start)}px`;
+  return element;
+}
+
+function bar(span, classes, description, xs) {
+  const select = () => replace(byId("selected"), description);
+  const attributes = { class: classes, title: description, onfocus: select, onclick: select };
+  return placed(html("button", attributes, span.text), span, xs);
+}
+
+function lane(name, children) {
+  const label = html("div", { class: "client", title: name }, name);
+  label.style.width = `${CLIENT_WIDTH}px`;
+  return html("div", { class: "lane" }, label, children);
+}
+
+function axis(run, xs) {
+  const labels = [];
+  let free = 0;
+  for (const [position, x] of xs) {
+    if (x < free || position === Infinity) continue;
+    labels.push(html("span", { class: "moment" }, run.moments[position]));
+    labels.at(-1).style.left = `${x}px`;
+    free = x + MOMENT_WIDTH;
+  }
+  return lane("", labels);
+}
+
+/** Return as many lanes as the faults need, so that none covers another. */
+function faultLanes(run, faults, xs) {
+  const rows = [];
+  for (const fault of faults) {
+    const row = rows.find((others) => endOf(others.at(-1)) < fault.start);
+    if (row) row.push(fault);
+    else rows.push([fault]);
+  }
+  const describe = (fault) => `${fault.text}, from ${run.moments[fault.start]} to ${run.moments[fault.end] ?? "the end"}`;
+  return rows.map((row) => lane("faults", row.map((fault) => bar(fault, "fault", describe(fault), xs))));
+}
+
+function clientLanes(calls, xs) {
+  const byClient = grouped(calls, (call) => call.client);
+  const clients = [...byClient.keys()].sort(new Intl.Collator("en", { numeric: true }).compare);
+  const draw = (call) =>
+    bar(call, `call ${call.mark ?? call.outcome}`, `process ${call.client}: ${call.text} (${call.details})`, xs);
+  return clients.map((client) => lane(client, byClient.get(client).map(draw)));
+}
+
+function showView(run, { calls, isExcerpt }) {
+  // A call of unknown outcome may last to the end of the run, and would bring all faults into an excerpt.
+  const last = Math.max(...calls.map((call) => (call.outcome === "info" ? call.start : call.end)));
+  const faults = run.faults.filter((fault) => !isExcerpt || (fault.start < last && endOf(fault) > calls[0].start));
+  const xs = layOut([...calls, ...faults]);
+  const bands = faults.map((fault) => placed(html("div", { class: "band" }), fault, xs));
+  const rows = html("div", { id: "rows" }, bands, axis(run, xs), faultLanes(run, faults, xs), clientLanes(calls, xs));
+  rows.style.width = `${xs.get(Infinity) + MOMENT_WIDTH}px`;
+  replace(byId("chart"), rows);
+  replace(byId("statistics"), `${calls.length.toLocaleString("en")} of ${run.total.toLocaleString("en")} calls`);
+  replace(byId("selected"), "Select a call or a fault to see its details.");
+
+  const unexplained = rows.querySelector(".unexplained");
+  unexplained?.click();
+  unexplained?.scrollIntoView({ block: "nearest", inline: "center" });
+}
+
+function menu(label, names, choose) {
+  const options = names.map((name) => html("option", {}, clipped(name, 200)));
+  const onchange = (event) => choose(event.target.selectedIndex);
+  return names.length > 1 && html("select", { "aria-label": label, onchange }, options);
+}
+
+function showHistory(run) {
+  const views = viewsOf(run);
+  document.title = `${run.name}: ${run.verdict}`;
+  replace(byId("name"), run.name);
+  replace(byId("verdict"), run.verdict).className = run.outcome;
+  replace(byId("report"), run.report);
+  replace(byId("views"), menu("Calls", views.map((view) => view.name), (index) => showView(run, views[index])));
+  showView(run, views[0]);
+}
+
+const runs = JSON.parse(byId("data").textContent);
+const titles = runs.map((run) => `${run.name}: ${run.verdict}`);
+replace(byId("tools"), menu("History", titles, (index) => showHistory(runs[index])), html("span", { id: "views" }));
+showHistory(runs[0]);
