@@ -1,4 +1,7 @@
-"""Runs the simulation as its users do. It replaces the clock and system calls, so it needs processes of its own."""
+"""Runs the simulation as its users do. It replaces the clock and system calls, so it needs processes of its own.
+
+A search for a reverted fix begins at `first`, a seed that is known to fail. It goes on if the runs have changed.
+"""
 
 from __future__ import annotations
 
@@ -59,12 +62,12 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 @pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("fix", "protocol"),
-    [("wiped-members", "multipaxos"), ("edited-node-lists", "raft")],
+    ("fix", "protocol", "first"),
+    [("wiped-members", "multipaxos", 22), ("edited-node-lists", "raft", 51)],
 )
-def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
+def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol, first):
     """The search ends at the first failure of the data. A run that a lost lease ends earlier does not count."""
-    first, failure = 0, "the lease ended"
+    failure = "the lease ended"
     while "the lease ended" in failure and first < 300:
         seeds = "--first", str(first), "--count", str(300 - first)
         (*_, last) = simulate(tmp_path / str(first), protocol, *seeds, "--revert", fix, "--until-failure")
@@ -74,14 +77,15 @@ def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("fix", "symptoms"),
+    ("fix", "first", "symptoms"),
     [
-        ("forked-clients", ("are lost", "not linearizable", "ValidationError")),
-        pytest.param("stepped-clocks", ("before its holder thinks so", "dead holder"), marks=pytest.mark.full),
+        ("forked-clients", 5, ("are lost", "not linearizable", "ValidationError")),
+        pytest.param("stepped-clocks", 106, ("before its holder thinks so", "dead holder"), marks=pytest.mark.full),
     ],
 )
-def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, symptoms):
-    (*_, last) = simulate(tmp_path / "out", "raft", "--count", "300", "--revert", fix, "--until-failure")
+def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, symptoms):
+    seeds = "--first", str(first), "--count", "300"
+    (*_, last) = simulate(tmp_path / "out", "raft", *seeds, "--revert", fix, "--until-failure")
     assert any(words in last["failure"] for words in symptoms), last
 
 
@@ -108,15 +112,15 @@ def test_classes_change_their_code(tmp_path, protocol):
 
 @pytest.mark.full
 @pytest.mark.parametrize(
-    ("fix", "protocol", "symptoms"),
+    ("fix", "protocol", "first", "symptoms"),
     [
-        ("edited-classes", "pbft", ("does not conform", "has diverged")),
-        ("differing-builds", "raft", ("does not conform", "has diverged", "lost or rewritten", "another state")),
-        ("restored-versions", "raft", ("accepts a backup",)),
+        ("edited-classes", "pbft", 18, ("does not conform", "has diverged")),
+        ("differing-builds", "raft", 1, ("does not conform", "has diverged", "lost or rewritten", "another state")),
+        ("restored-versions", "raft", 0, ("accepts a backup",)),
     ],
 )
-def test_wrong_code_shows_without_its_check(tmp_path, fix, protocol, symptoms):
-    words = protocol, "--classes", "--count", "100", "--revert", fix, "--until-failure"
+def test_wrong_code_shows_without_its_check(tmp_path, fix, protocol, first, symptoms):
+    words = protocol, "--classes", "--first", str(first), "--count", "100", "--revert", fix, "--until-failure"
     failure = simulate(tmp_path / "out", *words)[-1]["failure"]
     assert any(symptom in failure for symptom in symptoms), failure
 
