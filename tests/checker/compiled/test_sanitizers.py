@@ -11,12 +11,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker import hunts
+from comitia.checker.api import Request, run_check
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver import fairness
 from comitia.checker.compiled.toolchain import build, cache_keys, compilers
-from comitia.checker.control.interface import Limits
-from comitia.checker.targets.catalog import CatalogModel, catalog
+from comitia.checker.targets.catalog import CatalogModel, catalog, find_target
 
 from ...bundled_models import one_for_each_module
 from ...campaigns.disk_search import in_files, on_disk
@@ -114,10 +113,10 @@ MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 
 
 
 @pytest.mark.parametrize("model", one_for_each_module(MODELS))
-def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
-    # A small model may have hunts of millions of steps, which take over ten minutes with a sanitizer.
-    monkeypatch.setattr(hunts, "Limits", lambda steps: Limits(min(steps, MAX_STATES)))
-    check(model.name, code=0 if model.verdict == "pass" else 13)
+def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel) -> None:
+    # Hunts would compile the same modules again. `test_every_kind_of_search` covers their runtime.
+    result = run_check(find_target(model.name), Request("compiled", 3, hunts=False))
+    assert result.verdict == model.verdict
 
 
 FAULTY = """
