@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from enum import Enum, unique
 
-SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2}
+SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2, "0.7.0": 3}
 """For each release that introduced kinds, the `warnings_version` of the suites that it writes."""
 
 
@@ -39,6 +39,9 @@ class WarningKind(Enum):
     DROPPED_SYMMETRY = "dropped_symmetry", "0.6.0"
     """A set of the SYMMETRY is not used. A suite without `warnings_version` then does not compare its counts."""
     TRUSTED_SYMMETRY = "trusted_symmetry", "0.6.0"
+    DROPPED_FOR_CONSTANT = "dropped_for_constant", "0.7.0"
+    """A set of the SYMMETRY moves a constant, and is not used. An older suite then does not compare its counts."""
+    TRUSTED_DESPITE_CONSTANT = "trusted_despite_constant", "0.7.0"
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
     """A VIEW or SYMMETRY hides a counterexample from the complete search."""

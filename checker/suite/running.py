@@ -138,8 +138,9 @@ def _compare_with_record(case: Case, finding: Finding, options: RunOptions) -> s
 
 def _predates_dropped_symmetry(case: Case, finding: Finding) -> bool:
     """Test whether an entry's counts are from a release that applied a SYMMETRY which is now dropped."""
-    dropped = WarningKind.DROPPED_SYMMETRY
-    return case.warnings_version < dropped.suite_version and dropped in map(kind_of, finding.warnings)
+    dropped = (WarningKind.DROPPED_SYMMETRY, WarningKind.DROPPED_FOR_CONSTANT)
+    kinds = map(kind_of, finding.warnings)
+    return any(kind in dropped and case.warnings_version < kind.suite_version for kind in kinds)
 
 
 def _run(case: Case, options: RunOptions, threads: int) -> Finding:

@@ -5,7 +5,7 @@ A declared group is split into *factors*, which move disjoint sets of values. Ea
 | | without temporal properties | with them |
 |---|---|---|
 | it has a proof | proved | proved, unless it moves temporal predicates that cannot be renamed |
-| a sample refutes it | dropped | dropped |
+| a sample refutes it, or it moves a constant | dropped | dropped |
 | neither | assumed | dropped |
 
 If no predicate of a temporal formula tells a state from its permutations, the reduced graph has the same sequences of
@@ -25,7 +25,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
-from itertools import pairwise
+from itertools import islice, pairwise
 from math import factorial, prod
 
 from ...model.semantics import ir
@@ -77,12 +77,20 @@ class Examination:
         for factor in factors:
             self._try_to_prove(factor, may_rename=policy != TRUST and bool(self._declared.full_sets))
         self._try_to_refute(factors)
+        # A sample can miss the state in which a constant matters. It runs first, since a refutation names a formula.
+        singled_out = self._find_moved_constants()
+        if singled_out:
+            self._rejected |= singled_out
+            self._try_to_refute(factors)
 
         consequence = "may give a wrong verdict" if policy == TRUST else "is not used"
-        kind = WarningKind.TRUSTED_SYMMETRY if policy == TRUST else WarningKind.DROPPED_SYMMETRY
         name = self._problem.symmetry.name if self._problem.symmetry else ""
         warnings = [
-            Notice(kind, f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}", name)
+            Notice(
+                _warning_kind(policy, moves_constant=factor in singled_out),
+                f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}",
+                name,
+            )
             for factor, reason in self._rejected.items()
         ]
         if policy == TRUST:
@@ -176,6 +184,17 @@ class Examination:
                 values = Group([refuted.permutation])
                 self._rejected[factor] = f"{refuted.formula.name} tells the values {values} apart, through {causes}"
 
+    def _find_moved_constants(self) -> dict[Group, str]:
+        """Return the assumed factors that move a constant which the model reads, each with the reason to reject it."""
+        reasons: dict[Group, str] = {}
+        for factor in self._doubts:
+            if factor in self._rejected:
+                continue
+            doubts = (doubt for generator in factor.generators for doubt in self._prover.asymmetries(generator))
+            if constant := next((doubt for doubt in doubts if isinstance(doubt, Constant)), None):
+                reasons[factor] = f"{constant} singles out some of its values"
+        return reasons
+
     def _causes(self, permutation: Mapping, formula: ir.Expr) -> str:
         """Name the expressions by which a formula may break a symmetry, the likeliest first."""
         obstacles = list(self._prover.asymmetries(permutation))
@@ -256,10 +275,16 @@ class Examination:
             members = [value for value in self._model_values if type(values) is frozenset and value in values]
             swaps = _all_permutations(members).generators
             # A constant often singles out just one value, so name the obstacle that blocks the most swaps.
-            obstacles = Counter(doubt for swap in swaps for doubt in self._general_prover.obstacles(swap))
+            obstacles = Counter(doubt for swap in swaps for doubt in islice(self._general_prover.obstacles(swap), 1))
             if obstacles:
                 return f"for {constant.name}, {max(obstacles, key=obstacles.__getitem__).reason}"
         return replacement_advice(self._program) or "no model values were proved to be interchangeable"
+
+
+def _warning_kind(policy: str, *, moves_constant: bool) -> WarningKind:
+    if policy == TRUST:
+        return WarningKind.TRUSTED_DESPITE_CONSTANT if moves_constant else WarningKind.TRUSTED_SYMMETRY
+    return WarningKind.DROPPED_FOR_CONSTANT if moves_constant else WarningKind.DROPPED_SYMMETRY
 
 
 def _mixes_types(factor: Group) -> bool:

@@ -24,6 +24,8 @@ RETIRED_IN_VERSION_2 = re.compile(r"module \S+ has no constant `|.*: under SYMME
 any liveness check under SYMMETRY."""
 RECORDED_AS = {
     WarningKind.STALE_TRANSLATION: WarningKind.UNCHECKED_ALGORITHM,
+    WarningKind.DROPPED_FOR_CONSTANT: WarningKind.DROPPED_SYMMETRY,
+    WarningKind.TRUSTED_DESPITE_CONSTANT: WarningKind.TRUSTED_SYMMETRY,
     WarningKind.FALLBACK: WarningKind.OTHER,
     WarningKind.SKIPPED_FORMULA: WarningKind.OTHER,
     WarningKind.NO_FINAL_CHECK: WarningKind.OTHER,

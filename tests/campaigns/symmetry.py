@@ -22,7 +22,7 @@ from comitia.checker.interpreted.runtime import permuted
 from comitia.checker.interpreted.symmetry_group import Group
 from comitia.checker.results.check_result import Counterexample, StateGraph
 from comitia.checker.runs.run import Engine, Run
-from comitia.checker.symmetry import decision, operators, proof, sorts
+from comitia.checker.symmetry import decision, operators, proof, refutation, sorts
 from comitia.model.structs import replace
 from comitia.model.values import show
 
@@ -34,6 +34,7 @@ FORMULAS_OF = proof.formulas_of
 BUGS = {
     "any-maximum": mock.patch.object(proof, "chooses_extremum", lambda choose: hasattr(choose.body, "bounds")),
     "constants-ignored": mock.patch.object(proof, "permuted", lambda value, _: value),
+    "constants-assumed": mock.patch.object(decision.Examination, "_find_moved_constants", lambda _: {}),
     "fairness-ignored": mock.patch.object(proof, "formulas_of", lambda model: FORMULAS_OF(replace(model, fairness=[]))),
     "names-ignored": mock.patch.dict(operators.SIGNATURES, {("TLC", "ToString"): lambda _: sorts.Sort()}),
     "parts-ignored": mock.patch.object(sorts, "sorts_within", lambda outer: {sort.root() for sort in outer}),
@@ -53,8 +54,11 @@ def run_case(seed: int, engine: str = "interpreted") -> str:
     model, policy = (plain, AUTO) if seed % 5 < 2 else (declared, CHECK)
 
     make_search = mock.Mock(wraps=make_engine(engine, 1).make_search)
+    # A sample covers all of a tiny model, whereas it may miss the effect of a constant in a real one.
+    blind_sample = mock.patch.object(refutation, "sample_symmetry", return_value=True)
     try:
-        reduced = Engine(make_search).check(model, Limits(), None, Options(vacuity=False, symmetry=policy))
+        with blind_sample if spec.names_value else nullcontext():
+            reduced = Engine(make_search).check(model, Limits(), None, Options(vacuity=False, symmetry=policy))
     except AssertionError:
         return f"{WRONG}: the replay failed"
     run: Run = make_search.call_args.args[0]
@@ -63,7 +67,7 @@ def run_case(seed: int, engine: str = "interpreted") -> str:
     whole = check(plain, options=Options(vacuity=False, record_graph=True, keep_going=True))
     if reduced.error or whole.error:
         return f"{WRONG}: {reduced.error or whole.error}"
-    if run.symmetry.assumed:
+    if run.symmetry.assumed and not spec.names_value:
         return "assumed, same verdict" if reduced.verdict is whole.verdict else "assumed, other verdict"
     if reduced.verdict is not whole.verdict:
         return f"{WRONG}: the verdict"

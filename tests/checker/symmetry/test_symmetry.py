@@ -170,6 +170,34 @@ def test_only_an_old_suite_may_have_the_counts_of_a_dropped_symmetry(tmp_path, h
     assert result.exit_code == exit_code, result.output
 
 
+def test_a_named_value_drops_its_set_although_the_sample_shows_nothing(tmp_path):
+    module = r"""---- MODULE Late ----
+EXTENDS Naturals, TLC
+CONSTANTS Node, Witness
+VARIABLES time, leaders
+Init == time = 0 /\ leaders = {}
+Next == \/ time < 3000 /\ time' \in {0, time + 1} /\ UNCHANGED leaders
+        \/ time = 3000 /\ leaders = {} /\ UNCHANGED time /\ \E n \in Node : leaders' = {n}
+NeverLeads == Witness \notin leaders
+All == Permutations(Node)
+====
+"""
+    config = "INIT Init NEXT Next INVARIANT NeverLeads SYMMETRY All CONSTANTS Node = {a, b, c} Witness = b"
+    result = comitia.check(write_model(tmp_path, config + " CHECK_DEADLOCK FALSE", module), engine="interpreted")
+    assert result.violated == "NeverLeads"
+    assert "singles out" in result.warnings[0]
+
+
+@pytest.mark.parametrize(("version", "exit_code"), [(2, 0), (3, 1)])
+@pytest.mark.parametrize("policy", ["check", "trust"])
+def test_a_harmless_constant_fails_no_suite_of_0_6_0(tmp_path, version, exit_code, policy):
+    write(tmp_path, DECLARED + "INVARIANT Bits", "x[a] < 2")
+    entry = f'[[model]]\nname = "flips"\nmodule = "Counter.tla"\nconfig = "Counter.cfg"\nsymmetry = "{policy}"'
+    (tmp_path / "models.toml").write_text(f'warnings_version = {version}\n{entry}\nverdict = "pass"\ndistinct = 4\n')
+    result = run("test", str(tmp_path), "--strict", "--engine=interpreted")
+    assert result.exit_code == exit_code, result.output
+
+
 def progress_of(folder, config, guard="TRUE", distinct=SYMMETRY_STATES):
     output = io.StringIO()
     model = problem(folder, config, MODULE.replace("GUARD", guard))

@@ -48,13 +48,17 @@ GUARDS = (
     'ToString(pc[n]) # "2"',
 )
 """Conditions on the process `n` that treat all processes alike."""
-ASYMMETRIES = (
+NAMED_VALUES = (
     "n = a",
     "n # b",
     r"n \in Some",
     r"\E Q \in Pairs : Q \subseteq Like(n)",
     "n # Pick(Node)",
     "datum # Pick(Data)",
+)
+"""Conditions with a constant that a permutation moves."""
+ASYMMETRIES = (
+    *NAMED_VALUES,
     "n = Pick(CARRIED)",
     "n # Pick(CARRIED)",
     "n # Apply(Pick, CARRIED)",
@@ -106,6 +110,7 @@ class SymmetricSpec:
 
     module: str
     config: str
+    names_value: bool
 
 
 def generate(seed: int) -> SymmetricSpec:
@@ -153,7 +158,8 @@ def generate(seed: int) -> SymmetricSpec:
 
     body = "\n".join([*lines, "====\n"])
     libraries = "".join(f", {name}" for name, operators in LIBRARIES.items() if re.search(operators, body))
-    return SymmetricSpec(HEAD.replace(", LIBRARIES", libraries) + body, "\n".join([*config, ""]))
+    module = HEAD.replace(", LIBRARIES", libraries) + body
+    return SymmetricSpec(module, "\n".join([*config, ""]), names_value=asymmetry in NAMED_VALUES)
 
 
 def _asymmetry(random: Random) -> str:
