@@ -22,6 +22,7 @@ SPEC = "pbft/PBFTGeneral"
 EVENTS = {"pp": "pre_prepare", "p": "prepare", "c": "commit", "x": "executed", "v": "view_change", "r": "round_change"}
 FIRST = "pp a 0 x, p bc 0 x, c abc 0 x, x a 0 x"
 SECOND = "pp b 1 y, p cd 1 y, c bcd 1 y, x b 1 y"
+UNEXECUTED = "pp a 0 x, p bc 0 x, c abc 0 x"
 LONE_COMMIT = "pp a 0 x, p bc 0 x, c a 0 x"
 BALLOT = {"view": 0, "seq": 1, "digest": "x"}
 
@@ -47,6 +48,10 @@ def written(path, lines):
 def judge(tmp_path_factory):
     path, judge_file = tmp_path_factory.mktemp("pbft") / "run.ndjson", Judge(SPEC, hint_seconds=0)
     return lambda lines: judge_file(written(path, lines))
+
+
+def restart(node, seq):
+    return line("started", node, replicas=list("abcd")), line("loaded", node, seq=seq)
 
 
 FORKS = {
@@ -75,6 +80,11 @@ BROKEN = [
     ("NewViewOnQuorum", log("pp b 1 y", first_view=0)),
     ("ExecuteInOrder", log(FIRST, seq=2, first_seq=1)),
     ("PrepareProposed", log("p b 0 x")),
+    ("SkipOnlyExecuted", log(UNEXECUTED, line("loaded", seq=1))),
+    ("SkipOnlyExecuted", log(UNEXECUTED, *restart("d", 1))),
+    ("SkipOnlyExecuted", log(UNEXECUTED, *restart("a", 2**62))),
+    ("SkipOnlyExecuted", log(UNEXECUTED, *restart("a", 2), seq=2)),
+    ("SkipOnlyExecuted", log("pp a 0 x, p bc 0 x, c abb 0 x", *restart("a", 1))),
     ("ReportEveryCommit", log(FIRST, line("round_reported", view=1, seq=1, prepared=[BALLOT | {"digest": "y"}]))),
 ]
 ALLOWED = {
@@ -88,6 +98,7 @@ ALLOWED = {
     "fewer tolerated faults": log(FIRST, replicas=list("abcde"), tolerated=0),
     "lines of a faulty replica": log(f"pp a 0 y, {FIRST}, x b 0 x", line("commit", "a"), faulty=["a"]),
     "a replay after a restart": log(FIRST, line("loaded", "a", seq=0), line("executed", "a", seq=1, digest="x")),
+    "an execution that only the disk had": log(UNEXECUTED, *restart("a", 1), line("loaded", "d", seq=1)),
     "true evidence": log(
         FIRST,
         line("counted", phase="prepare", senders=list("abc"), **BALLOT),

@@ -14,6 +14,7 @@ from ....model.source import Source
 from ....model.warning_kinds import old_warning, reworded
 from ..account import Account
 from ..mapping import OPEN, Mapping
+from ..protocols.pbft_crashes import UnloggedExecutions
 from ..protocols.pbft_lines import PbftLines
 from ..protocols.raft_lines import STATE, misspelt
 from ..protocols.raft_states import MISTAKES, RaftStates
@@ -57,6 +58,7 @@ class LogReader:
         self.ignored = IgnoredLines(log, dict.fromkeys([*mapping.events, *self._recogniser.known_events]), actions)
         self._states = RaftStates(log.defaults.get("vote"), is_ordered=is_alone and log.is_in_line_order)
         self._pbft: PbftLines | None = None
+        self._executions: UnloggedExecutions | None = None
 
         self.constants: dict[str, Any] = {}
         self.account = Account()
@@ -190,6 +192,8 @@ class LogReader:
         if log.protocol:
             events = [line for line in events if self._check_pbft_line(line)]
         self._line_counts.update([line.name for line in events])
+        if self._executions is not None:
+            events = [event for line in events for event in self._executions.events(line)]
         if log.states:
             events = [event for line in events for event in self._derive_events(line)]
         self._event_counts.update([line.name for line in events])
@@ -272,7 +276,10 @@ class LogReader:
     def _check_pbft_line(self, line: Line) -> bool:
         """Check a line of PBFT. Return False, and count it as excluded, if its replica is faulty."""
         if self._pbft is None:
-            self._pbft = PbftLines(line, is_ordered=self.is_alone and self.log.is_in_line_order)
+            is_ordered = self.is_alone and self.log.is_in_line_order
+            self._pbft = PbftLines(line, is_ordered=is_ordered)
+            if is_ordered and "decided" in self.mapping.events:
+                self._executions = UnloggedExecutions(self._pbft.cluster)
             self.constants.update(self._pbft.cluster.constants)
         self._pbft.check(line)
         is_faulty = self._pbft.is_faulty(line)

@@ -26,6 +26,16 @@ class Replication:
         self._is_ordered = is_ordered
         self._leaders_snapshots: set[Snapshot] = set()
         """The snapshots that a leader has had, and so may have sent."""
+        self._commits: dict[int, int] = {}
+        """Each term → the highest index that any node has taken for committed in it so far."""
+
+    def note_commit(self, state: State) -> None:
+        earlier = self._commits.get(state.term, 0)
+        self._commits[state.term] = max(earlier, state.commit, state.snapshot.last_index, state.applied or 0)
+
+    def is_first_commit(self, index: int, term: int) -> bool:
+        """Return True if it is known that no node has yet committed `index`, in `term` or an earlier one."""
+        return self._is_ordered and all(commit < index for other, commit in self._commits.items() if other <= term)
 
     def events(self, node: Node, old: State, fields: Fields) -> Iterator[Line]:
         """Update the node's log to `node.state`, and yield the events of snapshots, entries, commits and commands."""

@@ -23,6 +23,7 @@ from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..logs.merging import Line
 from ..trace import DERIVED
+from .raft_crashes import Crashes
 from .raft_elections import Elections
 from .raft_lines import FOLLOWER, KINDS, LEADER, NO_SNAPSHOT, Entry, Fields, State
 from .raft_node import Node
@@ -41,14 +42,12 @@ class RaftStates:
 
     def __init__(self, no_vote: object, *, is_ordered: bool) -> None:
         self._no_vote = no_vote
-        self._is_ordered = is_ordered
         self._nodes: dict[str, Node] = {}
         self._initial_entries: list[Entry] | None = None
         """The entries of the first founder."""
         self._elections = Elections(self._nodes, is_ordered=is_ordered)
         self._replication = Replication(self._elections, is_ordered=is_ordered)
-        self._commits: dict[int, int] = {}
-        """Each term → the highest commit index that any node has had in it so far."""
+        self._crashes = Crashes(self._elections, self._replication, is_ordered=is_ordered)
         self._founders: set[str] = set()
         self._index_zero: str | None = None
         self._shift = ShiftDetector()
@@ -117,13 +116,13 @@ class RaftStates:
         # This must see the state before a restart, although its events follow the restart's.
         erasure = list(self._elections.erased_votes(node, new, is_restart=is_restart))
         if is_restart:
-            events += [*self._before_crash(node, new, fields), *self._restart(node, new, fields)]
+            events += [*self._crashes.unlogged_events(node, new, fields), *self._restart(node, new, fields)]
         events += erasure
         events += self._before_stepping_down(node, new)
 
         old = node.state
         node.state = new
-        self._commits[new.term] = max(self._commits.get(new.term, 0), new.commit)
+        self._replication.note_commit(new)
         changes = [*self._elections.events(node, old), *self._replication.events(node, old, fields)]
         if new.term < old.term:
             changes.insert(0, node.event("entered_term"))
@@ -142,6 +141,8 @@ class RaftStates:
             raise fields.error((), message, "no snapshot, and only the entries that it was set up with")
         if self._initial_entries is None:
             self._initial_entries = initial
+            self._crashes.first_voters = fields.nodes("voters")
+            self._crashes.defers_changes = fields.line.fields.get("deferred") is True
         if any(
             entry.term == other.term and entry != other
             for entry, other in zip(initial, self._initial_entries, strict=False)
@@ -182,22 +183,6 @@ class RaftStates:
             vote = self._no_vote if new.saved_vote is None else new.saved_vote
             yield node.event("saved", new.saved_term, vote=vote, index=index)
 
-    def _before_crash(self, node: Node, new: State, fields: Fields) -> Iterator[Line]:
-        """Derive the entries that a leader has created and saved after its last line, and perhaps its election."""
-        old = node.state
-        known_count = node.last_index + 1 - new.first
-        added = (new.entries or [])[known_count:] if known_count >= 0 else []
-        if not added or any(entry.term != added[0].term for entry in added):
-            return
-        term = added[0].term
-        has_own_vote = term == new.term and str(new.saved_vote) == node.name
-        # No line has shown a leader of this term, but the node has voted for itself and has the term's entries.
-        has_won = self._is_ordered and term not in self._elections.leader_logs and has_own_vote
-        if (old.role, old.term) == (LEADER, term) or (has_won and term >= old.term):
-            node.state = old._replace(term=term, role=LEADER, first=node.last_index + 1, entries=added)
-            yield from self._elections.events(node, old)
-            yield from self._replication.events(node, old, fields)
-
     def _before_stepping_down(self, node: Node, new: State) -> Iterator[Line]:
         """Derive a leader's last commit: it may read an acknowledgement and a later term without a line between.
 
@@ -205,9 +190,9 @@ class RaftStates:
         """
         old = node.state
         has_left = old.role == LEADER and (new.role, new.term) != (LEADER, old.term)
-        if not (self._is_ordered and has_left and old.commit < new.commit <= node.last_index):
+        if not (has_left and old.commit < new.commit <= node.last_index):
             return
-        if all(commit < new.commit for term, commit in self._commits.items() if term <= new.term):
+        if self._replication.is_first_commit(new.commit, new.term):
             node.state = old._replace(commit=new.commit)
             yield node.event("committed", index=new.commit)
 

@@ -1,0 +1,110 @@
+"""Tests Raft nodes that are killed after they have saved a state, and before they have logged it."""
+
+import json
+
+import pytest
+from comitia.checker.conformance.batch import Judge
+
+from .raft_states import COMMITTED, ELECTED, RESTART, TWO, X, Y, record_states
+
+KILLED = {**RESTART, "role": "follower"}
+COPY = ("b", {"log": [X]})
+JOINT = (1, None, "ab", "abc")
+PAIR = (1, None, "ab")
+ALONE = (1, None, "a")
+NO_OP = (2, "")
+WRITING = [*ELECTED[:2], ("a", {"role": "leader", "log": [X], "durable": (1, "a", 0)})]
+SUCCESSOR = [("b", {"term": 2, "vote": "b", "role": "candidate"}), ("c", {"term": 2, "vote": "b"})]
+
+# Each case has a run, the copy that completes a majority, and the disk of the leader `a`.
+NEEDS_MAJORITY = {
+    "a commit index": (ELECTED, COPY, {"commit": 1}),
+    "a commit index and an entry": (ELECTED, COPY, {"commit": 1, "log": [X, Y]}),
+    "a commit index and a later term": (ELECTED, COPY, {"commit": 1, "term": 2, "vote": None}),
+    "a snapshot": (ELECTED, COPY, {"snapshot": (1, 1), "log": []}),
+    "a state machine": (ELECTED, COPY, {"applied": 1, "durable_machine": True}),
+    "an asynchronous write": (WRITING, COPY, {"commit": 1, "durable": (1, "a", 1)}),
+    "a change of one voter": (ELECTED, COPY, {"log": [X, PAIR]}),
+    "the end of joint consensus": (
+        [*COMMITTED, ("a", {"log": [X, JOINT]})],
+        ("b", {"log": [X, JOINT]}),
+        {"log": [X, JOINT, PAIR]},
+    ),
+}
+CONFORMING = {
+    "a campaign": ([], "a", {"term": 1, "vote": "a"}),
+    "an election and a later term": (ELECTED[:2], "a", {"term": 2, "vote": None, "log": [X]}),
+    "a follower's entries and commit": (TWO, "c", {"log": [X, Y], "commit": 2, "applied": 2, "durable_machine": True}),
+    "an installed snapshot": (TWO, "c", {"snapshot": (2, 1), "log": []}),
+    "the start of joint consensus": (ELECTED, "a", {"log": [X, JOINT]}),
+    "unchanged voters": (ELECTED, "a", {"log": [X, (1, None, "abc")]}),
+    "a successor's entry and commit": (
+        [
+            *ELECTED,
+            *SUCCESSOR,
+            ("b", {"role": "leader", "log": [NO_OP]}),
+            ("c", {"log": [NO_OP]}),
+            ("b", {"commit": 1}),
+        ],
+        "a",
+        {"term": 2, "vote": None, "log": [NO_OP], "commit": 1},
+    ),
+    "a lone voter's whole term": (
+        [
+            *COMMITTED,
+            *((node, {"log": [X, PAIR]}) for node in "ab"),
+            ("a", {"commit": 2, "log": [X, PAIR, ALONE]}),
+            ("a", KILLED),
+        ],
+        "a",
+        {"term": 2, "log": [X, PAIR, ALONE, NO_OP], "commit": 4},
+    ),
+}
+REELECTED = [*ELECTED, ("a", {"term": 2, "role": "candidate"}), ("b", {"term": 2}), ("a", {"role": "leader"})]
+REFUSED = {
+    "CommitAfterLeader": ([*ELECTED, COPY], "b", {"commit": 1}),
+    "CommitWithinLog": ([*ELECTED, COPY], "a", {"commit": 2}),
+    "CommitOwnTerm": ([*REELECTED, COPY], "a", {"commit": 1}),
+    "LoadEntryExactly": ([*ELECTED, COPY], "a", {"commit": 1, "log": [Y]}),
+    "KeepPromisedVote": ([*ELECTED, COPY], "a", {"commit": 1, "vote": None}),
+    "WinByQuorum": (ELECTED[:1], "a", {"log": [X]}),
+}
+
+
+@pytest.fixture(scope="module")
+def judge(tmp_path_factory):
+    path = tmp_path_factory.mktemp("kills") / "run.ndjson"
+    judge_file = Judge("raft/RaftGeneral", hint_seconds=0)
+    return lambda run, node, disk: judge_file(record_states([*run, (node, KILLED | disk)], path))
+
+
+@pytest.mark.parametrize("name", NEEDS_MAJORITY)
+def test_a_saved_commit_conforms_only_with_a_majority(name, judge):
+    run, copy, disk = NEEDS_MAJORITY[name]
+    result = judge([*run, copy], "a", disk)
+    assert result.exit_code == 0, result.text
+    assert judge(run, "a", disk).rules == ["CommitOnQuorum"]
+
+
+@pytest.mark.parametrize("name", CONFORMING)
+def test_a_saved_step_conforms(name, judge):
+    result = judge(*CONFORMING[name])
+    assert result.exit_code == 0, result.text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rule", REFUSED)
+def test_a_kill_excuses_no_broken_rule(rule, judge):
+    assert judge(*REFUSED[rule]).rules == [rule]
+
+
+@pytest.mark.slow
+def test_a_saved_commit_conforms_with_a_file_for_each_node(tmp_path):
+    path = record_states([*ELECTED, COPY, ("a", KILLED | {"commit": 1})], tmp_path / "all.ndjson")
+    (tmp_path / "run").mkdir()
+    for line in path.read_text().splitlines(keepends=True):
+        with (tmp_path / "run" / f"{json.loads(line)['node']}.log").open("a") as file:
+            file.write(line)
+    (tmp_path / "nodes.toml").write_text('extends = "raft/RaftGeneral"\n[log]\nrun = "folder"')
+    result = Judge("raft", tmp_path / "nodes.toml")(tmp_path / "run")
+    assert result.exit_code == 0, result.text
