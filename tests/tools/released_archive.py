@@ -6,7 +6,6 @@ Checkpoints of later releases hold their own sources, so the list of releases is
 import io
 import json
 import subprocess
-import tarfile
 import tempfile
 import tomllib
 import zipfile
@@ -34,11 +33,11 @@ def read_entries(folder):
 
 def read_release(commit, texts):
     """Describe a release, and add its files to `texts`."""
-    data = subprocess.check_output(["git", "archive", commit, "specs", "model/modules/standard"])
-    with tempfile.TemporaryDirectory() as root, tarfile.open(fileobj=io.BytesIO(data)) as tar:
-        tar.extractall(root, filter="data")
+    data = subprocess.check_output(["git", "archive", "--format=zip", commit, "specs", "model/modules/standard"])
+    with tempfile.TemporaryDirectory() as root, zipfile.ZipFile(io.BytesIO(data)) as archive:
+        archive.extractall(root)
         files = {}
-        for name in tar.getnames():
+        for name in archive.namelist():
             if name.endswith((".tla", ".cfg")):
                 text = Path(root, name).read_text(encoding="utf-8")
                 texts[text_hash(text)] = text

@@ -4,7 +4,7 @@ import asyncio
 import itertools
 import shutil
 import subprocess
-import tarfile
+import zipfile
 from contextlib import asynccontextmanager, suppress
 from io import BytesIO
 from pathlib import Path
@@ -90,12 +90,12 @@ class Site(Processes):
 def unpack_release(commit, folder):
     """Take a release from this repository's history, and return the statements that make Python import it."""
     root = Path(__file__).parents[3]
-    line = ["git", "archive", commit, "impl", "model", "checker", "specs"]
+    line = ["git", "archive", "--format=zip", "-0", commit, "impl", "model", "checker", "specs"]
     found = subprocess.run(line, cwd=root, capture_output=True, check=False) if shutil.which("git") else None
     if found is None or found.returncode:
         pytest.skip(f"the commit {commit} is not in this checkout")
-    with tarfile.open(fileobj=BytesIO(found.stdout)) as archive:
-        archive.extractall(folder / "comitia", filter="data")
+    with zipfile.ZipFile(BytesIO(found.stdout)) as archive:
+        archive.extractall(folder / "comitia")
     shutil.copytree(folder / "comitia" / "model" / "comitia", folder / "comitia", dirs_exist_ok=True)
     # An editable installation has a finder that would supply today's packages.
     finders = "sys.meta_path[:] = [one for one in sys.meta_path if 'editable' not in repr(one).lower()]"
