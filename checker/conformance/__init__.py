@@ -45,6 +45,7 @@ Other files
   pytest_hooks.py    the pytest plugin, which `pytest_plugin.py` loads
   trace_schema.py    checks the lines of Comitia's own trace format
   conditions.py      finds the fields of an event that a `where` condition reads
+  unused_keys.py     warns of the keys of a mapping that have no effect
   mapping_base.py    merges a mapping with the bundled one that it extends
   mutation.py        alters a conforming trace, to test the mapping
   protocols/         the knowledge about Raft and PBFT

@@ -37,6 +37,8 @@ NULL = "null"
 """The key under which `values` and `values_of` give a meaning to JSON's `null`."""
 OBSERVED = "observed"
 """Value of `init` that lets a trace begin in the middle of a run."""
+STUTTER = "(no step)"
+"""The action of `{ stutter = true, where = … }`. It changes no variable, and no module can define this name."""
 EVENT_FORMS = ("action", "sequence", "any", "stutter")
 PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 """Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
@@ -140,6 +142,8 @@ class Situation:
     hint: str
     needs_order: bool
     """True if a mere choice among the possible orders of events could bring the situation about."""
+    is_optional: bool = False
+    """True if it is required only by its name, and not by `all`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,6 +203,8 @@ class Mapping:
     at_end: tuple[str, ...] = ()
     """Predicates that hold in the last state of a run that has checked enough."""
     situations: tuple[Situation, ...] = ()
+    written_keys: frozenset[str] = field(default=frozenset(), compare=False)
+    """The top-level keys in `source`, and those of its `[log]` table, such as `log.skew`."""
 
     def legacy_for(self, observed: Iterable[str] | None) -> Legacy | None:
         """Return the legacy switch if it applies to a trace whose header lists the variables `observed`."""
@@ -284,8 +290,10 @@ class _Reader:
         """The key of the event, silent action or situation that is being read. Errors are located from there on."""
 
     def read(self, data: dict[str, Any]) -> Mapping:
-        keys = [name for name in Mapping.__dataclass_fields__ if name != "source"]
-        self._check_keys(data, keys, "the mapping")
+        keys = [name for name in Mapping.__dataclass_fields__ if name not in ("source", "overrides", "written_keys")]
+        # Earlier releases have accepted `overrides`, so it only gets a warning.
+        self._check_keys([key for key in data if key != "overrides"], keys, "the mapping")
+        written_keys = frozenset([*data, *(f"log.{key}" for key in self._table(data, "log"))])
         self._check_placement(data)
         if "extends" in data:
             self.base = self._read_base(self._text(data["extends"], "extends"))
@@ -303,6 +311,7 @@ class _Reader:
         return Mapping(
             source=self.source,
             extends=self.base,
+            written_keys=written_keys,
             init=self._text(data.get("init", "Init"), "init"),
             next=self._text(data.get("next", "Next"), "next"),
             specification=self._optional_text(data, "specification"),
@@ -347,13 +356,13 @@ class _Reader:
             raise self._error(name, f"{title} needs another name", f"letters, digits, `_` and `-`, but not `{ALL}`")
         if not isinstance(form, dict):
             raise self._error(name, f"{title} is not a table", '{ action = "…", when = "…" }')
-        self._check_keys(form, ["action", "when", "means", "hint", "needs_order"], title)
+        self._check_keys(form, ["action", "when", "means", "hint", "needs_order", "optional"], title)
         actions = form.get("action", [])
         if not actions and "when" not in form:
             raise self._error(name, f"{title} does not say when it occurs", "`action`, `when`, or both")
-        needs_order = form.get("needs_order", False)
-        if not isinstance(needs_order, bool):
-            raise self._error(name, f"{title} is malformed", "needs_order = true")
+        for key in ("needs_order", "optional"):
+            if not isinstance(form.get(key, False), bool):
+                raise self._error(name, f"{title} is malformed", f"{key} = true")
 
         actions = self._texts(actions if isinstance(actions, list) else [actions], name)
         when = self._text(form.get("when", "TRUE"), name)
@@ -363,7 +372,8 @@ class _Reader:
             when,
             means=self._prose(form, "means", name),
             hint=self._prose(form, "hint", name),
-            needs_order=needs_order,
+            needs_order=form.get("needs_order", False),
+            is_optional=form.get("optional", False),
         )
 
     def _prose(self, table: dict[str, Any], key: str, name: str) -> str:
@@ -435,10 +445,15 @@ class _Reader:
             case "action":
                 return [(self._member(event, form, may_skip=False),)]
             case "stutter":
-                self._check_keys(form, ["stutter"], f"the event `{event}`")
+                self._check_keys(form, ["stutter", "where", "from_spec"], f"the event `{event}`")
                 if form["stutter"] is not True:
                     raise self._error(event, f"the event `{event}` is malformed", "stutter = true")
-                return [()]
+                condition = {key: value for key, value in form.items() if key != "stutter"}
+                if not condition:
+                    return [()]
+                if "where" not in condition:
+                    raise self._error("from_spec", "`from_spec` needs `where`", 'where = "…"')
+                return [(self._member(event, {"action": STUTTER, **condition}, may_skip=False),)]
             case "sequence":
                 self._check_keys(form, ["sequence"], f"the event `{event}`")
                 return [tuple(self._member(event, step, may_skip=True) for step in self._list(form["sequence"], event))]
@@ -490,7 +505,7 @@ class _Reader:
             raise self._error(action, f"the budget of `{action}` is invalid", "a whole number of steps, 1 or more")
         return number
 
-    def _check_keys(self, table: dict[str, Any], allowed: list[str], title: str) -> None:
+    def _check_keys(self, table: Iterable[str], allowed: list[str], title: str) -> None:
         for key in table:
             if key not in allowed:
                 error = self._error(key, f"{title} has an unknown key `{key}`", ", ".join(allowed))

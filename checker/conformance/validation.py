@@ -32,7 +32,7 @@ from .diagnosis.causes import explain_violation, find_causes, find_refusals
 from .logs.itf import closes_loop, unrolled
 from .logs.mapped import mapped
 from .logs.runs import read_run
-from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
+from .mapping import STUTTER, SUFFIX, Mapping, mapping_beside, read_mapping
 from .protocols.copied_mapping import migrate_copied_mapping
 from .protocols.raft_states import MISTAKES
 from .replay.candidates import Taken
@@ -340,4 +340,5 @@ def _updated_copy(copy: Mapping, bundled: Mapping, module: ResolvedModule) -> Ma
 def defines_actions(target: str, mapping: Mapping) -> bool:
     """Test whether a bundled specification defines all actions that the events of a mapping name."""
     definitions = load_validator(find_module(target, "", SPECS)).module.definitions
-    return all(member.action in definitions for rule in mapping.events.values() for member in rule.members)
+    actions = {member.action for rule in mapping.events.values() for member in rule.members}
+    return actions <= {*definitions, STUTTER}

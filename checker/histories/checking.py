@@ -18,6 +18,7 @@ from typing import Any, Literal
 from ...model import exit_codes
 from ...model.diagnostics import TraceError
 from ...model.modules.loader import load_module
+from ..conformance.unused_keys import unused_for_histories
 from ..interpreted.failures import prepared_interpreter
 from ..targets.java_classes import refuse_java_classes
 from .effects import Effects
@@ -146,6 +147,8 @@ class HistoryChecker:
             result = self._search(history, result)
         if result and self._is_strict and result.warnings:
             result = replace(result, verdict=UNCHECKED)
+        # These leave nothing unchecked, so they do not count for `--strict`.
+        result = replace(result, warnings=(*result.warnings, *map(str, unused_for_histories(self.rules.mapping))))
         return replace(result, seconds=round(time.perf_counter() - started, 6))
 
     def _search(self, history: History, result: HistoryResult) -> HistoryResult:

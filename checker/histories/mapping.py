@@ -12,7 +12,7 @@ from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file
 from ...model.semantics.resolved import ResolvedModule
 from ..conformance.logs.table import Log
-from ..conformance.mapping import OPEN, Mapping, MappingError, Member, Rule, read_mapping
+from ..conformance.mapping import OPEN, STUTTER, Mapping, MappingError, Member, Rule, read_mapping
 from ..targets.catalog import specs_folder
 
 SUFFIX = ".history.toml"
@@ -102,6 +102,9 @@ def _reject_unsupported(mapping: Mapping) -> None:
     for key, is_used in unsupported.items():
         if is_used:
             raise MappingError(f"`{key}` does not apply to histories", mapping.place(key))
+    for event, rule in mapping.events.items():
+        if any(member.action == STUTTER for member in rule.members):
+            raise MappingError("`stutter` with `where` does not apply to histories", mapping.place("stutter", event))
 
 
 def _history_table(mapping: Mapping) -> dict[str, Any]:

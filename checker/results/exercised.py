@@ -16,7 +16,7 @@ from ...model.diagnostics import did_you_mean, quantity
 from .escaping import printable
 
 ALL = "all"
-"""Stands for every situation in a list of required ones."""
+"""Stands for every situation that is not optional, in a list of required ones."""
 NOT_COVERED = "The specification's proofs and model checks do not cover a run that breaks a waived rule."
 WIDTH = 116
 
@@ -32,6 +32,8 @@ class SituationCount:
     traces: int
     unordered: int
     """The number of traces that could not show the situation, because the order of their events is partly unknown."""
+    optional: bool = False
+    """True if it is required only by its name. A situation that a release adds must not fail existing tests."""
 
     def __add__(self, other: SituationCount) -> SituationCount:
         count = self.count + other.count
@@ -83,7 +85,11 @@ class Exercised:
 
     @property
     def never(self) -> list[str]:
-        """Return the names of the situations that no run has reached."""
+        """Return the names of the situations that no run has reached, except optional ones."""
+        return [name for name in self._unreached if not self.situations[name].optional]
+
+    @property
+    def _unreached(self) -> list[str]:
         return [name for name, count in self.counts.items() if not count]
 
     def shortfall(self, required: Iterable[str]) -> str | None:
@@ -98,7 +104,9 @@ class Exercised:
                 if "," in name:
                     advice = "give each name separately, by repeating the option"
                 return printable(f"the mapping has no situation `{name}`; {advice}")
-        missing = [name for name in self.never if name in required or ALL in required]
+        if ALL in required:
+            required += self.never
+        missing = [name for name in self._unreached if name in required]
         return printable(f"required, but never reached: {', '.join(missing)}") if missing else None
 
     def qualified(self, verdict: str) -> str:
@@ -130,9 +138,9 @@ class Exercised:
         yield line.removesuffix(",")
 
     def _unreached_lines(self) -> Iterator[str]:
-        if self.never:
+        if self._unreached:
             yield "situations never reached, so a bug there would go unnoticed:"
-        for name in self.never:
+        for name in self._unreached:
             situation = self.situations[name]
             yield f"  {name}: {situation.means}" if situation.means else f"  {name}"
             if situation.unordered:

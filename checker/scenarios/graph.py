@@ -19,7 +19,7 @@ from ..analysis.actions import Branch, events_of
 from ..conformance.binding.disjuncts import Occurrence
 from ..conformance.binding.successors import initial_states
 from ..conformance.binding.values import FIELD, renamed
-from ..conformance.mapping import NODE, OPEN, Alternative, Mapping, MappingError, Member
+from ..conformance.mapping import NODE, OPEN, STUTTER, Alternative, Mapping, MappingError, Member
 from ..conformance.replay.choices import Choices
 from ..interpreted.failures import reproduced
 from ..interpreted.predicates import compile_predicates
@@ -134,7 +134,7 @@ class Graph:
         named: set[str] = set(self.mapping.silent)
         for event, rule in self.mapping.events.items():
             for members in rule.alternatives:
-                if members:
+                if members and members[0].action != STUTTER:
                     named.update(member.action for member in members)
                     yield EventForm(event, members)
         for action in self.mapping.silent:
@@ -176,7 +176,9 @@ class Graph:
         for form in self._all_forms:
             fields = allowed.setdefault(form.name, [])
             alternatives = self.mapping.rule(form.name).alternatives
-            may_stutter = any(all(member.is_optional for member in members) for members in alternatives)
+            may_stutter = any(
+                all(member.is_optional or member.action == STUTTER for member in members) for members in alternatives
+            )
             if form.event is None or may_stutter:
                 # No event contradicts empty fields, so this allows all events of the name.
                 fields.append({})

@@ -35,6 +35,7 @@ class Recorder:
         self._write = write
         self._log("started", replicas=list(core.config.replicas), faulty=list(faulty), first_view=0, first_seq=1)
         self._log_loaded()
+        self._log_saved_votes()
 
     def record(self, effects: Effects) -> None:
         """Log the effects of the core's last input. Call this once they are durable, and before any message is sent."""
@@ -69,6 +70,19 @@ class Recorder:
                 self._log_message(slot.pre_prepare.content)
             if slot.prepared is not None:
                 self._log("commit", **_ballot(slot.prepared))
+
+    def _log_saved_votes(self) -> None:
+        """Log the own votes that a restarted core counts. It may have been killed before it could log them."""
+        core = self._core
+        if not core.is_active:
+            self._log("view_change", view=core.view)
+            return
+        for slot in core.log:
+            if slot.pre_prepare is not None:
+                ballot = _ballot(slot.pre_prepare.content)
+                self._log("pre_prepare" if core.is_primary else "prepare", **ballot)
+                if slot.is_prepared:
+                    self._log("commit", **ballot)
 
     def _log_loaded(self) -> None:
         self._log("loaded", seq=self._core.executed)

@@ -14,9 +14,11 @@ from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.result import Verdict
 from comitia.checker.conformance.spec_lookup import SPECS
 from comitia.checker.symbolic.checks import strategy
+from comitia.impl.pbft import DurableState, PbftCore
+from comitia.impl.pbft.recording import Recorder
 from comitia.impl.simulator.pbft.scenarios import CALM
 
-from ..campaigns.pbft_logs import check_seed, first_refusal, validate_run
+from ..campaigns.pbft_logs import RecordedSimulation, check_seed, first_refusal, validate_run
 
 SPEC = "pbft/PBFTGeneral"
 EVENTS = {"pp": "pre_prepare", "p": "prepare", "c": "commit", "x": "executed", "v": "view_change", "r": "round_change"}
@@ -266,6 +268,28 @@ def test_the_reference_says_which_rules_the_proof_needs():
 @pytest.mark.parametrize("seed", range(6))
 def test_our_core_conforms(seed):
     assert check_seed(seed)[1] == Verdict.CONFORMS
+
+
+@pytest.mark.slow
+def test_a_restarted_recorder_logs_the_votes_that_a_kill_would_lose():
+    disks = {}
+    compared = set()
+
+    class Restarting(RecordedSimulation):
+        def check_step(self, node, cause, before, effects, after):
+            start = len(self.lines)
+            super().check_step(node, cause, before, effects, after)
+            disks[node] = disks.get(node, DurableState()).after(effects.persist)
+            votes = [vote for vote in self.lines[start:] if "view" in vote and vote not in self.lines[:start]]
+            core = self.correct[node].core
+            for vote in votes:
+                repeated = []
+                Recorder(PbftCore(node, core.config, core.authentication, disks[node]), repeated.append)
+                assert vote in repeated
+                compared.add(vote["event"])
+
+    assert not Restarting(0, CALM).run().findings
+    assert compared == {"pre_prepare", "prepare", "commit"}
 
 
 @pytest.mark.slow

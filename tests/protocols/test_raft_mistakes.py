@@ -269,6 +269,7 @@ SITUATIONS = {
     "RestartWithEntries": events.HELD + "3 restarted 0 0 0 null; 2 restarted 1 1 1 1",
     "RestartFromSnapshot": events.COMMITTED + "2 snapshot 1 1 1; 2 restarted 1 1 1 1; 2 snapshot 1 1 1",
     "SnapshotInstalled": events.COMMITTED + "2 snapshot 1 1 1; 3 snapshot 1 1 1",
+    "SnapshotOfEarlierTerm": events.COMMITTED + "2 snapshot 1 1 1; 2 snapshot 2 1 1",
     "SnapshotOverConflict": LONG_RIVAL
     + '2 appended 2 1 2 "y"; 2 acknowledged 2 1; 3 acknowledged 2 1; 3 committed 2 1; 1 snapshot 2 1 2',
     "CommandApplied": events.TWO,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics import ir
 from ....model.semantics.ir import Level
-from ..mapping import NODE, OPEN, MappingError, Rule
+from ..mapping import NODE, OPEN, STUTTER, MappingError, Rule
 from ..trace import Event
 from .subject import Subject
 
@@ -38,7 +38,7 @@ def check_mapping(subject: Subject) -> None:
 
 def mapped_action(subject: Subject, name: str) -> ir.Definition:
     """Return an action that the mapping names. Raises MappingError if Next does not call it."""
-    action = subject.action(name)
+    action = subject.stutter if name == STUTTER else subject.action(name)
     if action is None:
         raise MappingError(_why_no_action(subject, name), subject.mapping.place(name))
     return action

@@ -17,6 +17,7 @@ from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..mapping import Budget
 from ..trace import Event, Trace
+from ..unused_keys import unused_for_traces
 from .actions import check_mapping, mapped_action
 from .argument_usage import ArgumentUsage
 from .bound import BoundEvent, Observation, Step
@@ -118,7 +119,7 @@ class Binder:
 
         subject = self.subject
         unfollowed = (subject.unfollowed(action.name) for action in self._usage.actions)
-        account.remarks += filter(None, (*subject.warnings, *unfollowed))
+        account.remarks += filter(None, (*subject.warnings, *unused_for_traces(subject.mapping), *unfollowed))
         enter_nodes(account, subject, self.trace)
         enter_variables(account, subject, self._observations.observed)
         enter_properties(account, subject)

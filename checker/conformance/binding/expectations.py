@@ -16,6 +16,7 @@ from ...interpreted.runtime import EVALUATION_FAILURES, iterate
 from ..account import Account
 from ..mapping import NODE
 from ..trace import Trace
+from .actions import mapped_action
 from .monitor import needs_start
 from .subject import Subject
 
@@ -100,7 +101,7 @@ def _node_parameters(subject: Subject) -> set[tuple[str, str]]:
     parameters: set[tuple[str, str]] = set()
     for member in members:
         parameters.update((member.action, name) for name, origin in member.args.items() if origin in node_origins)
-        names = [param.name for param in subject.module.definitions[member.action].params]
+        names = [param.name for param in mapped_action(subject, member.action).params]
         declared = [name for name in mapping.node_is or () if name in names]
         if declared:
             parameters.add((member.action, declared[0]))

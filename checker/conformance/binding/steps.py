@@ -16,7 +16,7 @@ from ....model.diagnostics import SpecError, TraceError
 from ....model.semantics import ir
 from ....model.values import Value, show
 from ..conditions import selected
-from ..mapping import NODE, OPEN, Alternative, MappingError, Member
+from ..mapping import NODE, OPEN, STUTTER, Alternative, MappingError, Member
 from ..trace import Event
 from .actions import check_arguments_used, find_rule, mapped_action
 from .argument_usage import ArgumentUsage
@@ -203,7 +203,8 @@ class StepBinder:
         try:
             return self.subject.restricted(action, condition, fields)
         except SpecError as error:
-            place = self.subject.mapping.place(action.name)
+            event_name = next(iter(self.event.actions or ()), None)
+            place = self.subject.mapping.place("where" if action.name == STUTTER else action.name, event_name)
             message = f"`where` of `{action.name}` is invalid: {error.message}"
             notes = [("it was applied to this event", self.event.place())]
             raise MappingError(message, place, got=member.condition, hint=error.hint, notes=notes) from error

@@ -39,7 +39,7 @@ from ...explain.evaluator import Evaluator, Scope
 from ...interpreted.open_model import OpenModel
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ..mapping import Mapping
+from ..mapping import STUTTER, Mapping
 from ..trace import Trace
 from .bound import Step
 from .configuration import (
@@ -217,6 +217,12 @@ class Subject(OpenModel):
         definition = self.module.definitions.get(name)
         return definition if definition is not None and self.occurrences(definition, ()) else None
 
+    @cached_property
+    def stutter(self) -> ir.Definition:
+        """Return the action that changes no variable. Every specification allows it, although Next does not call it."""
+        text = f"UNCHANGED <<{', '.join(self.variables)}>>"
+        return self.module.define(STUTTER, parse_expression(Source(text, text)), {})
+
     def unfollowed(self, name: str) -> Notice | None:
         """Describe a call of the action in Next that validation cannot follow. Return None if there is none."""
         if name not in self._unfollowed:
@@ -244,6 +250,9 @@ class Subject(OpenModel):
                 calls = [replace(call, expr=waiver(call.expr)) for call in strict]
             elif action is None:
                 calls = [Occurrence(self.problem.next, (), {})]
+            elif action.name == STUTTER:
+                only_step = ir.Call(action.span, self.stutter)
+                calls = occurrences(self._calls, self.stutter, given, restricted=action, within=only_step)
             elif action in self._unrestricted:
                 calls = occurrences(self._calls, self._unrestricted[action], given, restricted=action)
             else:

@@ -28,6 +28,7 @@ HOLE = bytes(4)
 """The start of a log that was truncated under its writer. No encoding begins like this."""
 MAX_UNPACKED = 2**30
 """Maximum number of bytes that are held in memory as one piece."""
+MAX_LINE_BYTES = 2**26
 BLOCK_BYTES = 1 << 18
 ZEROS = re.compile("\0+")
 DECORATION = re.compile("\x1b\\[[0-9;:?]*[A-Za-z]|\x1b\\(B")
@@ -113,14 +114,20 @@ def recordings(path: Path, is_document: Callable[[bytes], object] = lambda _: Fa
     warnings: list[Notice] = []
     buffer = bytearray()
     skipped = 0
+    line_bytes = 0
     is_whole = None  # decided once the first block has been read
     for block in _blocks(origin, name, warnings):
+        end = end_of_lines(block)
+        if end:
+            line_bytes = 0
+        line_bytes += len(block) - end - block.count(0, end)  # The zeros of a truncated log belong to no line.
+        if line_bytes > MAX_LINE_BYTES and not is_whole:
+            raise long_line_error(name, skipped + buffer.count(b"\n") + 1)
         if len(buffer) >= BLOCK_BYTES:
             if is_whole is None:
                 is_wide = WIDE_TEXT.match(buffer) and not buffer.startswith(HOLE)
                 is_whole = bool(is_wide or is_document(bytes(buffer)))
-            end = 0 if is_whole else end_of_lines(block)
-            if end:
+            if end and not is_whole:
                 recording = piece(bytes(buffer) + block[:end], name, origin, skipped, [])
                 buffer = bytearray()
                 block = block[end:]
@@ -130,6 +137,10 @@ def recordings(path: Path, is_document: Callable[[bytes], object] = lambda _: Fa
         if len(buffer) > MAX_UNPACKED:
             raise InputError(f"{name} is too large: at most {MAX_UNPACKED:,} unpacked bytes are read in one piece")
     yield piece(bytes(buffer), name, origin, skipped, warnings)
+
+
+def long_line_error(name: str, line: int) -> InputError:
+    return InputError(f"line {line} of {name} is too long", expected=f"at most {MAX_LINE_BYTES:,} bytes")
 
 
 def end_of_lines(data: bytes) -> int:

@@ -19,7 +19,7 @@ from typing import cast
 from ....model.diagnostics import InputError
 from ..mapping import Mapping
 from ..trace import Trace, TraceReader
-from .files import COMPRESSION, STANDARD_INPUT, Recording, end_of_lines, piece
+from .files import COMPRESSION, MAX_LINE_BYTES, STANDARD_INPUT, Recording, end_of_lines, long_line_error, piece
 from .reader import LogReader
 from .rotation import has_skipped_file
 from .table import Log
@@ -117,6 +117,8 @@ class _LineBuffer:
         if is_first_line and (data.startswith(UNSUPPORTED_STARTS) or COMPRESSION.match(data)):
             raise InputError(f"{self._path} cannot be validated while it is written", expected="plain UTF-8 text")
         whole_lines, self.partial_line = _split(data, is_idle=chunk == IDLE)
+        if len(self.partial_line.strip(b"\0")) > MAX_LINE_BYTES:
+            raise long_line_error(str(self._path), self._lines_decoded + 1)
         return whole_lines
 
     def decode(self, lines: bytes) -> Recording:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from ..trace import Header
 
 SPEC = "PBFTGeneral"
-UNLOGGED_VOTE = "log each vote before it is sent, also one that a replica only counts for itself."
+UNLOGGED_VOTE = (
+    "log each vote before it is sent, also one that a replica only counts for itself, or loads after a restart."
+)
 UNDECLARED_FAULT = "Twins, and replicas that are meant to restart without a disk, belong under `faulty`."
 BROKEN_BY_TWINS = ("VoteOnce", "CommitOnQuorum", "DecideOnQuorum")
 BY_RULE = {

@@ -31,7 +31,7 @@ from ..binding.disjuncts import CallGraph
 from ..binding.selection import Given
 from ..binding.subject import Subject
 from ..conditions import references
-from ..mapping import MappingError, Situation
+from ..mapping import STUTTER, MappingError, Situation
 from ..trace import Event
 from .candidates import Taken, steps_of
 
@@ -70,7 +70,8 @@ class Situations:
         """Return the situations that a step may be, each with its test."""
         key = (step.action, step.given)
         if key not in self._tests:
-            self._tests[key] = [*self._of_any_step, *self._action_tests(step)]
+            is_stutter = step.action is not None and step.action.name == STUTTER
+            self._tests[key] = [] if is_stutter else [*self._of_any_step, *self._action_tests(step)]
         return self._tests[key]
 
     def _action(self, situation: Situation, name: str) -> ir.Definition:
@@ -212,7 +213,9 @@ class SituationCounter:
             name = situation.name
             is_hidden = situation.needs_order and not self._is_ordered
             count = 0 if is_hidden else self.counts[name]
-            totals[name] = SituationCount(name, situation.means, situation.hint, count, min(count, 1), int(is_hidden))
+            totals[name] = SituationCount(
+                name, situation.means, situation.hint, count, min(count, 1), int(is_hidden), situation.is_optional
+            )
         return totals
 
     def warnings(self) -> Iterator[Notice]:

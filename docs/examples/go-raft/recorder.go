@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"strings"
 	"sync"
 	"unicode/utf8"
 )
@@ -254,6 +255,9 @@ func (entry recordedEntry) equals(term int, command interface{}) bool {
 	return term == entry.Term && recordedText(command) == entry.Value
 }
 
+// A time.Time loses its monotonic reading and the name of its zone on the way to a follower, so only group 1 is kept.
+var recordedTime = regexp.MustCompile(`(:\d\d(?:\.\d+)? [+-]\d{4}) [\w+-]+(?: m=[+-]\d+\.\d{9})?`)
+
 // recordedText prints a command, or its hash if it is long or binary.
 func recordedText(command interface{}) string {
 	const maxLength = 40
@@ -262,6 +266,9 @@ func recordedText(command interface{}) string {
 		return ""
 	}
 	text := fmt.Sprint(value.Interface())
+	if value.Kind() != reflect.String && strings.Contains(text, ":") {
+		text = recordedTime.ReplaceAllString(text, "$1")
+	}
 	if len(text) > maxLength || !utf8.ValidString(text) {
 		return fmt.Sprintf("sha256:%.8x", sha256.Sum256([]byte(text)))
 	}

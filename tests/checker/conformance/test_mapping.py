@@ -7,8 +7,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.mapping import Mapping, MappingError, Member, parse_mapping, read_mapping
 from comitia.checker.conformance.mapping_base import bundled_mappings
+from comitia.checker.conformance.spec_lookup import SPECS
+from comitia.checker.conformance.unused_keys import unused_for_histories, unused_for_traces
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
@@ -161,3 +164,53 @@ def test_an_error_points_into_its_own_event(entry: str) -> None:
     with pytest.raises(MappingError, match="unknown key `where`") as caught:
         mapping_of(text)
     assert caught.value.span.line == len(text.splitlines())
+
+
+@pytest.mark.parametrize(
+    ("text", "key"),
+    [
+        ('overrides = ["Room=2"]', "overrides"),
+        ("[history]", "history"),
+        ('[events]\nGot = { action = "Open", from_spec = ["door"] }', "from_spec"),
+        ("[log]\nskew = 0", "skew"),
+        ('[log]\ntime = "t"\norder = "nodes"\nskew = 0', "skew"),
+        ('[log]\nformat = "trace"\nignore = []', "ignore"),
+    ],
+)
+def test_a_key_without_effect_gets_a_warning_that_strict_allows(text: str, key: str) -> None:
+    result = validate(trace_of(event("Open", c="ann")), text)
+    (warning,) = (warning for warning in result.warnings if "has no effect" in warning)
+    assert f"`{key}` (Courier.trace.toml:{len(text.splitlines())}" in warning
+    assert result.exit_code == 0 and warning not in result.gaps
+
+
+def test_bundled_mappings_use_all_their_keys() -> None:
+    for path in bundled_mappings().values():
+        assert not list(unused_for_traces(read_mapping(path)))
+    for path in SPECS.glob("*/*.history.toml"):
+        assert not list(unused_for_histories(read_mapping(path)))
+    assert [warning.subject for warning in unused_for_histories(mapping_of("unobserved = []"))] == ["unobserved"]
+
+
+@pytest.mark.parametrize("form", ["%s", '{ any = ["Step", %s] }'])
+@pytest.mark.parametrize(("old", "exit_code"), [(0, 0), (5, 1)])
+def test_stuttering_may_have_a_condition(form: str, old: int, exit_code: int, tmp_path: Path) -> None:
+    (tmp_path / "Count.tla").write_text(
+        "---- MODULE Count ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\n"
+        "Step(n) == n = x + 1 /\\ x' = n\nNext == \\E n \\in 0..9 : Step(n)\n===="
+    )
+    stale = form % '{ stutter = true, where = "n < x", from_spec = ["x"] }'
+    (tmp_path / "Count.trace.toml").write_text(f'unobserved = ["x"]\n[log]\n[events]\nstep = "Step"\nstale = {stale}')
+    lines = [{"event": "step", "n": 1}, {"event": "stale", "n": old}, {"event": "step", "n": 2}]
+    (tmp_path / "run.log").write_text("".join(json.dumps(line) + "\n" for line in lines))
+    result = Judge(str(tmp_path / "Count.tla"), is_strict=True, covering=True, mutations=3)(tmp_path / "run.log")
+    assert result.exit_code == exit_code, result.text
+    assert ("n < x" in result.text) == bool(exit_code), result.text
+
+
+def test_an_optional_situation_is_required_only_by_name() -> None:
+    exercised = validate(
+        trace_of(event("Open", c="ann")), '[situations.New]\nwhen = "FALSE"\noptional = true'
+    ).exercised
+    assert exercised.never == [] and exercised.shortfall(["all"]) is None
+    assert "New" in exercised.shortfall(["all", "New"]) and "New" in str(exercised)

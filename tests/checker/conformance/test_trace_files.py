@@ -111,3 +111,14 @@ def test_the_event_count_reveals_missing_lines(count: int) -> None:
         assert (caught.value.expected, caught.value.got) == (f"{count} events", "3")
     whole = [json.dumps(header(events=3)), *LINES, json.dumps({"kind": "end", "events": 3})]
     assert len(parse_trace(Source("run.ndjson", "\n".join(whole))).events) == 3
+
+
+def test_an_oversized_line_is_refused_unless_it_is_a_document_or_a_hole(tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(files, "MAX_LINE_BYTES", 2**19)
+    path = tmp_path / "run.log"
+    path.write_bytes(b"first\n" + b"x" * 2**20)
+    with pytest.raises(InputError, match=r"line 2 of .* is too long"):
+        list(files.recordings(path))
+    assert len(files.read_recording(path).source.lines) == 2
+    path.write_bytes(bytes(2**20) + b"last\n")
+    assert next(files.recordings(path)).source.text.strip() == "last"

@@ -3,6 +3,8 @@
 package raft
 
 import (
+	"bytes"
+	"encoding/gob"
 	"os"
 	"strings"
 	"testing"
@@ -85,6 +87,19 @@ func TestRecorderShowsALaggingIndexThatFalls(t *testing.T) {
 	state.Applied = 2
 	mutex.Record()
 	expectLines(t, `"applied":5`, `"applied":2`)
+}
+
+func TestRecorderPrintsATimeAsItArrives(t *testing.T) {
+	type lease struct{ Until time.Time }
+	for _, until := range []time.Time{time.Now(), time.Now().In(time.FixedZone("IST", 19800))} {
+		var wire bytes.Buffer
+		var received lease
+		checkRecording(gob.NewEncoder(&wire).Encode(lease{until}))
+		checkRecording(gob.NewDecoder(&wire).Decode(&received))
+		if text := recordedText(received); text != recordedText(lease{until}) || text == recordedText(lease{until.Add(1)}) {
+			t.Error(until, "is recorded as", text)
+		}
+	}
 }
 
 func TestRecorderIsOffWithoutAFolder(t *testing.T) {
