@@ -7,6 +7,7 @@ import sys
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import asdict
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -16,12 +17,17 @@ from ...model import exit_codes
 from ...model.diagnostics import SpecError, TraceError, error_object
 from ..control.interrupts import Stopped
 from ..histories.checking import MAX_STEPS, HistoryChecker
+from ..histories.page import history_data
+from ..page.document import history_page
 from ..results.outcome import Outcome
 from .conventions import OUT_OF_TIME
-from .output import require_distinct, require_report
+from .output import require_distinct, require_report, write_output
+from .page_options import html_option
 from .target_options import library_option
 from .validation_results import most_severe, print_command_hint
 from .verdict_options import VerdictOptions, single_outcome, verdict_options
+
+MAX_PAGE_HISTORIES = 10
 
 
 def _parse_constants(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, Any]:
@@ -58,6 +64,7 @@ def _parse_constants(_context: click.Context, _option: click.Parameter, texts: S
     metavar="N",
     help="Maximum number of search steps for a history. Beyond it the verdict is `inconclusive`.",
 )
+@partial(html_option, shown="the calls of each client on a time line")
 @click.pass_context
 def linearize(
     ctx: click.Context,
@@ -69,6 +76,7 @@ def linearize(
     independent: bool,
     shared: VerdictOptions,
     max_steps: int,
+    html_file: str | None,
 ) -> None:
     """Check that each HISTORY is linearizable. A HISTORY is Jepsen's EDN, its text log, or JSON; `-` is standard input.
 
@@ -79,16 +87,19 @@ def linearize(
     `malformed`. A history is malformed if no operation is `ok`, only some calls have a key, or the verdict depends on a
     last line that may be cut.
     """
-    require_distinct([shared.json_file, shared.junit_file])
-    for file in (shared.json_file, shared.junit_file):
+    require_distinct([shared.json_file, shared.junit_file, html_file])
+    for file in (shared.json_file, shared.junit_file, html_file):
         require_report(file, histories, mapping, has_any_name=True)
     checker = HistoryChecker(target, mapping, library, constants, independent, shared.is_strict, max_steps)
 
     checked: list[tuple[dict[str, Any], Outcome]] = []
+    pages: list[dict[str, Any]] = []
     try:
         with shared.time_limit():
             for path in histories:
-                checked.append(_check_history(checker, path, is_quiet=not shared.prints_text))
+                checked.append(
+                    _check_history(checker, path, None if html_file is None else pages, is_quiet=not shared.prints_text)
+                )
     except Stopped as stop:
         if stop.exit_code != exit_codes.UNDECIDED:
             raise
@@ -99,8 +110,19 @@ def linearize(
         verdicts = Counter(result["verdict"] for result in results)
         totals = ", ".join(f"{count} {name}" for name, count in verdicts.items())
         click.echo(f"{len(results)} histories: {totals}")
+    if html_file is not None:
+        _write_page(html_file, pages, len(histories))
     code = most_severe([result["exit_code"] for result in results])
     ctx.exit(shared.conclude("linearize", code, lambda: {"histories": results}, outcomes))
+
+
+def _write_page(file: str, pages: list[dict[str, Any]], count: int) -> None:
+    if not pages:
+        click.echo(f"no history has a verdict: {file} is not written", err=True)
+        return
+    if len(pages) < count:
+        click.echo(f"warning: the page shows {len(pages)} of {count} histories, failing ones first", err=True)
+    write_output(file, [history_page(pages)])
 
 
 def _out_of_time(path: Path) -> tuple[dict[str, Any], Outcome]:
@@ -108,12 +130,22 @@ def _out_of_time(path: Path) -> tuple[dict[str, Any], Outcome]:
     return data, single_outcome(str(path), "inconclusive", OUT_OF_TIME, has_passed=False, file=path)
 
 
-def _check_history(checker: HistoryChecker, path: Path, is_quiet: bool) -> tuple[dict[str, Any], Outcome]:
-    """Check one history, print its report, and return it as JSON data and for CI. An error affects only it."""
+def _check_history(
+    checker: HistoryChecker, path: Path, pages: list[dict[str, Any]] | None, is_quiet: bool
+) -> tuple[dict[str, Any], Outcome]:
+    """Check one history, print its report, and return it as JSON data and for CI. An error affects only it.
+
+    Add its picture to `pages`, if that is a list.
+    """
     try:
-        result = checker.check(path)
+        history = checker.read(path)
+        result = checker.judge(history)
     except SpecError as error:
         return _report_error(path, error)
+    if pages is not None:
+        pages.append(history_data(checker, history, result))
+        pages.sort(key=lambda page: ("fail", "open", "pass").index(page["outcome"]))
+        del pages[MAX_PAGE_HISTORIES:]
     if not is_quiet:
         click.echo(str(result))
     for warning in result.warnings:

@@ -19,9 +19,11 @@ def diagram_options(command: click.decorators.FC) -> click.decorators.FC:
     return command
 
 
-def html_option(command: click.decorators.FC) -> click.decorators.FC:
+def html_option(
+    command: click.decorators.FC, shown: str = "the steps, the source and a space-time diagram"
+) -> click.decorators.FC:
     """Add `--html` to a command. Its parameter is named `html_file`."""
-    text = "Write a page that shows the steps, the source and a space-time diagram."
+    text = f"Write a page that shows {shown}."
     return click.option("--html", "html_file", multiple=True, callback=_one_file, metavar="FILE", help=text)(command)
 
 

@@ -24,6 +24,7 @@ from ..targets.java_classes import refuse_java_classes
 from .effects import Effects
 from .history import History, Operation, read_history
 from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
+from .pruning import is_prunable, unseen_writes
 from .search import Call, Outcome, Search
 from .shrinking import minimal_part
 from .values import canonical
@@ -112,6 +113,7 @@ class HistoryChecker:
         refuse_java_classes(self._module, library)
         rules = read_history_mapping(mapping, self._module)
         self.rules = replace(rules, is_independent=rules.is_independent or has_key_pairs)
+        self._is_prunable = is_prunable(target, module, mapping)
         self._constants = constants or {}
         self._has_key_pairs = has_key_pairs
         self._is_strict = is_strict
@@ -191,6 +193,10 @@ class HistoryChecker:
             if effect is not None:
                 key = canonical(operation.key) if self.rules.is_independent else ""
                 objects.setdefault(key, []).append((operation, Call(effect, operation.called, operation.returned)))
+        if self._is_prunable:
+            for pairs in objects.values():
+                unseen = unseen_writes([call for _, call in pairs], effects)
+                pairs[:] = [(operation, call) for operation, call in pairs if call not in unseen]
         return objects
 
 

@@ -16,7 +16,7 @@ from typing import Any
 
 from ...model.diagnostics import InputError, TraceError, did_you_mean
 from ...model.semantics.resolved import ResolvedModule
-from ...model.values import show
+from ...model.values import Value, show
 from ..conformance.binding.bound import BoundEvent, Step
 from ..conformance.binding.events import Binder
 from ..conformance.binding.subject import Subject
@@ -114,6 +114,13 @@ class Effects:
     def relaxed(self, effect: int) -> int:
         """Return the effect of the same call with any output."""
         return self._operations.relaxed[effect]
+
+    def action_of(self, effect: int) -> tuple[str, dict[str, Value]]:
+        """Return the action of an effect that is a single step, and the values of its known parameters."""
+        ((step,),) = self._bound[effect].alternatives
+        assert step.action is not None
+        names = [step.action.params[position].name for position in step.given]
+        return step.action.name, dict(zip(names, step.values, strict=True))
 
     def step(self, effect: int, state: int) -> list[int]:
         """Return the states that an effect can lead to. Raises SpecError if the specification cannot be evaluated."""

@@ -9,8 +9,11 @@ from dataclasses import dataclass
 from .formats import Entry
 from .wording import name_text, value_text
 
-ENDINGS = {"kill": "start", "pause": "resume", "start": "stop"}
-"""Jepsen's functions that begin a fault, each with the function that ends it. Besides, `stop-X` ends `start-X`."""
+ENDINGS = {"kill": "start", "pause": "resume"}
+"""Jepsen's functions that begin a fault, each with the function that ends it.
+
+Besides, `stop-X` ends `start-X`. In a history without `kill`, `stop` ends `start`.
+"""
 
 
 @dataclass(slots=True)
@@ -26,13 +29,14 @@ def read_faults(entries: Sequence[tuple[int, Entry]]) -> list[Fault]:
     """Pair the entries of the nemesis, which are given with their positions."""
     faults: list[Fault] = []
     lasting: dict[tuple[str, str], Fault] = {}  # by the function that will end it, and its nodes
+    functions = [str(entry.fields.get("f", "fault")).removeprefix(":") for _, entry in entries]
+    pairs = ENDINGS if "kill" in functions else ENDINGS | {"start": "stop"}
     endings: set[str] = set()
-    for position, entry in entries:
-        function = str(entry.fields.get("f", "fault")).removeprefix(":")
+    for function, (position, entry) in zip(functions, entries, strict=True):
         nodes = json.dumps(entry.fields.get("nodes"))
         kind = function.removeprefix("start-")
-        ending = ENDINGS.get(function) if kind == function else f"stop-{kind}"
-        text = _describe("fault" if kind == "start" else kind, entry)
+        ending = pairs.get(function) if kind == function else f"stop-{kind}"
+        text = _describe("fault" if ending == "stop" else kind, entry)
         # Jepsen logs each function twice: when it is called, and with its result.
         if function in endings:
             if (function, nodes) in lasting:

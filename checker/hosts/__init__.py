@@ -13,5 +13,6 @@ A run depends only on its plan. So a failure can be repeated, and its faults can
 
 `faults` injects the plan's faults, `libraries` adapts a few web libraries, and `events` reads leaders and decisions
 from logged events. For the observer, `nodes` finds each program's node, `streams` captures its output, and `progress`
-judges whether the run gets anywhere. The event loop and TCP are in `checker/virtual/`.
+judges whether the run gets anywhere. `calls` records the history of reads and commands, and `disk` tracks which writes
+are synced. `failures` has the parts that `Processes` uses too. The event loop and TCP are in `checker/virtual/`.
 """

@@ -26,7 +26,7 @@ from ...model.diagnostics import ConfigError, InputError, quantity, require_posi
 from ..conformance.batch import Judge
 from ..results.exercised import ALL, Exercised
 from .failures import TOO_LITTLE, Finding, RunFailed, failure_folder, seed_list
-from .plan import CRASH, KINDS, PARTITION, PBFT, RAFT, TWINS, Command, Plan, draw_faults
+from .plan import ALL_KINDS, CRASH, KINDS, PARTITION, PBFT, POWER_LOSS, RAFT, TWINS, Command, Plan, draw_faults
 from .programs import encode_program, pickle_functions
 from .runs import UNSIMULATED, Run, Runner, States
 from .shrinking import shrink_faults
@@ -44,7 +44,7 @@ hint: the program may depend on addresses (`id`, or the order of a set of object
 class Hosts:
     """Programs on simulated hosts, and the checks of their runs; see docs/reference/deterministic-simulation.md.
 
-    `state`, `propose`, `progress` and `succeeded` run inside a host, and so see that host's copy of each class.
+    `state`, `propose`, `progress`, `succeeded` and `read` run inside a host, and so see its copy of each class.
     Invariants run in the test. The states for invariants and `progress` may hold only numbers, strings, bytes, None,
     lists, tuples, sets and dictionaries.
 
@@ -73,6 +73,7 @@ class Hosts:
     require: Collection[str] = ()
     clients: Collection[str] = ()
     twins: Collection[str] = ()
+    read: Callable[[Any], object] | None = None
 
     def __post_init__(self) -> None:
         for holds, problem in self._requirements():
@@ -95,7 +96,7 @@ class Hosts:
             )
         for name in ("faults", "own", "native", "invariants", "require", "clients", "twins"):
             yield isinstance(getattr(self, name), list | tuple | set | frozenset), f"`{name}` must be a list"
-        yield set(self.faults) <= set(KINDS), f"`faults` may only have {', '.join(KINDS)}"
+        yield set(self.faults) <= set(ALL_KINDS), f"`faults` may only have {', '.join(ALL_KINDS)}"
         yield isinstance(self.seconds, int | float) and 1 <= self.seconds < math.inf, "`seconds` must be at least 1"
         yield isinstance(self.node, type | ModuleType | str | None), "`node` must be a class, its name, or a module"
         functions = [*self.invariants, *(function for function in (self.state, self.propose) if function is not None)]
@@ -123,6 +124,9 @@ class Hosts:
         if self.succeeded is not None:
             yield callable(self.succeeded), "`succeeded` must be a function"
             yield self.propose and self._is_raft, "`succeeded` needs `propose`, and Raft's spec without `events`"
+        if self.read is not None:
+            yield callable(self.read), "`read` must be a function"
+            yield self.succeeded, "`read` needs `succeeded`, which says which commands a read must see"
 
     def _role_requirements(self) -> Iterator[tuple[object, str]]:
         """Require a valid choice of clients, and of twins: faulty replicas that run as two copies under one name."""
@@ -221,7 +225,9 @@ class Hosts:
             twins=tuple(name for name in programs if name in self.twins),
             node=node,
             node_module=node_module,
-            functions=pickle_functions(self.state, self.propose, progress, self.succeeded),
+            functions=pickle_functions(self.state, self.propose, progress, self.succeeded, self.read),
+            has_reads=self.read is not None,
+            tracks_syncs=POWER_LOSS in self.faults,
             open_spec=self._open_spec,
             needs_decisions=self._open_spec == PBFT and not self.progress,
             events=self.events,
@@ -251,6 +257,9 @@ class Hosts:
                 yield 'hint: add "partition" to `faults`, or raise `seconds` so that faults outlast the timeouts'
         if self.succeeded is not None and not any(run.record.successes for run in runs):
             yield "`succeeded` was true of no answer\nhint: `propose` must return the answer that a client would get"
+        if self.read is not None and not any(run.record.has_read_command for run in runs):
+            yield "`read` never returned a command"
+            yield from _refused_read_lines(runs)
         if self.require and (shortfall := exercised.shortfall(sorted(self.require))):
             yield shortfall
             yield from exercised.lines()
@@ -259,7 +268,7 @@ class Hosts:
         struck = Counter[str]()
         for run in runs:
             struck.update(fault.kind for fault in run.plan.faults if fault.number in run.record.faults)
-        kinds = [kind for kind in KINDS if kind in self.faults]
+        kinds = [kind for kind in ALL_KINDS if kind in self.faults]
         if self.twins:
             kinds.append(TWINS)
         faults = ", ".join(f"{kind} {struck[kind]:,}" for kind in kinds) or "none"
@@ -271,21 +280,29 @@ class Hosts:
             checks.append(quantity(len(self.invariants), "invariant"))
         if self.succeeded is not None:
             checks.append(quantity(sum(run.record.successes for run in runs), "successful answer"))
+        if self.read is not None:
+            checks.append(quantity(sum(run.record.reads for run in runs), "read"))
 
         title = f"no error found in {quantity(len(runs), 'run')} of {self.seconds:g} s"
         run_warnings = dict.fromkeys(text for run in runs for text in run.warnings)
         notes = [*_exception_lines(runs), *(f"warning: {text}" for text in run_warnings)]
         if notes:
             warnings.warn("\n".join(notes), stacklevel=3)
-        lines = [title, f"  checked: {' and '.join(checks)}", f"  faults: {faults}", *_exercised(runs).lines(), *notes]
+        lines = [title, f"  checked: {' and '.join(checks)}", f"  faults: {faults}"]
+        lines += [*_refused_read_lines(runs), *_exercised(runs).lines(), *notes]
         return "\n".join([*lines, *self._blind_spots(runs)])
 
     def _blind_spots(self, runs: Sequence[Run]) -> Iterator[str]:
         yield "These runs cannot show:"
-        yield "  a missing fsync or a torn write" if CRASH in self.faults else "  what a crash would lose"
+        if POWER_LOSS in self.faults:
+            yield "  a torn write, or a missing sync of a folder, an SQLite database or a memory map"
+        else:
+            yield "  a missing fsync or a torn write" if CRASH in self.faults else "  what a crash would lose"
         yield "  a race between threads, clocks that drift, or a full buffer"
         yield "  that `hash` of a string differs between processes"
-        if self.succeeded is not None:
+        if self.read is not None:
+            yield f"  a wrong value in the answer to a command, or the answer after a timeout above {self.seconds:g} s"
+        elif self.succeeded is not None:
             yield f"  a stale read, a wrong value in an answer, or the answer after a timeout above {self.seconds:g} s"
         elif self._is_raft:
             yield "  a lost write or a stale read, since answers are not checked; for writes, pass `succeeded`"
@@ -340,6 +357,13 @@ def _repeat(runner: Runner, run: Run) -> Run:
     if again.digest != run.record.digest:
         return replace(run, finding=Finding(UNSIMULATED, NOT_REPEATED))
     return replace(run, record=again)
+
+
+def _refused_read_lines(runs: Iterable[Run]) -> Iterator[str]:
+    counts = sum((run.record.refused_reads for run in runs), Counter[str]())
+    if counts:
+        yield f"  refused reads: {counts.total():,}"
+        yield from (f"    {count:,} × {text}" for text, count in counts.most_common(MAX_EXCEPTIONS))
 
 
 def _exception_lines(runs: Iterable[Run]) -> Iterator[str]:

@@ -32,6 +32,8 @@ from .processes import HostLoop, Program
 
 COMMANDS = 60
 """The mean number of commands that are proposed in a run."""
+READS = 60
+"""The mean number of reads at each host in a run."""
 BURSTS = 0, 0, 1, 3, 6
 """A new leader gets one of these numbers of further commands."""
 HANG_SECONDS = 60
@@ -85,6 +87,8 @@ class Play:
         for name in plan.with_twins(plan.programs):
             loop.start(name)
         injecting = loop.spawn(loop.kernel, self._injector.run())
+        if plan.has_reads:
+            loop.spawn(loop.kernel, self._read())
         if plan.until < math.inf:
             loop.call_at(plan.until, self._finish)
 
@@ -103,6 +107,13 @@ class Play:
         await injecting
         self._record.gap = observer.gap(self._injector.calm_at, self._end())
         self._finish()
+
+    async def _read(self) -> None:
+        plan = self._plan
+        draw = random.Random(f"{plan.seed} reads")
+        while True:
+            await asyncio.sleep(draw.expovariate(READS * len(plan.replicas) / plan.seconds))
+            self._observer.start_read(draw.choice(plan.replicas))
 
     def _end(self) -> float:
         """Return the time at which the run ends. Hosts that have not recovered get longer: they may only be slow."""
@@ -129,6 +140,7 @@ class Play:
 
     def _finish(self) -> NoReturn:
         sys.settrace(None)
+        self._observer.calls.recorder.close()
         record = self._record
         record.exceptions.update(map(self._loop.describe, self._loop.swallowed()))
         record.exceptions.update(text for text in self._caught.values() if text not in set(record.exceptions))

@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection
 
 from .network import HostNetwork
 from .observer import Observer
-from .plan import CRASH, FAULTY_SHARE, PARTITION, TWINS, Fault
+from .plan import CRASH, FAULTY_SHARE, PARTITION, POWER_LOSS, TWINS, Fault
 from .processes import HostLoop
 
 POLLS = 1000
@@ -32,7 +32,10 @@ class Injector:
         self._plan = loop.plan
         self._network = network
         self._observer = observer
+        self._recorder = observer.calls.recorder
         self._partition: Fault | None = None
+        self._in_force: dict[Fault, Collection[str]] = {}
+        """The faults that the history shows as started, each with its hosts."""
         self._deposing: asyncio.Task[None] | None = None
         self._has_awaited_answers = False
         self._armed: dict[Fault, int] = {}
@@ -125,14 +128,19 @@ class Injector:
             self._cut_off(fault, fault.hosts)
             self._end_later(fault, lambda: self._heal(fault))
             text = f"a partition cuts off {', '.join(sorted(fault.hosts))}{moment}, for {length}"
-        elif fault.kind == CRASH and not process.is_dead:
-            loop.crash(process)
+        elif fault.kind in (CRASH, POWER_LOSS) and not process.is_dead:
+            self._record_start(fault, fault.hosts)
+            damaged = loop.crash(process, loses_power=fault.kind == POWER_LOSS)
             self._observer.crashed(process.host)
             self._end_later(fault, lambda: loop.start(process.host))
             if process.jobs:
                 moment += " with work pending in an executor"
-            text = f"{process.host} crashes{moment}, and restarts after {length}"
+            verb = "crashes" if fault.kind == CRASH else "loses power"
+            text = f"{process.host} {verb}{moment}, and restarts after {length}"
+            if damaged:
+                text += f" without its unsynced writes to {', '.join(damaged):.200}"
         elif not (process.is_dead or process.is_paused):
+            self._record_start(fault, fault.hosts)
             process.is_paused = True
             self._end_later(fault, lambda: loop.resume(process))
             text = f"{process.host} pauses{moment}, for {length}"
@@ -140,12 +148,30 @@ class Injector:
             return
         loop.record.faults[fault.number] = loop.now, text
 
+    def _record_start(self, fault: Fault, hosts: Collection[str]) -> None:
+        """Add a fault to the history. A partition replaces the previous one, and a crash ends its host's pause."""
+        for other in list(self._in_force):
+            is_partition = [fault.kind == PARTITION, other.kind == PARTITION]
+            if all(is_partition) or (not any(is_partition) and other.hosts == fault.hosts):
+                self._record_stop(other)
+        self._in_force[fault] = hosts
+        self._recorder.start_fault(fault.kind, hosts)
+
+    def _record_stop(self, fault: Fault) -> None:
+        if fault in self._in_force:
+            self._recorder.stop_fault(fault.kind, self._in_force.pop(fault))
+
     def _end_later(self, fault: Fault, end: Callable[[], None]) -> None:
-        self._loop.call_later(fault.seconds, end)
+        def stop() -> None:
+            self._record_stop(fault)
+            end()
+
+        self._loop.call_later(fault.seconds, stop)
         self.calm_at = max(self.calm_at, self._loop.now + fault.seconds)
 
     def _cut_off(self, fault: Fault, minority: Collection[str]) -> None:
         """Replace the partition. Twins stay on the same side, and clients reach both sides."""
+        self._record_start(fault, minority)
         self._partition = fault
         others = [name for name in self._plan.replicas if name not in minority]
         self._network.partition(self._plan.with_twins(minority), self._plan.with_twins(others))

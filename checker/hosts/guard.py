@@ -9,8 +9,10 @@ from __future__ import annotations
 
 import asyncio
 import datetime
+import fcntl
 import gc
 import importlib.machinery
+import mmap
 import os
 import pkgutil
 import random
@@ -22,6 +24,7 @@ from typing import Any
 
 from ..virtual.clocks import Clocks
 from ..virtual.loop import serial_hash
+from .disk import Disk
 from .plan import identity
 from .processes import HostLoop, is_standard
 
@@ -86,7 +89,9 @@ def replace_world(loop: HostLoop, seed: int, native: Collection[str]) -> None:
             _replace(name, partial(_refuse, loop, offence, name))
     _replace("time.sleep", loop.sleep)
     _replace("signal.signal", lambda _number, _handler: 0)  # No signal is ever sent.
-    _replace("os.fsync", lambda _file: None)  # It takes real time, and no simulated fault needs it.
+    _replace("os.fsync", lambda _file: None)  # It takes real time.
+    if loop.plan.tracks_syncs:
+        _track_syncs(loop)
     _replace("queue.SimpleQueue", pkgutil.resolve_name("queue._PySimpleQueue"))  # The native one waits unseen.
     _replace("os.getpid", lambda: loop.active.pid)
     _replace("socket.gethostname", lambda: identity(loop.active.host))
@@ -114,6 +119,37 @@ def _audit(loop: HostLoop, event: str, arguments: tuple[Any, ...]) -> None:
 def _replace(name: str, value: object) -> None:
     owner, _, attribute = name.rpartition(".")
     setattr(pkgutil.resolve_name(owner), attribute, value)
+
+
+def _track_syncs(loop: HostLoop) -> None:
+    """Report each way of making a write durable to the disk of the active host."""
+    real_open = os.open
+
+    def report(method: Callable[..., None], *arguments: int) -> None:
+        disk = loop.disks.get(loop.active.host)
+        if disk is not None and not loop.active.is_dead:
+            method(disk, *arguments)
+
+    def sync(fd: Any) -> None:
+        report(Disk.sync, fd if isinstance(fd, int) else fd.fileno())
+
+    def open_file(path: Any, flags: int, *arguments: Any, **options: Any) -> int:
+        descriptor = real_open(path, flags, *arguments, **options)
+        if flags & (os.O_SYNC | os.O_DSYNC):
+            report(Disk.exempt, descriptor)
+        return descriptor
+
+    def audit(event: str, arguments: tuple[Any, ...]) -> None:
+        if event == "mmap.__new__" and arguments[0] >= 0 and arguments[2] not in (mmap.ACCESS_READ, mmap.ACCESS_COPY):
+            report(Disk.exempt, arguments[0])  # A map's `flush` has no audit event.
+        elif event == "fcntl.fcntl" and arguments[1] == getattr(fcntl, "F_FULLFSYNC", None):
+            sync(arguments[0])
+
+    _replace("os.fsync", sync)
+    _replace("os.fdatasync", sync)
+    _replace("os.sync", partial(report, Disk.sync_all))
+    _replace("os.open", open_file)
+    sys.addaudithook(audit)
 
 
 def _replace_clocks(loop: HostLoop) -> None:

@@ -29,6 +29,7 @@ class Node:
     propose: Callable[[Any, str], Any] | None
     progress: Callable[[dict[str, Any]], object] | None
     succeeded: Callable[[Any], object] | None
+    read: Callable[[Any], object] | None
     last: Any = None
     """The latest state. Valid once `is_observed`."""
     is_observed: bool = False
@@ -89,10 +90,10 @@ class NodeFinder:
         return name == "__main__" and wanted == _main_name()
 
     def _make_node(self, instance: object) -> Node:
-        state, propose, progress, succeeded = self._load_functions()
-        return Node(instance, state=state, propose=propose, progress=progress, succeeded=succeeded)
+        state, propose, progress, succeeded, read = self._load_functions()
+        return Node(instance, state=state, propose=propose, progress=progress, succeeded=succeeded, read=read)
 
-    def _load_functions(self) -> tuple[Any, Any, Any, Any]:
+    def _load_functions(self) -> tuple[Any, ...]:
         """Unpickle the test's functions, in the order in which `api` passes them to `pickle_functions`.
 
         They may name classes of the module that runs as `__main__`, so that module gets its own name meanwhile.

@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Any
 
 from ..conformance.protocols.watcher import RaftState, RaftWatcher
+from .calls import Calls
 from .events import leading_term, parse_event
 from .nodes import Node, NodeFinder
 from .plan import OUTPUT, PBFT, RAFT, TRACE, identity
@@ -63,6 +64,7 @@ class Observer:
         self._finder = NodeFinder(loop)
         self._nodes = self._finder.nodes
         self._progress = Progress(loop)
+        self.calls = Calls(loop, folder)
         self._observed_hosts: set[str] = set()
         self._writers: set[str] = set()
         """The hosts that have written an event."""
@@ -203,6 +205,7 @@ class Observer:
         return self._elections[host] if only_votes and self._plan.is_raft else self._changes[host]
 
     def crashed(self, host: str) -> None:
+        self.calls.crashed(host)
         if self._states.pop(host, None) is not None:
             self._record_states(host, None)
 
@@ -264,11 +267,28 @@ class Observer:
             if process.host == host and not process.is_dead and self._nodes[process].succeeded
         }
 
+    def start_read(self, host: str) -> None:
+        """Let a host serve a read, whatever its role, unless it is down or still starting."""
+        process = self._loop.running[host]
+        node = self._nodes.get(process)
+        if node is not None and node.is_observed and not process.is_dead:
+            self._loop.switch(process)
+            self._loop.spawn(process, self.calls.read(process, node))
+
     async def propose(self, process: Program, number: int) -> None:
-        """Propose a command. Record the first answer that claims success before any host has committed its command."""
+        """Propose a command. Without a successful answer, it may still take effect at any later time."""
+        command = f"{COMMAND}{number}"
+        call = self.calls.begin(process.host, "write", command)
+        has_succeeded = False
+        try:
+            has_succeeded = await self._submit(process, command)
+        finally:
+            self.calls.end(call, "ok" if has_succeeded else "info")
+
+    async def _submit(self, process: Program, command: str) -> bool:
+        """Return True if a command succeeds. Record the first success whose command no host has committed."""
         node = self._nodes[process]
         assert node.propose is not None
-        command = f"{COMMAND}{number}"
         answer = node.propose(node.instance, command)
         if inspect.isawaitable(answer):
             self._unanswered[command] = process
@@ -277,13 +297,15 @@ class Observer:
             finally:
                 del self._unanswered[command]
 
-        if node.succeeded is not None and not process.is_dead and self._is_success(node.succeeded, answer):
-            self.observe(process)
-            self._record.successes += 1
-            if command not in self._committed_commands and self._record.early_answer is None:
-                text = EARLY_ANSWER.format(host=process.host, command=command, answer=answer, at=self._loop.now)
-                hint = "" if command in repr(node.last.log) else UNLOGGED.format(command=command)
-                self._record.early_answer = self._loop.now, text + hint
+        if node.succeeded is None or process.is_dead or not self._is_success(node.succeeded, answer):
+            return False
+        self.observe(process)
+        self._record.successes += 1
+        if command not in self._committed_commands and self._record.early_answer is None:
+            text = EARLY_ANSWER.format(host=process.host, command=command, answer=answer, at=self._loop.now)
+            hint = "" if command in repr(node.last.log) else UNLOGGED.format(command=command)
+            self._record.early_answer = self._loop.now, text + hint
+        return True
 
     def _is_success(self, succeeded: Callable[[Any], object], answer: object) -> bool:
         try:

@@ -14,6 +14,9 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 PARTITION, PAUSE, CRASH = KINDS = "partition", "pause", "crash"
+POWER_LOSS = "power-loss"
+"""A crash that also discards unsynced writes. It is not among the default KINDS."""
+ALL_KINDS = (*KINDS, POWER_LOSS)
 TWINS = "twins"
 """The kind of fault that chooses again which of two twins each other host reaches."""
 TWIN_CHOICES = 12
@@ -94,7 +97,7 @@ def _draw_outages(seed: int, names: Sequence[str], kinds: Sequence[str], seconds
         kind = draw.choice(kinds)
         count = draw.randint(1, max(1, len(names) // 2)) if kind == PARTITION else 1
         hosts = draw.sample(names, count)
-        lengths = (0.02, 0.02, 0.5, 1.5) if kind == CRASH else (0.5, 1, 2)
+        lengths = (0.02, 0.02, 0.5, 1.5) if kind in (CRASH, POWER_LOSS) else (0.5, 1, 2)
         duration = pace * draw.choice(lengths)
         # A third of the faults strike on time, a third wait for any change, and a third wait longer, for a vote.
         patience = pace * draw.choice((0, 1, 2))
@@ -126,7 +129,10 @@ class Plan:
     """The name of the nodes' class. Without one, the module `node_module` is itself the node."""
     node_module: str | None
     functions: bytes
-    """The functions `state`, `propose`, `progress` and `succeeded`."""
+    """The functions `state`, `propose`, `progress`, `succeeded` and `read`."""
+    has_reads: bool
+    tracks_syncs: bool
+    """True if the test asks for power losses, even if `faults` has none left."""
     events: str | None
     progress: str | None
     """The text that an event must contain."""
@@ -187,6 +193,11 @@ class Record:
     """The number of answers that `succeeded` has accepted."""
     early_answer: tuple[float, str] | None = None
     """The time and the description of the first such answer whose command was not committed."""
+    reads: int = 0
+    """The number of reads that have returned."""
+    has_read_command: bool = False
+    refused_reads: Counter[str] = field(default_factory=Counter)
+    """The exceptions that `read` has raised."""
     faulty: dict[str, object] = field(default_factory=dict)
     """The name that each twinned host has in its events."""
     digest: str = ""

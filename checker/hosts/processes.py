@@ -30,6 +30,7 @@ from typing import Any, NoReturn
 from greenlet import getcurrent, greenlet
 
 from ..virtual.loop import CURRENT, Killed, Process, VirtualLoop
+from .disk import Disk
 from .plan import Command, Plan, Record, identity
 
 START_SECONDS = 0.05
@@ -84,6 +85,7 @@ class HostLoop(VirtualLoop):
         self._finish = finish
         self.observe: Callable[[Program], None] = lambda program: None
         self.running: dict[str, Program] = {}
+        self.disks = {name: Disk(folder / "hosts" / name) for name in plan.replicas if plan.tracks_syncs}
         self.callbacks = 0
         self.kernel = self.active = Program("", folder=str(folder), variables=dict(os.environb), path=sys.path)
         self.kernel.modules["__main__"] = sys.modules["__main__"]
@@ -234,15 +236,20 @@ class HostLoop(VirtualLoop):
         process.main.parent.switch()
         asyncio._set_running_loop(None)
 
-    def crash(self, process: Program) -> None:
+    def crash(self, process: Program, *, loses_power: bool = False) -> list[str]:
         """Kill a process, even in the middle of a callback. The rest of that callback then has no effect.
 
         The restart gets a copy of the folder, so neither later writes nor the locks of the dead process reach it.
+        Return the names of the files that lose unsynced writes.
         """
         active = self.switch(self.kernel)
-        shutil.copytree(process.folder, self._folder / "crashed" / process.host, symlinks=True)
+        copy = self._folder / "crashed" / process.host
+        shutil.copytree(process.folder, copy, symlinks=True)
+        disk = self.disks.get(process.host)
+        damaged = [] if disk is None else disk.crash(copy, loses_power=loses_power)
         process.kill()
         self.switch(active)
+        return damaged
 
     def is_own(self, owner: FrameType | ModuleType) -> bool:
         """Return True for code of which each process has its own copy: all that is not installed, and `own`."""

@@ -25,11 +25,12 @@ from ..results.python_values import PythonValue
 from ..verify.display import snapshot, text_of
 from ..verify.errors import failure_text, truth
 from .events import declare_faulty
-from .failures import TOO_LITTLE, Finding
-from .plan import OUTPUT, PLAN, RECORD, TRACE, Plan, Record
+from .failures import HISTORY_PAGE, TOO_LITTLE, Finding, draw_history, history_finding
+from .plan import HISTORY, OUTPUT, PLAN, RECORD, TRACE, Plan, Record
 
 States = dict[str, Any]
 PAGE = "run.html"
+HISTORY_SPEC = "register"
 UNSIMULATED = "cannot be simulated"
 ANSWER_RULE = "AnswerAfterCommit"
 SLOW_SECONDS = 30
@@ -101,6 +102,8 @@ class Runner:
                     waiver.first["file"] = f"seed {plan.seed}, {TRACE}"
             findings.append(self._trace_finding(judgement, record))
 
+        if record.reads:
+            findings.append(history_finding(self.folder / HISTORY, HISTORY_SPEC))
         if record.gap:
             findings.append(Finding(TOO_LITTLE, record.gap))
         first = min(filter(None, findings), key=lambda finding: finding.at, default=None)
@@ -140,9 +143,11 @@ class Runner:
     def keep(self, run: Run, folder: Path) -> list[str]:
         """Copy the files of the latest run, which must be `run`, with its page. Return their names."""
         folder.mkdir(parents=True, exist_ok=True)
-        for name in (PAGE, TRACE, OUTPUT):
+        for name in (PAGE, TRACE, OUTPUT, HISTORY, HISTORY_PAGE):
             (folder / name).unlink(missing_ok=True)
         names = [TRACE, OUTPUT] if run.record.times else [OUTPUT]
+        if run.record.reads and draw_history(self.folder / HISTORY, HISTORY_SPEC):
+            names += [HISTORY_PAGE, HISTORY]
         for name in names:
             shutil.copyfile(self.folder / name, folder / name)
 

@@ -1,6 +1,7 @@
 """Runs the Raft of docs/test-code/deterministic-simulation.md, unchanged and with seeded bugs."""
 
 import asyncio
+import re
 from pathlib import Path
 
 import comitia
@@ -53,9 +54,10 @@ def seeded(bug):
 
 
 @pytest.mark.full
-@pytest.mark.long
-def test_the_example_conforms():
-    assert "no error found in 200 runs" in hosts_of(EXAMPLE).check(200)
+@pytest.mark.sampled(40)
+@pytest.mark.parametrize("seeds", [range(first, first + 5) for first in range(1, 201, 5)], ids=str)
+def test_the_example_conforms(seeds):
+    assert "no error found in 5 runs" in hosts_of(EXAMPLE).check(seeds)
 
 
 @pytest.mark.full
@@ -153,3 +155,69 @@ def test_a_partition_outlasts_the_timeout_of_a_write():
 
     with pytest.raises(comitia.RunFailed, match="with 'timed out'"):
         hosts_of(EXAMPLE, propose=write, succeeded=bool, seconds=6, faults=["partition"]).replay(1)
+
+
+async def commit(raft, command):
+    raft.submit(command)
+    index = len(raft.log)
+    entry = [raft.term, command]
+    while raft.commit < index:
+        await asyncio.sleep(0.02)
+    return raft.log[index - 1] == entry
+
+
+def local_read(raft):
+    if raft.role != "leader":
+        raise RuntimeError("not the leader")
+    return next((command for _, command in reversed(raft.log[: raft.commit]) if command), None)
+
+
+async def read_through_the_log(raft):
+    if raft.role != "leader" or not await commit(raft, None):
+        raise RuntimeError("not the leader")
+    return local_read(raft)
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(20)
+@pytest.mark.parametrize("seed", range(1, 21))
+def test_correct_reads_and_syncs_pass_under_all_faults(seed):
+    faults = ["partition", "pause", "crash", "power-loss"]
+    hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read_through_the_log, faults=faults, seconds=6)
+    assert re.search(r"(?s)answers and \d\d+ reads.*× RuntimeError: not the leader", hosts.replay(seed))
+
+
+@pytest.mark.slow
+def test_a_deposed_leader_serves_a_stale_read():
+    hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=local_read, faults=["partition"], seconds=4)
+    with pytest.raises(comitia.RunFailed, match=r"read -> .*\n +at node \w, from .* during the partition") as caught:
+        hosts.replay(1)
+    assert caught.value.rule == "not linearizable"
+    (folder,) = Path("failed-runs").iterdir()
+    assert '"mark":"unexplained"' in (folder / "history.html").read_text(encoding="utf-8")
+    assert comitia.linearize(folder / "history.jsonl", "register").verdict == "not linearizable"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("read", "message"),
+    [
+        (lambda raft: raft.absent, r"(?s)`read` never returned a command.*AttributeError"),
+        (lambda raft: raft.log, r"answers `read` with \[\]"),
+    ],
+)
+def test_a_read_must_return_a_command(read, message):
+    with pytest.raises(comitia.SpecError, match="`read` needs `succeeded`"):
+        hosts_of(EXAMPLE, read=read)
+    with pytest.raises(comitia.RunFailed, match=message):
+        hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read, faults=[], seconds=1).check(1)
+
+
+@pytest.mark.slow
+def test_only_a_power_loss_shows_a_missing_fsync():
+    unsynced = EXAMPLE.replace("os.fsync(file.fileno())", "").replace(
+        'exists("raft.json")', 'exists("raft.json") and os.path.getsize("raft.json")'
+    )
+    assert "no error found" in hosts_of(unsynced, faults=["crash"], seconds=2).replay(1, [12])
+    with pytest.raises(comitia.RunFailed, match=r"(?s)does not conform.*loses power.*unsynced writes to raft.json"):
+        hosts_of(unsynced, faults=["power-loss"], seconds=2).replay(1, [12])

@@ -1,6 +1,7 @@
 """Drives the page and the explorer in Chromium. The tests are steps of one function, so that they share one browser."""
 
 import http.client
+import itertools
 import json
 import threading
 from contextlib import contextmanager
@@ -9,6 +10,7 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.checker.histories.recorder import Recorder
 from comitia.checker.interactive.reloading import ReloadingExplorer
 from comitia.checker.interactive.server import ExplorerServer
 from comitia.checker.page.options import DiagramOptions
@@ -217,6 +219,34 @@ def see_a_partition_and_clear_arrows(page, expect, ring):
     assert page.evaluate(CLOSEST_APPROACH) >= 10
 
 
+def see_a_stale_read(page, expect, ring):
+    history = ring.with_name("history.jsonl")
+    with history.open("wb") as file:
+        recorder = Recorder(file, itertools.count().__next__)
+        recorder.complete(recorder.invoke("writer", "a", "put", 0, "other"), "info", error=HOSTILE)
+        for value in (HOSTILE, *range(40)):
+            recorder.complete(recorder.invoke("writer", "a", "put", value, HOSTILE), "ok")
+        recorder.start_fault(HOSTILE, [HOSTILE])
+        recorder.complete(recorder.invoke(HOSTILE, HOSTILE, "get", key=HOSTILE), "ok", HOSTILE)
+    write_page(ring.with_suffix(".html"), "linearize", history, "--spec", "kv")
+    page.goto(ring.with_suffix(".html").as_uri())
+    expect(page.locator(".client")).to_have_text(["", "faults", HOSTILE, "writer"])
+    for selector in ("#chart .unexplained", "#chart .fault", "#selected", "#report", "select"):
+        expect(page.locator(selector)).to_contain_text(HOSTILE)
+    expect(page.locator("#statistics")).to_have_text("5 of 43 calls")
+    write, fault, read = (
+        page.locator(f"#chart .{name}").bounding_box() for name in ("conflict", "band", "unexplained")
+    )
+    assert write["x"] + write["width"] < fault["x"] < read["x"] < fault["x"] + fault["width"] - read["width"]
+
+    page.get_by_role("combobox").select_option("All calls")
+    expect(page.locator("#chart .call")).to_have_count(43)
+    expect(page.locator("#chart .unexplained")).to_be_in_viewport()
+    page.get_by_role("combobox").select_option('Key "other"')
+    page.locator("#chart .call").focus()
+    expect(page.locator("#selected")).to_contain_text(f"at node a, from 0.000 s to 1.000 s; error: {HOSTILE}")
+
+
 def explore_by_keyboard(page, expect, ring):
     with serving(ring) as server:
         page.goto(server.address)
@@ -307,6 +337,7 @@ def test_the_pages_in_a_browser(ring):
             read_the_answer_and_the_logs,
             read_python_states,
             see_a_partition_and_clear_arrows,
+            see_a_stale_read,
             explore_by_keyboard,
             choose_among_arguments,
         ):

@@ -1,0 +1,69 @@
+"""Drops the writes of unknown outcome whose values nobody has seen. The search would try each at every later point.
+
+This applies to a register, and to one key of `kv`. A value is "seen" if a read has returned it, or if it is the old
+value of a `cas` that is kept. An unknown write or `cas` is dropped unless its new value is seen.
+
+The verdict stays the same. An unknown call need not take effect, so an order without the dropped calls is an order of
+the whole history. Conversely, take an order with a dropped call, and look at the calls from there to the next write
+or `delete`. They find a value that is not seen, so each is a read without an output, or another dropped `cas`. All of
+them can be left out, because the next write or `delete` does not depend on the state. The same holds for a prefix of
+the history, and for the relaxed calls of `shrinking.py`.
+
+The argument fails in other cases, where nothing is dropped:
+
+- `append` makes a seen value from one that is not. A key with an `append` keeps all its calls.
+- In a queue or a lock, a call can matter although no output names it.
+- Another module or mapping may count writes, or learn from a failed `cas` that the value has changed.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections import defaultdict
+from collections.abc import Sequence
+from pathlib import Path
+
+from ...model.values import Value
+from .effects import Effects
+from .search import Call
+
+PRUNABLE = {
+    "register": "ce0c7efbcd231544d58318f3000d190743315f85d61d531d0f5f521d5d8661ab",
+    "kv": "46ac8923b2ff8d73c4f674e717dfe715e38a4bd67c810767d43cf2c18667d6d4",
+}
+"""The digests of the files for which the argument above holds. After editing one, check the argument again."""
+
+
+def object_digest(module: Path, mapping: Path) -> str:
+    files = module, module.with_suffix(".cfg"), mapping
+    lines = [file.read_bytes().splitlines() for file in files if file.is_file()]
+    return hashlib.sha256(repr(lines).encode()).hexdigest()
+
+
+def is_prunable(target: str, module: Path, mapping: Path) -> bool:
+    return target in PRUNABLE and PRUNABLE[target] == object_digest(module, mapping)
+
+
+def unseen_writes(calls: Sequence[Call], effects: Effects) -> set[Call]:
+    """Return the calls that can be dropped, among those on one key of a prunable object."""
+    seen: list[Value] = []
+    unknown = defaultdict[Value, list[tuple[Call, list[Value]]]](list)  # new value → calls, with the values they need
+    for call in calls:
+        match effects.action_of(call.effect):
+            case "Read" | "Get", {"v": value}:
+                seen.append(value)
+            case "Cas", {"old": old, "new": new} if call.returned is None:
+                unknown[new].append((call, [old]))
+            case "Cas", {"old": old}:
+                seen.append(old)
+            case "Write" | "Put", {"v": new} if call.returned is None:
+                unknown[new].append((call, []))
+            case "Read" | "Get" | "Write" | "Put" | "Delete", _:
+                pass
+            case _:
+                return set()
+
+    while seen:
+        for _, needed in unknown.pop(seen.pop(), []):
+            seen += needed
+    return {call for writes in unknown.values() for call, _ in writes}

@@ -1,0 +1,148 @@
+"""Tests that dropping the unknown writes that nobody has seen saves steps, and changes no verdict."""
+
+import json
+import shutil
+from collections import Counter
+from random import Random
+
+import comitia
+import pytest
+from comitia.checker.histories import checking, mapping
+from comitia.checker.histories.checking import HistoryChecker
+from comitia.checker.histories.pruning import PRUNABLE, object_digest, unseen_writes
+
+OBJECTS = mapping.specs_folder() / "objects"
+SIMILAR_VALUES = [None, "NoValue", "", 1, "1", True, 1.0, [], [1], {"#set": [1, 2]}, {"#set": [2, 1]}]
+BATCH = 100
+
+
+def saved(folder, entries):
+    path = folder / "history.jsonl"
+    path.write_text("".join(json.dumps(entry) + "\n" for entry in entries))
+    return path
+
+
+def sequential(calls):
+    """Yield the entries of calls that are given as (function, outcome, value)."""
+    for function, outcome, value in calls:
+        entry = {"process": 0, "f": function, "key": "k", "value": value}
+        yield entry | {"type": "invoke", "value": None if function in ("read", "dequeue") else value}
+        yield entry | {"type": outcome}
+
+
+def random_entries(random, functions, values, initial):
+    """Run four clients on a store that sometimes uses an old value. Unknown calls take effect late, or never."""
+    past = {key: [initial] for key in "xy"}
+
+    def apply(call):
+        states = past[call["key"]]
+        state = random.choice(states) if random.random() < 0.25 else states[-1]
+        match call["f"], call["value"]:
+            case "read", _:
+                return {"type": "ok", "value": state}
+            case "cas", [old, _] if old != state:
+                return {"type": "fail"}
+            case ("cas", [_, new]) | ("write", new):
+                states.append(new)
+            case "append", suffix:
+                states.append((state or "") + suffix)
+            case "delete", _:
+                states.append(initial)
+        return {"type": "ok"}
+
+    pending, delayed = {}, []
+    for _ in range(60):
+        process = random.randrange(4)
+        if delayed and random.random() < 0.3:
+            apply(delayed.pop(random.randrange(len(delayed))))
+        if process not in pending:
+            function, key, new = random.choice(functions), random.choice("xxxxy"), random.choice(values)
+            value = {"write": new, "append": new, "cas": [past[key][-1], new]}.get(function)
+            pending[process] = {"process": process, "type": "invoke", "f": function, "key": key, "value": value}
+            yield pending[process]
+        elif random.random() < 0.35:
+            delayed.append(pending.pop(process))
+            yield delayed[-1] | {"type": "info"}
+        else:
+            call = pending.pop(process)
+            yield call | apply(call)
+
+
+@pytest.mark.slow
+@pytest.mark.full(except_for=["0"])
+@pytest.mark.parametrize("first", range(0, 1000, BATCH))
+def test_pruning_changes_no_verdict_of_a_generated_history(first, tmp_path, monkeypatch):
+    dropped = []
+
+    def noting(*arguments):
+        calls = unseen_writes(*arguments)
+        dropped.extend(calls)
+        return calls
+
+    verdicts_with_drops = Counter()
+    for seed in range(first, first + BATCH):
+        random = Random(seed)
+        spec, further = random.choice([("register", []), ("kv", ["delete"]), ("kv", ["delete", "append"])])
+        values = [*"abcdefghijkl", *(["", "NoValue"] if "append" in further else SIMILAR_VALUES)]
+        initial = random.choice([None, "a"])
+        functions = ["read", "read", "write", "cas"] * 3 + further
+        path = saved(tmp_path, random_entries(random, functions, values, initial))
+        checker = HistoryChecker(spec, constants={"Initial": initial})
+
+        dropped.clear()
+        monkeypatch.setattr(checking, "unseen_writes", noting)
+        pruned = checker.check(path)
+        monkeypatch.setattr(checking, "unseen_writes", lambda *_: set())
+        whole = checker.check(path)
+        assert (pruned.verdict, pruned.operation) == (whole.verdict, whole.operation), seed
+        assert pruned.part == whole.part or not whole.is_minimal, seed
+        verdicts_with_drops[pruned.verdict] += bool(dropped)
+    assert min(verdicts_with_drops["linearizable"], verdicts_with_drops["not linearizable"]) > BATCH / 10
+
+
+@pytest.mark.parametrize("spec", PRUNABLE)
+def test_unseen_writes_cost_no_steps(spec, tmp_path):
+    assert PRUNABLE[spec] == object_digest(*mapping.find_specification(spec, None))
+    stale = [("write", "ok", "old"), ("write", "ok", "new"), ("read", "ok", "old")]
+    unseen = [
+        ("cas", "info", [number - 1, number]) if number % 3 else ("write", "info", number) for number in range(60)
+    ]
+    short, long = (comitia.linearize(saved(tmp_path, sequential(calls)), spec) for calls in (stale, unseen + stale))
+    assert (long.verdict, long.steps, long.operations["info"]) == ("not linearizable", short.steps, 60)
+
+
+@pytest.mark.parametrize(
+    ("spec", "calls"),
+    [
+        ("register", [("write", "info", 1), ("cas", "ok", [1, 2])]),
+        ("register", [("write", "info", 1), ("cas", "info", [1, 2]), ("cas", "info", [2, 3]), ("read", "ok", 3)]),
+        ("register", [("write", "ok", 1), ("write", "info", None), ("read", "ok", None)]),
+        ("kv", [("put", "info", "a"), ("append", "info", "b"), ("read", "ok", "ab")]),
+        ("kv", [("put", "ok", "a"), ("delete", "info", None), ("read", "ok", None)]),
+        ("queue", [("enqueue", "ok", 1), ("dequeue", "info", None), ("dequeue", "ok", None)]),
+    ],
+)
+def test_a_call_that_is_seen_indirectly_is_kept(spec, calls, tmp_path):
+    assert comitia.linearize(saved(tmp_path, sequential(calls)), spec)
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new", "last"),
+    [
+        ("Register.tla", "Write(v) == register' = v", "Write(v) == register' = <<v>>", ("read", "ok", [1])),
+        (
+            "Register.history.toml",
+            "[events]",
+            '[events]\n"cas fail" = { action = "Read", where = "v # input[1]" }',
+            ("cas", "fail", [2, 3]),
+        ),
+    ],
+)
+def test_an_edited_object_keeps_all_calls(file, old, new, last, tmp_path, monkeypatch):
+    edited = shutil.copytree(OBJECTS, tmp_path / "objects") / file
+    edited.write_text(edited.read_text().replace(old, new))
+    monkeypatch.setattr(mapping, "specs_folder", lambda: tmp_path)
+    for spec in ("register", edited.with_name("Register.tla")):
+        for outcome in ("info", "fail"):
+            path = saved(tmp_path, sequential([("write", "ok", 2), ("write", outcome, 1), last]))
+            assert bool(comitia.linearize(path, spec)) == (outcome == "info")

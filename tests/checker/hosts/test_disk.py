@@ -1,0 +1,83 @@
+"""Tests which writes survive a power loss of a simulated host."""
+
+import shutil
+from pathlib import Path
+
+import comitia
+import pytest
+from comitia.checker.hosts.disk import Disk
+
+WRITER = """
+import asyncio, mmap, os, pathlib, sqlite3
+
+def write(name, text, sync=os.fsync, mode="w", flushes=True):
+    with open(name, mode) as file:
+        file.write(text)
+        if flushes:
+            file.flush()
+        if sync:
+            sync(file)
+
+found = {path.stem: path.read_text() for path in sorted(pathlib.Path().glob("*.txt"))}
+database = sqlite3.connect("data.db", isolation_level=None)
+if found:
+    (found["sqlite"],) = database.execute("select * from t").fetchone()
+else:
+    write("all.txt", "new", lambda _: os.sync())
+    database.executescript("pragma journal_mode=wal; create table t(x); insert into t values ('new')")
+    write("data.txt", "new", os.fdatasync)
+    write("unflushed.txt", "new", flushes=False)
+    for name, mode in ("appended.txt", "a"), ("overwritten.txt", "w"):
+        write(name, "old")
+        write(name, "new", None, mode)
+    for name, last_sync in ("renamed.txt", os.fsync), ("renamed-unsynced.txt", None):
+        for text, sync in ("old", os.fsync), ("old", os.fsync), ("new", last_sync):
+            write("temporary", text, sync)
+            os.replace("temporary", name)
+    os.fsync(os.open(".", os.O_RDONLY))
+    os.write(os.open("flag.txt", os.O_WRONLY | os.O_CREAT | os.O_DSYNC), b"new")
+    write("mapped.txt", "old")
+    with mmap.mmap(os.open("mapped.txt", os.O_RDWR), 0) as memory:
+        memory[:] = b"new"
+        memory.flush()
+
+async def main():
+    await (await asyncio.start_server(print, port=1)).serve_forever()
+
+asyncio.run(main())
+"""
+SURVIVING = {
+    **dict.fromkeys(("all", "data", "renamed", "flag", "mapped", "sqlite"), "new"),
+    **dict.fromkeys(("appended", "overwritten"), "old"),
+    **dict.fromkeys(("unflushed", "renamed-unsynced"), ""),
+}
+
+
+@pytest.mark.slow
+def test_a_power_loss_keeps_exactly_the_synced_writes():
+    Path("writer.py").write_text(WRITER)
+    hosts = comitia.Hosts(
+        {"a": "python writer.py"},
+        node="__main__",
+        state=lambda module: module.found,
+        spec=None,
+        faults=["power-loss"],
+        invariants=[lambda states: states["a"] in ({}, SURVIVING)],
+        progress=lambda states: bool(states["a"]),
+    )
+    assert "power-loss 2" in hosts.replay(1, [2, 10])
+
+
+def test_a_crash_neither_loses_nor_syncs_a_write(tmp_path):
+    folder, copy = tmp_path / "host", tmp_path / "copy"
+    folder.mkdir()
+    disk = Disk(folder)
+    (folder / "log").write_text("old")
+    disk.sync_all()
+    (folder / "log").write_text("new")
+    for loses_power, damaged, text in (False, [], "new"), (True, ["log"], "old"):
+        shutil.copytree(folder, copy)
+        assert disk.crash(copy, loses_power=loses_power) == damaged
+        shutil.rmtree(folder)
+        copy.rename(folder)
+        assert (folder / "log").read_text() == text
