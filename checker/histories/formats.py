@@ -19,11 +19,10 @@ from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
 from ..conformance.logs.json_lines import LOG_DECODER, DuplicateKey
 from . import edn
+from .recorder import NEMESIS
 
 TYPES = ("invoke", "ok", "fail", "info")
 NOT_AN_OPERATION = "not an operation"
-NEMESIS = "nemesis"
-"""The process that injects faults in Jepsen. Its entries are not operations on the object."""
 
 _TYPE = "|".join(TYPES)
 JSON_START = re.compile(r'\s*(?:\[\s*)?\{\s*"')

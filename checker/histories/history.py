@@ -15,7 +15,8 @@ from ...model.source import Source, Span
 from ..conformance.logs.files import read_recording
 from ..conformance.logs.times import NUMERAL, Times
 from .faults import Fault, faults_text, read_faults
-from .formats import NEMESIS, TYPES, Entry, line_place, read_entries
+from .formats import TYPES, Entry, line_place, read_entries
+from .recorder import NEMESIS
 from .values import canonical
 from .wording import name_text
 

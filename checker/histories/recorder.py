@@ -7,7 +7,8 @@ import threading
 from collections.abc import Callable, Iterable
 from typing import Any, BinaryIO, Literal
 
-from .formats import NEMESIS
+NEMESIS = "nemesis"
+"""The process that injects faults in Jepsen. Its entries are not operations on the object."""
 
 Invocation = dict[str, Any]
 

@@ -62,7 +62,9 @@ function placed(element, span, xs) {
 function bar(span, classes, description, xs) {
   const select = () => replace(byId("selected"), description);
   const attributes = { class: classes, title: description, onfocus: select, onclick: select };
-  return placed(html("button", attributes, span.text), span, xs);
+  const label = html("span", {}, span.text);
+  label.style.left = `${CLIENT_WIDTH + GAP}px`; // The label of a long bar stays in view.
+  return placed(html("button", attributes, label), span, xs);
 }
 
 function lane(name, children) {
@@ -91,7 +93,8 @@ function faultLanes(run, faults, xs) {
     if (row) row.push(fault);
     else rows.push([fault]);
   }
-  const describe = (fault) => `${fault.text}, from ${run.moments[fault.start]} to ${run.moments[fault.end] ?? "the end"}`;
+  const describe = (fault) =>
+    `${fault.text}, from ${run.moments[fault.start]} to ${run.moments[fault.end] ?? "the end"}`;
   return rows.map((row) => lane("faults", row.map((fault) => bar(fault, "fault", describe(fault), xs))));
 }
 
@@ -109,7 +112,8 @@ function showView(run, { calls, isExcerpt }) {
   const faults = run.faults.filter((fault) => !isExcerpt || (fault.start < last && endOf(fault) > calls[0].start));
   const xs = layOut([...calls, ...faults]);
   const bands = faults.map((fault) => placed(html("div", { class: "band" }), fault, xs));
-  const rows = html("div", { id: "rows" }, bands, axis(run, xs), faultLanes(run, faults, xs), clientLanes(calls, xs));
+  const head = html("div", { id: "head" }, axis(run, xs), faultLanes(run, faults, xs));
+  const rows = html("div", { id: "rows" }, bands, head, clientLanes(calls, xs));
   rows.style.width = `${xs.get(Infinity) + MOMENT_WIDTH}px`;
   replace(byId("chart"), rows);
   replace(byId("statistics"), `${calls.length.toLocaleString("en")} of ${run.total.toLocaleString("en")} calls`);
@@ -117,7 +121,7 @@ function showView(run, { calls, isExcerpt }) {
 
   const unexplained = rows.querySelector(".unexplained");
   unexplained?.click();
-  unexplained?.scrollIntoView({ block: "nearest", inline: "center" });
+  unexplained?.scrollIntoView({ block: "center", inline: "center" });
 }
 
 function menu(label, names, choose) {

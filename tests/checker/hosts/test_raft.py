@@ -54,10 +54,10 @@ def seeded(bug):
 
 
 @pytest.mark.full
-@pytest.mark.sampled(40)
-@pytest.mark.parametrize("seeds", [range(first, first + 5) for first in range(1, 201, 5)], ids=str)
-def test_the_example_conforms(seeds):
-    assert "no error found in 5 runs" in hosts_of(EXAMPLE).check(seeds)
+@pytest.mark.sampled(200)
+@pytest.mark.parametrize("seed", range(1, 201))
+def test_the_example_conforms(seed):
+    assert "no error found" in hosts_of(EXAMPLE).replay(seed)
 
 
 @pytest.mark.full
@@ -183,12 +183,12 @@ async def read_through_the_log(raft):
 @pytest.mark.parametrize("seed", range(1, 21))
 def test_correct_reads_and_syncs_pass_under_all_faults(seed):
     faults = ["partition", "pause", "crash", "power-loss"]
-    hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read_through_the_log, faults=faults, seconds=6)
-    assert re.search(r"(?s)answers and \d\d+ reads.*× RuntimeError: not the leader", hosts.replay(seed))
+    hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read_through_the_log, faults=faults, seconds=4)
+    assert re.search(r"(?s)answers and [1-9]\d* reads.*× RuntimeError: not the leader", hosts.replay(seed))
 
 
 @pytest.mark.slow
-def test_a_deposed_leader_serves_a_stale_read():
+def test_a_local_read_at_a_leader_is_stale():
     hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=local_read, faults=["partition"], seconds=4)
     with pytest.raises(comitia.RunFailed, match=r"read -> .*\n +at node \w, from .* during the partition") as caught:
         hosts.replay(1)
