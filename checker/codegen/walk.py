@@ -235,10 +235,6 @@ class Walk(ABC, Generic[T]):
         """Return the code that abandons the current branch of the action, for use as the `fail` of `emitter.guard`."""
 
     @abstractmethod
-    def fail_guard(self, node: ir.Expr, context: Context) -> None:
-        """Write the code that abandons the current branch of the action because `node` is FALSE."""
-
-    @abstractmethod
     def write_branch(self, emit: Callable[[], None]) -> None:
         """Call `emit` to write a disjunct other than the last, so that the later disjuncts run even if it fails."""
 
@@ -476,7 +472,7 @@ class Walk(ABC, Generic[T]):
 
         variable = self.find_variable(expr, context)
         if variable is not None and not context.primed:
-            self._walk_unchanged_variable(node, expr, variable, context, then)
+            self._walk_unchanged_variable(expr, variable, then)
             return
 
         expansion = None if context.primed else self._expand(expr, context)
@@ -498,9 +494,7 @@ class Walk(ABC, Generic[T]):
         rest = Continuation(lambda: self._walk_all_unchanged(node, others, context, then), then.weight)
         self.walk_unchanged(node, first, context, rest)
 
-    def _walk_unchanged_variable(
-        self, node: ir.Unchanged, expr: ir.Expr, variable: int, context: Context, then: Continuation
-    ) -> None:
+    def _walk_unchanged_variable(self, expr: ir.Expr, variable: int, then: Continuation) -> None:
         emitter = self.emitter
         current_value = emitter.variable(variable, primed=False)
         if variable not in self.assigned:
@@ -514,7 +508,7 @@ class Walk(ABC, Generic[T]):
             self.coverage.unchanged.add(id(expr))
         with self.when(self.differ(emitter.variable(variable, primed=True), current_value)):
             self.record_guard(expr, holds=False)
-            self.fail_guard(node, context)
+            self.abandon()
         self.record_guard(expr, holds=True)
         then.emit()
 
@@ -833,6 +827,6 @@ class Walk(ABC, Generic[T]):
     def _require_change(self, unchanged: ir.Unchanged, context: Context, then: Continuation) -> None:
         with self.when(self.emitter.test(unchanged, context)):
             self.record_guard(unchanged, holds=False)
-            self.fail_guard(unchanged, context)
+            self.abandon()
         self.record_guard(unchanged, holds=True)
         then.emit()

@@ -18,6 +18,8 @@ from ...model.values import Value
 from ..interpreted.program import State
 from .evaluator import Evaluator, Scope, operands_of
 
+MAX_CALLS = 30
+
 Conjunct = tuple[ir.Expr, Scope]
 Names = tuple[tuple[ir.Local, Value], ...]
 """Bound variables and parameters, with their values."""
@@ -30,6 +32,8 @@ class Guard(NamedTuple):
     expr: ir.Expr
     scope: Scope
     names: Names
+    is_empty_choice: bool = False
+    """True if the conjunct chooses from an empty set."""
 
 
 def false_guards(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> list[Guard] | None:
@@ -87,7 +91,7 @@ class _Path(NamedTuple):
         ways = self._branches(expr, scope) if evaluator.facts(expr, scope).primed else None
         if ways is not None:
             if not ways:
-                return [Guard(self.passed, expr, scope, self.names)]
+                return [Guard(self.passed, expr, scope, self.names, is_empty_choice=True)]
             return join_refusals(way.path.follow([*way.conjuncts, *rest]) for way in ways)
         if evaluator.truth(expr, scope) is False:
             return [Guard(self.passed, expr, scope, self.names)]
@@ -103,6 +107,10 @@ class _Path(NamedTuple):
                 return [self._continue_with(disjunct, scope) for disjunct in expr.items]
             case ir.Quantifier(is_forall=False):
                 return self._choose_witness(expr, scope)
+            case ir.Quantifier() if self.evaluator.truth(expr, scope) is None:
+                return self._all_instances(expr, scope)
+            case ir.Builtin() if (sides := operands_of(expr, "=>")) and self.evaluator.truth(expr, scope) is None:
+                return self._select_arm([(sides[0], sides[1])], None, scope)
             case ir.If():
                 return self._select_arm([(expr.condition, expr.then)], expr.otherwise, scope)
             case ir.Case():
@@ -127,6 +135,17 @@ class _Path(NamedTuple):
             ways.append(self._continue_with(expr.body, inner, bound_values(expr, inner)))
         return ways
 
+    def _all_instances(self, expr: ir.Quantifier, scope: Scope) -> list[_Way] | None:
+        r"""Treat an `\A` that assigns variables as the conjunction of its instances."""
+        instances = self.evaluator.instances(expr.bounds, scope)
+        if instances is None:
+            return None
+        conjuncts: list[Conjunct] = []
+        for inner in instances:
+            self.evaluator.spend()
+            conjuncts.append((expr.body, inner))
+        return [_Way(self, conjuncts)]
+
     def _select_arm(
         self, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, scope: Scope
     ) -> list[_Way] | None:
@@ -140,10 +159,14 @@ class _Path(NamedTuple):
 
     def _enter_call(self, call: ir.Call, scope: Scope) -> list[_Way] | None:
         entered = self.evaluator.enter(call, scope)
-        if entered is None or entered.definition.is_recursive:
+        if entered is None or (entered.definition.is_recursive and not self._may_unroll(call, scope)):
             return None
         names = tuple((local, entered.scope.values[local]) for local, _ in entered.arguments)
         return [self._continue_with(entered.body, entered.within(scope), names)]
+
+    def _may_unroll(self, call: ir.Call, scope: Scope) -> bool:
+        """Test whether a recursive call must be entered because it assigns variables, and is not nested too deeply."""
+        return len(scope.calls) < MAX_CALLS and self.evaluator.truth(call, scope) is None
 
     def _unchanged(self, expr: ir.Unchanged, scope: Scope) -> list[_Way] | None:
         """Assign the variables of an UNCHANGED that have no next value. The conjunct is then tested again."""

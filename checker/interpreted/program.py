@@ -51,7 +51,7 @@ from .choices import choice_of, subset_choice, tentatively
 from .generate.actions import PythonWalk, finish_state
 from .generate.emitter import PythonEmitter
 from .generate.kinds import evident_kind
-from .generate.namespace import Function, Label, Probe, SharedConstants
+from .generate.namespace import Function, Label, SharedConstants
 from .generate.operands import FALSE, FALSE_VALUE, FOUND, NEXT, TRUE, TRUE_VALUE, Py, literal
 from .generate.printer import compiled, lines_of, source_of
 from .interning import InternTable
@@ -115,14 +115,12 @@ class Program(AnalysedProblem):
         *,
         checked: bool = False,
         beside: Program | None = None,
-        probe: Probe | None = None,
         coverage: Coverage | None = None,
         optimisations: Optimisations | None = None,
     ) -> None:
         super().__init__(problem)
         self.optimisations = configured() if optimisations is None else optimisations
         self.checked = checked
-        self.probe = probe
         self.coverage = coverage
         if beside is None:
             journal = library.Journal()
@@ -164,7 +162,6 @@ class Program(AnalysedProblem):
             "incomplete": self._incomplete,
             "refuse": self._refuse,
             "union_operand": self._union_operand,
-            "missed": probe,
             "HITS": coverage.hits if coverage is not None else None,
             "COVERAGE": coverage,
             "INTERNED": self.interned,

@@ -93,9 +93,6 @@ class CppWalk(Walk[Cpp]):
             return CONTINUE
         return Return(FALSE if self.is_test else None)
 
-    def fail_guard(self, node: ir.Expr, context: Context) -> None:
-        self.abandon()
-
     def abandon(self) -> None:
         self.emitter.writer.add(self.fail())
 

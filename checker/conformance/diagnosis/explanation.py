@@ -1,7 +1,7 @@
 """Explains why a trace event matches no step of the specification.
 
-The event is tried again from the states that the earlier events can reach, with code that records each guard that
-fails. Each failed attempt is called a refusal. Refusals are ranked by how close they come to a match:
+The event is tried again from the states that the earlier events can reach. Each failed attempt is called a
+refusal. Refusals are ranked by how close they come to a match:
 
 1. First come attempts in which all steps are enabled, and only an observed value differs.
 
@@ -28,7 +28,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from ....model.diagnostics import EvaluationError, SpecError
-from ...explain.evaluator import BudgetExhausted, Evaluator, Scope
+from ...explain.evaluator import MAX_SECONDS, BudgetExhausted, Scope
 from ...interpreted.program import State
 from ..binding.bound import BoundEvent, Observation, Step
 from ..protocols.raft_effects import raft_breach
@@ -84,17 +84,15 @@ class Explainer:
         # Attempts with fewer silent steps were found first. The sort is stable, so they stay first among attempts
         # that come equally close to a match.
         ranked = sorted(distinct.values(), key=lambda refusal: refusal.rank, reverse=True)[:MAX_REFUSALS]
-        finder = RuleFinder(Evaluator(self.search.subject.program), self.search.subject.labels)
+        self._probe.evaluator.renew(MAX_SECONDS)
+        finder = RuleFinder(self._probe.evaluator, self.search.subject.labels)
         with suppress(BudgetExhausted, RecursionError):  # The remaining refusals then show only their formulas.
             for index, refusal in enumerate(ranked):
                 ranked[index] = self._add_breach(finder, event, refusal)
         return ranked
 
     def _add_breach(self, finder: RuleFinder, event: BoundEvent, refusal: Refusal) -> Refusal:
-        """Add the definition that is false, and the parts of the state that matter.
-
-        The recorded guards cannot tell which call of a helper has failed. So a rule brings its own formula.
-        """
+        """Add the definition that is false, and the parts of the state that matter."""
         step = refusal.step
         if step is None or step.action is None:
             return refusal
@@ -106,7 +104,8 @@ class Explainer:
             formulas.append((call.expr, Scope(refusal.current, values=arguments)))
         breach = None
         if refusal.kind in (Kind.GUARD, Kind.CHOICE) and refusal.unmatched is None:
-            breach = finder.explain_step(step.action.name, formulas, partial(self._formulas.contains, refusal.place))
+            is_nearest = partial(self._formulas.contains, refusal.place)
+            breach = finder.explain_step(step.action.name, refusal.guards, is_nearest)
         elif refusal.kind is Kind.EFFECT:
             breach = raft_breach(step.action, step, refusal, self.search.subject.variables)
 
@@ -192,8 +191,10 @@ class Explainer:
             return [], attempt.refusal(Kind.EVALUATION, rank, step, place=place, error=error.located(place))
         if successors:
             return successors, None
+        guards = tuple(self._probe.guards)
         if not self._probe.misses:
-            return [], attempt.refusal(Kind.CHOICE, (-remaining, -1.0), step)
+            kind = Kind.CHOICE if guards else Kind.GUARD
+            return [], attempt.refusal(kind, (-remaining, -1.0), step, guards=guards)
 
         miss = self._probe.blame(step)
         rank = (-remaining, 0.0, self._formulas.order(step, miss.node.span), -operand_distance(miss))
@@ -212,6 +213,7 @@ class Explainer:
             ),
             nearest=nearest_member(miss),
             unmatched=unmatched,
+            guards=guards,
         )
 
     def _check_effect(self, event: BoundEvent, attempt: _Attempt) -> Refusal | None:
@@ -245,7 +247,7 @@ class Explainer:
 
 
 def _with_formula_of(breach: Breach, refusal: Refusal) -> Refusal:
-    """Let a refusal show the false formula and the operands of `breach`, in place of the guard that was recorded."""
+    """Let a refusal show the false formula and the operands of `breach`, in place of its own."""
     nearest = None
     if breach.relation is not None:
         relation, operands = breach.relation

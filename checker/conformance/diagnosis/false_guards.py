@@ -1,7 +1,7 @@
 """Finds the values to show for a guard that was FALSE, and measures how close it came to holding.
 
 For `term[i] < m.term + 1`, the values are those of the two operands, and then that of `m.term`. Nothing is evaluated
-here: generated code has recorded the operands and the bound names, and the rest is looked up in the state.
+here: `probing.py` supplies the operands and the bound names, and the rest is looked up in the state.
 """
 
 from __future__ import annotations

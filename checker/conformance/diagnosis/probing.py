@@ -1,4 +1,4 @@
-"""Evaluates a step with code that records each FALSE guard (a "miss"), and chooses the miss that best explains it."""
+"""Tries a step. If it is disabled, chooses among the FALSE guards that `explain/guards.py` finds."""
 
 from __future__ import annotations
 
@@ -9,12 +9,15 @@ from ....model.semantics import ir
 from ....model.semantics.operators import LANGUAGE
 from ....model.source import Span
 from ....model.values import Value, expanded, is_function
-from ...interpreted.program import Program, State
+from ...explain.evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope, operands_of
+from ...explain.guards import Guard, false_guards
+from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES, iterate
 from ..binding.bound import Step
 from ..binding.selection import Given
 from ..binding.subject import Subject
 from ..binding.successors import Steps
+from .descent import Descent, FormulaPath
 from .false_guards import FalseGuard, operand_distance
 from .step_formulas import StepFormulas
 
@@ -22,18 +25,39 @@ MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 
 
 class StepProbe:
-    """Compiles the specification again, such that evaluating a step fills `misses` as a side effect."""
+    """Evaluates steps with full error checks. `guards` and `misses` describe the latest call of `successors`."""
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject
+        self.guards: list[Guard] = []
+        """The first FALSE conjunct of each path through the step."""
         self.misses: list[FalseGuard] = []
-        """The misses of the latest call of `successors`."""
-        self.program = Program(subject.problem, checked=True, beside=subject.program, probe=self._record_miss)
+        """The innermost false formula of each guard, unless that guard only has nothing to choose from."""
+        self.evaluator = Evaluator(subject.program)
+        self.program = self.evaluator.program
         self.formulas = StepFormulas(subject, self.program)
+        self._descent = Descent(self.evaluator, subject.labels)
         self._steps: dict[tuple[ir.Definition | None, Given], Steps] = {}
 
-    def _record_miss(self, node: ir.Expr, bindings: dict[str, Value], operands: tuple[Value, ...]) -> None:
-        self.misses.append(FalseGuard(node, bindings, operands))
+    def _find_guards(self, step: Step, given: Given, values: tuple[Value, ...], state: State) -> None:
+        """Add the guards that disable the step with these arguments."""
+        evaluator = self.evaluator
+        evaluator.renew(MAX_SECONDS)
+        with suppress(BudgetExhausted, RecursionError):  # Without a guard, the report says that none was found.
+            for call in self.subject.occurrences(step.action, given):
+                scope = Scope(state, values=dict(zip(call.inputs, values, strict=True)))
+                for guard in false_guards(evaluator, call.expr, scope) or ():
+                    if not guard.is_empty_choice:
+                        path = self._descent.innermost(FormulaPath(guard.expr, guard.scope))
+                        self.misses.append(self._miss(path.expr, path.scope))
+                    self.guards.append(guard)
+
+    def _miss(self, expr: ir.Expr, scope: Scope) -> FalseGuard:
+        sides = expr.args if isinstance(expr, ir.Builtin) else ()
+        operands = tuple(self.evaluator.value(side, scope) for side in sides if isinstance(side, ir.Expr))
+        is_relation = len(sides) == len(operands) == 2 and all(operand is not None for operand in operands)
+        bindings = {local.name: value for local, value in scope.values.items()}
+        return FalseGuard(expr, bindings, operands if is_relation else ())
 
     def _compile(self, step: Step) -> Steps:
         key = (step.action, step.given)
@@ -47,7 +71,8 @@ class StepProbe:
 
         Each value is tried separately, because `where` may be undefined for some of them.
         """
-        self.misses.clear()
+        self.guards = []
+        self.misses = []
         action = step.action
         subject = self.subject
         choice = None if action is None else subject.choice(action, step.given)
@@ -56,20 +81,30 @@ class StepProbe:
             with suppress(*EVALUATION_FAILURES):  # The whole step then shows the error, if it comes that far.
                 elements = [element for evaluate in choice.sets for element in iterate(evaluate(state, *step.values))]
         if action is None or choice is None or not elements:
-            return self._compile(step)(state, step.values), None
+            successors = self._compile(step)(state, step.values)
+            if not successors:
+                self._find_guards(step, step.given, step.values, state)
+            return successors, None
 
         steps = Steps(self.program, action, subject.occurrences(action, choice.given))
         successors: list[State] = []
         errors: dict[float, SpecError] = {}
+        refused: list[tuple[Value, ...]] = []
         for element in elements:
+            arguments = choice.arguments(step.values, element)
             try:
-                successors += steps(state, choice.arguments(step.values, element))
+                successors += steps(state, arguments)
+                refused.append(arguments)
             except SpecError as error:
                 errors.setdefault(self.formulas.order(step, self.program.locate(error.__traceback__)), error)
-
-        if successors or not (errors or self.misses):
+        if successors:
             return list(dict.fromkeys(successors)), None
-        miss = self._nearest_miss(step) if self.misses else None
+
+        for arguments in refused:
+            self._find_guards(step, choice.given, arguments, state)
+        if not (errors or self.misses):
+            return [], None
+        miss = self.blame(step) if self.misses else None
         # Report an error only if some element got further with it than any got before a false guard.
         if miss is None or max(errors, default=-1) > self.formulas.last_order(step, miss.node):
             raise errors[max(errors)]
@@ -78,13 +113,6 @@ class StepProbe:
         return [], choice.parameter.name if is_in_where else None
 
     def blame(self, step: Step) -> FalseGuard:
-        """Return the miss that disables the step. Drop the harmless misses, unless there are no others."""
-        disabling = self.formulas.disabling(step, self.misses)
-        if disabling:
-            self.misses = disabling
-        return self._nearest_miss(step)
-
-    def _nearest_miss(self, step: Step) -> FalseGuard:
         """Choose the guard failure to report for a disabled step.
 
         Take the failed guard that comes last in the action's evaluation order. If that guard failed several times, with
@@ -96,10 +124,9 @@ class StepProbe:
 
     def clarify(self, step: Step, miss: FalseGuard, state: State) -> FalseGuard:
         """Return a formula that explains the miss better, or else the miss itself."""
-        component = self._component_out_of_range(step, miss, state)
-        if component is not None:
-            return component
-        return self._enclosing_disjunction(step, miss)
+        with suppress(BudgetExhausted):
+            return self._component_out_of_range(step, miss, state) or miss
+        return miss
 
     def _component_out_of_range(self, step: Step, miss: FalseGuard, state: State) -> FalseGuard | None:
         r"""Return a clearer explanation for a failed tuple comparison inside `\E`, or None if there is none.
@@ -108,22 +135,23 @@ class StepProbe:
         choice of `b` can work. The failure is then reported as `b \in B`. Each component of the tuple is checked in
         this way.
         """
-        node = miss.node
-        if not (isinstance(node, ir.Builtin) and node.operator.name == "=" and isinstance(node.args[1], ir.Tuple)):
+        sides = operands_of(miss.node, "=")
+        if not (sides and miss.operands and isinstance(sides[1], ir.Tuple)):
             return None
         wanted = expanded(miss.operands[0])
-        chosen = node.args[1].elements
+        chosen = sides[1].elements
         if not is_function(wanted) or len(wanted) != len(chosen) + 1:
             return None
 
-        bounds: dict[ir.Local, ir.Bound] = {}
+        # The evaluator copies the body of a definition, so only its place identifies a bound variable.
+        bounds: dict[Span | None, ir.Bound] = {}
         for inner in self.formulas.step_nodes(step):
             if isinstance(inner, ir.Bound) and not inner.is_tuple:
-                bounds |= dict.fromkeys(inner.locals, inner)
+                bounds |= {local.span: inner for local in inner.locals if local.span}
         for element, value in zip(chosen, wanted[1:], strict=True):
-            if not isinstance(element, ir.LocalRef) or element.local not in bounds:
+            if not isinstance(element, ir.LocalRef) or element.local.span not in bounds:
                 continue
-            bound = bounds[element.local]
+            bound = bounds[element.local.span]
             if not self.program.analysis.facts(bound.set).free:
                 clearer = self._membership_miss(element.local, bound.set, value, state)
                 if clearer is not None:
@@ -139,24 +167,5 @@ class StepProbe:
         last = elements.span
         span = Span(last.source, first.line, first.column, last.end_line, last.end_column)
         test = ir.Builtin(span, MEMBERSHIP, (ir.LocalRef(first, local), elements))
-        self.misses.clear()
-        # Run the test as the guard of an action. The FALSE ends that action before it has to assign any variable.
-        refused = ir.Junction(span, True, (test, ir.Literal(span, False)))
-        self.program.compile_action(refused, (local,))(state, [].append, value)
-        return next((miss for miss in self.misses if miss.node is test), None)
-
-    def _enclosing_disjunction(self, step: Step, miss: FalseGuard) -> FalseGuard:
-        """Widen the failed guard `miss` to the disjunction that contains it, if every disjunct has a failed guard.
-
-        The report then shows the whole disjunction. Disjunctions that contain primes are ignored. If there is no such
-        disjunction, return `miss` unchanged.
-        """
-        failed = {id(other.node) for other in self.misses}
-        for node in self.formulas.step_nodes(step):
-            if not isinstance(node, ir.Junction) or node.is_and or self.program.analysis.facts(node).primed:
-                continue
-            arms = [set(map(id, self.formulas.nodes(arm, set()))) for arm in node.items]
-            contains_miss = any(id(miss.node) in arm for arm in arms)
-            if contains_miss and all(arm & failed for arm in arms):
-                return FalseGuard(node, miss.bindings, ())
-        return miss
+        scope = Scope(state, values={local: value})
+        return self._miss(test, scope) if self.evaluator.truth(test, scope) is False else None

@@ -8,6 +8,7 @@ from enum import StrEnum
 from ....model.diagnostics import SpecError
 from ....model.source import Span
 from ....model.values import Value, show
+from ...explain.guards import Guard
 from ...interpreted.program import State
 from ...results.difference import Change, changes
 from ..binding.bound import Step
@@ -88,6 +89,8 @@ class Refusal:
     """The open parameter, if `where` holds for none of its values."""
     current: State = ()
     """The state in which the step was tried, after the earlier steps of the same event."""
+    guards: tuple[Guard, ...] = ()
+    """The FALSE conjuncts that disable the step. `breach` describes one of them."""
     breach: Breach | None = None
     """The named definition that is false. None if the step is possible, or if that could not be determined."""
     parts: tuple[Location, ...] | None = None

@@ -17,14 +17,14 @@ A `Scope` has the state, the values of bound names, and the calls that led there
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 
 from ....model.semantics import ir
 from ....model.values import Bool, is_function
 from ...explain.evaluator import Called, Evaluator, Scope, attempt
-from ...explain.guards import Guard, false_guards
+from ...explain.guards import Guard
 from ...explain.operands import named_parts
 from ...explain.quoting import comment_above, source_text, value_text
 from ...interpreted.program import State
@@ -49,13 +49,13 @@ class RuleFinder:
         self._descent = Descent(evaluator, labels)
 
     def explain_step(
-        self, action: str, formulas: Iterable[Formula], is_nearest: Callable[[ir.Expr], bool]
+        self, action: str, guards: Sequence[Guard], is_nearest: Callable[[ir.Expr], bool]
     ) -> Breach | None:
-        """Explain why all `formulas`, the calls of an action in Next, are disabled. Return None if that is unknown.
+        """Explain why an action is disabled, given its FALSE guards. Return None if there are none.
 
         If several guards are false, prefer those that `is_nearest` accepts.
         """
-        path = self._best_path(formulas, is_nearest)
+        path = self._best_path(guards, is_nearest)
         if path is None:
             return None
 
@@ -184,11 +184,8 @@ class RuleFinder:
 
     # --- the path to the false formula --------------------------------------------------------------------------------
 
-    def _best_path(self, formulas: Iterable[Formula], is_nearest: Callable[[ir.Expr], bool]) -> FormulaPath | None:
+    def _best_path(self, guards: Sequence[Guard], is_nearest: Callable[[ir.Expr], bool]) -> FormulaPath | None:
         """Descend into the latest false guards. Prefer a path with a label, and then one with a rule."""
-        guards: list[Guard] = []
-        for expr, scope in formulas:
-            guards += false_guards(self._evaluator, expr, scope) or ()
         if not guards:
             return None
         if len(guards) > 1:
@@ -267,7 +264,7 @@ class RuleFinder:
             yield from self.parts_read(child, scope, entered)
 
 
-def _latest(guards: list[Guard]) -> list[Guard]:
+def _latest(guards: Sequence[Guard]) -> list[Guard]:
     """Return the guards that follow the most conjuncts that hold, and at most a few."""
     most = max(guard.passed for guard in guards)
     return [guard for guard in guards if guard.passed == most][:MAX_VALUES]

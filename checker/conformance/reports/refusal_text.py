@@ -60,6 +60,8 @@ def attempt_lines(refusal: Refusal, origins: Origins) -> Iterator[str]:
         yield from _step_lines(refusal.step)
 
     match refusal.kind:
+        case Kind.GUARD if refusal.place is None:
+            yield "is not possible. Its false guard was not found: it has side effects, or is too costly to find."
         case Kind.GUARD:
             yield from _guard_lines(refusal, origins)
         case Kind.CHOICE:

@@ -57,9 +57,6 @@ class PythonWalk(Walk[Py]):
     def abandon(self) -> None:
         self.fail()()
 
-    def fail_guard(self, node: ir.Expr, context: Context) -> None:
-        self.emitter.failing(node, context, self.fail())
-
     def write_branch(self, emit: Callable[[], None]) -> None:
         if self.is_deep(1) or self.emitter.writer.written > LONG_STATEMENTS:
             name = self.function_name("f")
@@ -118,9 +115,7 @@ class PythonWalk(Walk[Py]):
 
     @property
     def prunes_choices(self) -> bool:
-        program = self.emitter.program
-        # A `probe` must be told of each guard that fails, and pruning would hide some.
-        return super().prunes_choices and program.probe is None and not program.runs_in_any_order
+        return super().prunes_choices and not self.emitter.program.runs_in_any_order
 
     @contextmanager
     def loop_over_candidates(self, source: Expr) -> Iterator[Py]:

@@ -19,7 +19,7 @@ from ...codegen.bindings import State
 from ...codegen.context import Binding, Context, Deferred, Evaluated, LocalFunction, OperatorParameter
 from ...codegen.coverage import Point
 from ...codegen.emitter import Arguments, BaseEmitter
-from ...codegen.tree import Const, Expr, Name, Role, StateWord, call, has_role, join, prim, with_role
+from ...codegen.tree import Const, Expr, Name, Role, StateWord, call, has_role, prim, with_role
 from ...operators import Row, native_of
 from . import builtins
 from .field_prefilter import quantifier_domain
@@ -165,21 +165,6 @@ class PythonEmitter(BaseEmitter[Py]):
             writer.replay(else_statements)
             writer.set(name, otherwise.code)
         return Py(name, kind, True)
-
-    def failing(self, node: ir.Expr, context: Context, fail: Exit, operands: Sequence[Expr] = ()) -> None:
-        """Write the code that runs when a guard is FALSE.
-
-        It reports the guard to the program's `probe` callback, if there is one, and then leaves the block.
-        """
-        if self.program.probe is not None:
-            bound = [
-                prim("{}: {}", literal(name.name), binding.value.code)
-                for name, binding in context.env.items()
-                if isinstance(name, ir.Local) and isinstance(binding, Evaluated)
-            ]
-            values = prim("{{{}}}", join(", ", bound))
-            self.writer.do(call("missed", self.program.name_of(node), values, tuple_of(operands)))
-        fail()
 
     # --- coverage -----------------------------------------------------------------------------------------------------
 
@@ -401,27 +386,15 @@ class PythonEmitter(BaseEmitter[Py]):
         return call(name)
 
     def guard_conjunct(self, node: ir.Expr, context: Context, fail: Exit, action: str | None) -> None:
-        operands = self._probed_operands(node, context)
         condition = self.test(node, context)
         coverage = self.program.coverage
         point = None if coverage is None else coverage.conjunct(node, action)
         if condition is not TRUE:
             with self.writer.if_(prim("not {}", condition)):
                 self.record(point, holds=False)
-                self.failing(node, context, fail, operands)
+                fail()
         if condition is not TRUE or (point is not None and point.is_counted):
             self.record(point, holds=True)
-
-    def _probed_operands(self, node: ir.Expr, context: Context) -> list[Expr]:
-        """Evaluate the two operands of a relation such as `a < b`, so that they can be reported if it is FALSE.
-
-        Return [] if `node` is not a relation, or if the program has no callback for failed guards (`probe`).
-        """
-        if self.program.probe is None or not isinstance(node, ir.Builtin) or len(node.args) != 2:
-            return []
-        if node.operator.name in ("=>", r"\equiv") or (node.operator.module, node.operator.name) not in builtins.TESTS:
-            return []
-        return [self.keep(self.value(arg, context)).code for arg in node.args]
 
     def call_builtin(self, operator: Operator, args: Arguments, context: Context) -> Py:
         return builtins.builtin_value(self, operator, args, context)

@@ -14,12 +14,6 @@ from ...codegen.tree import Name
 if TYPE_CHECKING:
     pass
 
-Probe = Callable[[ir.Expr, dict[str, Value], tuple[Value, ...]], None]
-"""A callback that is told about each guard that is FALSE.
-
-It receives the guard, the values of the enclosing bound variables by name, and the operands if it is a relation.
-"""
-
 
 class Function(Struct, eq=True):
     """The Python function generated for a definition: its global name, and the type of its result if that is known."""
