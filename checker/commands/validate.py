@@ -160,6 +160,8 @@ def validate(
     except KeyboardInterrupt as interrupt:
         stop_code = interrupts.exit_code_of(interrupt)
         results.add_early_end(stop_reason(stop_code), stop_code)
+        for judgement in judge.unfinished:
+            results.add(judgement)
         results.print_totals()
         if stop_code != exit_codes.UNDECIDED:  # after the time limit, a refused trace still decides the exit code
             raise

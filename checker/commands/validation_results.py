@@ -113,7 +113,7 @@ def _outcome(judgement: Judgement) -> Outcome:
         text=judgement.text,
         place=judgement.place,
         seconds=judgement.seconds,
-        warnings=judgement.warnings,
+        warnings=(*judgement.warnings, judgement.remark_title) if judgement.remark else judgement.warnings,
         scope=str(judgement.exercised),
     )
 

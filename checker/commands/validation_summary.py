@@ -69,6 +69,8 @@ class Summary:
     """The distinct lines that say which invariants and properties were checked."""
     _broken: dict[str, list[_Breach]] = field(default_factory=dict)
     """For the name of each broken rule, a breach for each trace that breaks it."""
+    _remarks: int = 0
+    """The number of runs that conform, but not in the order of their timestamps."""
     _announced: str = ""
     """The start of the next report, which is already printed."""
 
@@ -87,6 +89,10 @@ class Summary:
         self._add_to_totals(judgement)
         if judgement.verdict is not Verdict.CONFORMS:
             self._print_failure(judgement)
+        elif judgement.remark:
+            self._remarks += 1
+            self._print(judgement.title)
+            self._print(judgement.remark if self._remarks <= MAX_REPORTS else judgement.remark_title)
         elif self.total <= MAX_LINES:
             self._print(judgement.title)
         self._announced = ""
@@ -194,7 +200,10 @@ class Summary:
     def _describe_count(self, verdict: Verdict) -> str:
         count = self._verdicts[verdict]
         singular, plural = WORDS.get(verdict, (str(verdict), str(verdict)))
-        return f"{count} {singular if count == 1 else plural}"
+        text = f"{count} {singular if count == 1 else plural}"
+        if verdict is Verdict.CONFORMS and self._remarks:
+            text += f" ({self._remarks} not in the order of the timestamps)"
+        return text
 
     def _print(self, text: str) -> None:
         if not self.is_quiet:

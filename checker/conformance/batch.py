@@ -41,7 +41,7 @@ from .replay.coverage import with_exercised
 from .replay.search import Search
 from .replay.segments import Run
 from .reports.json_data import broken_objects, result_object
-from .reports.text import STATE_HEADING, continued_report, provisional_report, text_report
+from .reports.text import STATE_HEADING, continued_report, provisional_report, text_report, time_order_report
 from .result import EXIT_CODES, Result, Verdict
 from .spec_lookup import SPECS, find_module, general_target, names_protocol
 from .trace import Event
@@ -95,6 +95,8 @@ class Judge:
     """The number of pages made so far, for failing traces (True) and for the others."""
     _last_search: tuple[Result, Search] | None = None
     """The result and the search of the latest run, until its HTML page is built."""
+    unfinished: list[Judgement] = field(default_factory=list, kw_only=True)
+    """Receives the judgement on a run whose search was stuck when an interrupt came."""
     _mapping: Mapping | None = None
     _general: Judge | None = None
     """The judge of the foreign logs, if the target is a protocol."""
@@ -237,6 +239,7 @@ class Judge:
                 searched=searches.append,
                 progress=display.show,
                 provisional=lambda result: display.dead_end(provisional_report(result)),
+                interrupted=lambda result: self._keep_unfinished(path, result),
             )
         self._last_search = result, searches[-1]
 
@@ -246,6 +249,12 @@ class Judge:
         if self.mutations and result.verdict is Verdict.CONFORMS:
             judgement.data["mutations"] = mutation_score(validator, joined(iter(run)), self.mutations)
         return judgement
+
+    def _keep_unfinished(self, path: Path, result: Result) -> None:
+        judgement = self._judgement(path, result)
+        if self.diagram is not None:
+            judgement = replace(judgement, page=_page_data(judgement, None, self.diagram))
+        self.unfinished.append(judgement)
 
     def _continue_with_waivers(self, judgement: Judgement, validator: Validator, run: Run, result: Result) -> Judgement:
         """Waive each broken rule in turn and replay the run again, until it ends or fails for another reason."""
@@ -307,6 +316,7 @@ class Judge:
             coverage={name: with_exercised(module, exercised) for name, module in result.coverage.items()},
             unread=result.trace.warnings,
             has_derived_events=bool(log and log.states) and STATE in result.account.used("lines"),
+            remark=time_order_report(result),
         )
 
     def _validator(self, spec: str) -> Validator:
@@ -353,7 +363,7 @@ def _page_data(judgement: Judgement, searched: tuple[Result, Search] | None, dia
         outcome = "fail"
 
     # The page shows the state before a refused event as a tree, so the end of the text report is left out.
-    text = judgement.text.partition(f"\n\n  {STATE_HEADING}")[0] if judgement.exit_code else ""
+    text = judgement.text.partition(f"\n\n  {STATE_HEADING}")[0] if judgement.exit_code else judgement.remark
     exercised = judgement.exercised
     verdict = exercised.qualified(str(judgement.verdict))
     run = ShownRun(

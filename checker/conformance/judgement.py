@@ -39,6 +39,8 @@ class Judgement:
     page: dict[str, Any] | None = None
     """The data for the HTML page, if it was requested."""
     has_derived_events: bool = False
+    remark: str = ""
+    """Says where a run that conforms fails in the order of its timestamps. Unlike a warning, it never fails a suite."""
 
     @property
     def rules(self) -> list[str]:
@@ -53,6 +55,10 @@ class Judgement:
     def waived(self) -> list[Notice]:
         """Return a line for each waiver that the run has used."""
         return [old_warning(line) for line in self.exercised.used_waiver_lines()]
+
+    @property
+    def remark_title(self) -> str:
+        return self.remark.partition("\n")[0]
 
     @property
     def title(self) -> str:

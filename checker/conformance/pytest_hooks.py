@@ -156,6 +156,9 @@ def _require(item: pytest.Item, judge: Judge, judgement: Judgement, *more: str) 
     item.stash.setdefault(RECORDS, []).append((title, judgement.exercised.data()))
     for text in (*judgement.unread, *judgement.waived):
         warnings.warn(f"{judgement.name}: {text}", stacklevel=1)
+    if judgement.remark:
+        with warnings.catch_warnings(action="always"):  # Real skew causes it too, so `-W error` must not fail the test.
+            warnings.warn(judgement.remark, stacklevel=1)
 
 
 class _Totals:

@@ -92,7 +92,7 @@ class Result:
     absent: tuple[str, ...] = ()
     """The events of the mapping that the run does not contain."""
     is_interrupted: bool = False
-    """True if the user stopped `--follow`. The verdict is then inconclusive."""
+    """True if the user stopped `--follow`, or a search that was stuck. The verdict is then inconclusive."""
     account: Account = field(default_factory=Account, repr=False)
     later: int = 0
     """The number of events after the segment."""
@@ -101,6 +101,8 @@ class Result:
     waived: dict[str, Use] = field(default_factory=dict)
     """The uses of those waivers. They are complete only if the trace conforms."""
     situations: dict[str, SituationCount] = field(default_factory=dict)
+    time_order: Result | None = None
+    """The failure in the order of the timestamps, if the run conforms in another order."""
 
     @property
     def waiver_counts(self) -> dict[str, WaiverCount]:
@@ -112,7 +114,7 @@ class Result:
     @property
     def exercised(self) -> Exercised:
         """Return the run's situations and waivers. The record is empty unless all events that were read conform."""
-        is_counted = self.verdict is Verdict.CONFORMS or self.is_interrupted
+        is_counted = self.verdict is Verdict.CONFORMS or (self.is_interrupted and self.refused is None)
         return Exercised(1, self.situations, self.waiver_counts) if is_counted else Exercised()
 
     def with_situations(self, counter: SituationCounter) -> Result:
@@ -145,8 +147,9 @@ class Result:
     @property
     def refused(self) -> Event | None:
         """Return the event that no behaviour matches, or None if all events match."""
-        if self.violation is not None:
-            return self.violation.event
+        violation = self.violation or self.causes.ruled_out
+        if violation is not None:
+            return violation.event
         index = self.explained if self.next_event is None else self.next_event
         return self.trace.events[index] if index < len(self.trace.events) else None
 
@@ -159,7 +162,7 @@ def search_result(search: Search, trace: Trace, verdict: Verdict) -> Result:
     warnings = []
     if verdict is not Verdict.DOES_NOT_CONFORM:
         violation = None
-    elif violation is not None and findings.frontier and violation.events <= findings.deepest:
+    elif violation is not None and findings.blocking_violation is None:
         # Another behaviour got at least as far without a violation. Its refused event is the reason to report.
         when = "in the initial state" if violation.event is None else f"after event {violation.event.seq}"
         warnings.append(old_warning(f"some behaviours were ruled out because {violation.invariant} is false {when}"))

@@ -9,6 +9,9 @@ be to blame, which that search cannot revise. Then:
 3. If the sweep cannot confirm it, the overlap grows again, until the run is a single segment.
 
 A sweep is also tried when a search reaches its default step limit.
+
+All this can take minutes, so the furthest "dead end" is explained meanwhile. That is the event after the longest
+matching prefix.
 """
 
 from __future__ import annotations
@@ -24,12 +27,13 @@ from .binding.events import Binder
 from .binding.expectations import enter_end
 from .binding.initial_state import start_mid_run
 from .binding.subject import Subject
-from .diagnosis.causes import Causes, find_refusals
+from .diagnosis.causes import explain_dead_end
 from .mapping import Mapping
 from .replay.invariants import Invariants
 from .replay.search import Cut, Observer, Search, StepLimitReached
 from .replay.segments import Segments
 from .replay.sweep import matches_at_most
+from .replay.time_order import SwapDetector
 from .result import Result, Verdict, absent_events, run_result, search_result, with_earlier_findings
 from .trace import Event, Trace
 
@@ -41,6 +45,19 @@ class FinalOutcome(NamedTuple):
     result: Result
     search: Search
     """The search of the last segment."""
+    has_swapped: bool
+    """True if the matching behaviour does not follow the order of the timestamps."""
+
+
+class _Position(NamedTuple):
+    segments: Segments
+    search: Search
+    earlier: int
+    """The number of events before the search's segment."""
+
+    @property
+    def matched(self) -> int:
+        return self.earlier + self.search.findings.deepest
 
 
 @dataclass(kw_only=True)
@@ -61,8 +78,15 @@ class RunSearch:
     hint_seconds: float
     progress: ShowProgress | None
     provisional: Callable[[Result], None] | None
-    """Receives the first dead end of the run. None once it has."""
-    _failed_sweeps: set[tuple[int, bool]] = field(default_factory=set)
+    """Receives the furthest dead end while the search goes on, and later any further one."""
+    _current: _Position | None = field(default=None, init=False)
+    _furthest_failure: _Position | None = field(default=None, init=False)
+    """The end of the failed attempt that has matched the most events."""
+    _reported: int = field(default=-1, init=False)
+    """The number of events before the dead end that was reported last."""
+    _patience: int = field(default=0, init=False)
+    """The number of steps for which the search must stall before the next report."""
+    _failed_sweeps: set[tuple[int, bool]] = field(default_factory=set, init=False)
     """The sweeps that are not worth repeating, as (number of events matched, whether invariants were checked)."""
 
     def split(self, batches: Iterable[Trace], attempt: int) -> Segments:
@@ -72,18 +96,26 @@ class RunSearch:
 
     def attempt(self, segments: Segments, observer: Observer | None, *, is_first: bool) -> FinalOutcome | None:
         """Search the segments in turn. Return None if the caller must try again with a longer overlap."""
+        swaps = SwapDetector()
         while True:
             cut = segments.fill()
             # Without a cut, this is the last segment, and all events have been bound.
             account = segments.binder.finish() if cut is None else None
             search = self._new_search(segments, observer, self.progress, cut)
             search.may_halt = is_first and self.max_steps is None and not search.precedence.is_total
-            search.on_dead_end = partial(self._report_dead_end, segments)
+            self._current = _Position(segments, search, segments.earlier.deepest)
+            search.on_stall = self._report_stall
             verdict = _run_search(search)
+            search.on_stall = None
+            swaps.add(search.events[index].event for index in search.findings.order)
             if verdict is not Verdict.CONFORMS or cut is None:
                 break
+            if self._furthest() is self._current:
+                self._furthest_failure = None
+            self._current = None
             segments.advance(search)
 
+        self._furthest_failure = self._furthest()
         final_verdict = self._settle_verdict(verdict, segments, search, is_first=is_first)
         if final_verdict is None:
             return None
@@ -94,7 +126,7 @@ class RunSearch:
         account = account or segments.binder.finish()
         if final_verdict is Verdict.CONFORMS and search.last is not None:
             enter_end(account, self.subject, search.last.state)
-        return FinalOutcome(run_result(result, self.subject, account, absent), search)
+        return FinalOutcome(run_result(result, self.subject, account, absent), search, swaps.has_swapped)
 
     def _settle_verdict(
         self, verdict: Verdict, segments: Segments, search: Search, *, is_first: bool
@@ -110,7 +142,7 @@ class RunSearch:
         reached_default_limit = verdict is Verdict.INCONCLUSIVE and self.max_steps is None
         if not (is_doubtful or reached_default_limit):
             return verdict
-        self._report_dead_end(segments, search)
+        self._report_dead_end()
         matched = segments.earlier.deepest + search.findings.deepest
         if self._confirm_refusal(matched, search):
             return Verdict.DOES_NOT_CONFORM
@@ -146,15 +178,36 @@ class RunSearch:
             self._failed_sweeps.add((matched, with_invariants))
         return is_confirmed
 
-    def _report_dead_end(self, segments: Segments, search: Search) -> None:
-        """Explain the first dead end among the orders of a run, before the search goes on."""
-        report = self.provisional
-        if report is None or search.precedence.is_total or search.findings.error is not None:
-            return
-        self.provisional = None
-        result = _result_so_far(segments, search, Verdict.INCONCLUSIVE)
-        refusals = find_refusals(search, self.hint_seconds)
-        report(replace(result, causes=Causes(refusals)))
+    def _furthest(self) -> _Position | None:
+        positions = filter(None, (self._furthest_failure, self._current))
+        return max(positions, key=lambda position: position.matched, default=None)
+
+    def dead_end(self) -> Result | None:
+        """Explain the furthest dead end of all attempts so far. Return None if the search has got past each one."""
+        furthest = self._furthest()
+        if furthest is None or not furthest.search.is_stuck:
+            return None
+        result = _result_so_far(furthest.segments, furthest.search, Verdict.INCONCLUSIVE)
+        return replace(result, causes=explain_dead_end(furthest.search, self.hint_seconds))
+
+    def _report_stall(self) -> None:
+        """Report a dead end. Each report waits twice as long as the last, so a run that conforms gets only a few."""
+        assert self._current is not None
+        steps = self._current.search.stalled_steps
+        if steps >= self._patience and self._report_dead_end():
+            self._patience = 2 * steps
+
+    def _report_dead_end(self) -> bool:
+        """Report the furthest dead end, and return True, unless that has been done."""
+        furthest = self._furthest()
+        if self.provisional is None or furthest is None or furthest.matched <= self._reported:
+            return False
+        result = self.dead_end()
+        if result is None:
+            return False
+        self._reported = furthest.matched
+        self.provisional(result)
+        return True
 
     def _new_search(
         self,

@@ -84,6 +84,8 @@ class Event:
     """The keys that lead to the event's `fields` within its line of JSON. None if the line is not JSON."""
     may_stutter: bool = False
     """True if the event stands for any step or for none."""
+    time: int | None = None
+    """The timestamp in nanoseconds, if the run is ordered by time."""
 
     def reference(self) -> dict[str, Any]:
         """Return the JSON data by which a report refers to this event."""

@@ -28,7 +28,7 @@ from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..targets.java_classes import refuse_java_classes
 from .binding.subject import Subject
-from .diagnosis.causes import explain_violation, find_causes, find_refusals
+from .diagnosis.causes import explain_dead_end, explain_violation, find_causes, find_refusals
 from .logs.itf import closes_loop, unrolled
 from .logs.mapped import mapped
 from .logs.runs import read_run
@@ -41,6 +41,7 @@ from .replay.invariants import Invariants
 from .replay.search import Search, StepLimitReached
 from .replay.segments import Segments
 from .replay.situations import SituationCounter, Situations
+from .replay.time_order import TimeOrderedRun
 from .result import Result, Verdict
 from .run_search import FinalOutcome, RunSearch, ShowProgress
 from .spec_lookup import SPECS, find_module
@@ -50,6 +51,8 @@ MAX_UNROLLED_EVENTS = 2_000
 """A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
 HINT_SECONDS = 2.0
 """Default CPU time for diagnosing a refused trace."""
+TIME_ORDER_STEPS = 20_000
+"""The search in the order of the timestamps may take this many steps, plus twice those of the search that passed."""
 BUDGETS_USED_UP = old_warning("the total budgets of silent steps are used up")
 
 
@@ -135,18 +138,20 @@ class Validator:
         searched: Callable[[Search], None] | None = None,
         progress: ShowProgress | None = None,
         provisional: Callable[[Result], None] | None = None,
+        interrupted: Callable[[Result], None] | None = None,
     ) -> Result:
         """Replay a trace, or the batches of a run, and return the result. Batches may be iterated more than once.
 
         Args:
             initial: the start states, for a trace that is only a part of a run. Invariants are then not checked.
-            explained: add the reasons if the trace does not conform.
+            explained: add the reasons if the trace does not conform, or not in the order of its timestamps.
             hinted: also add suggested fixes.
             covering: add coverage data if the trace conforms.
             announce: receives the result before the diagnosis starts.
             searched: receives the last search.
             progress: is called now and then during the search.
-            provisional: receives the first dead end of a partially ordered trace, if other orders take long to search.
+            provisional: receives the furthest dead end, if the search takes long to get past it or to confirm it.
+            interrupted: receives that dead end if an interrupt ends the search. The interrupt is then raised again.
 
         Raises:
             TraceError: the trace does not match the specification's names, or checks nothing.
@@ -173,7 +178,12 @@ class Validator:
         )
 
         with subject.active():
-            outcome, statistics = self._replay(run_search, batches, covering=covering)
+            try:
+                outcome, statistics = self._replay(run_search, batches, covering=covering)
+            except KeyboardInterrupt:
+                if interrupted is not None and (dead_end := run_search.dead_end()) is not None:
+                    interrupted(replace(dead_end, is_interrupted=True, seconds=time.perf_counter() - started))
+                raise
             if searched is not None:
                 searched(outcome.search)
             result = replace(outcome.result, seconds=time.perf_counter() - started)
@@ -203,7 +213,28 @@ class Validator:
             result = result.with_situations(statistics.situations)
             if statistics.coverage is not None:
                 result = replace(result, coverage=statistics.coverage.data())
+            if explained and outcome.has_swapped:
+                result = replace(result, time_order=self._time_order_failure(run_search, result.evaluated))
             return result
+
+    def _time_order_failure(self, passed: RunSearch, steps: int) -> Result | None:
+        """Judge a run in the order of its timestamps, after it has matched in another order within `steps` steps."""
+        run = TimeOrderedRun(passed.run)
+        batches = iter(run)
+        run_search = replace(
+            passed,
+            run=run,
+            first_batch=passed.prepare(next(batches)),
+            max_steps=TIME_ORDER_STEPS + 2 * steps,
+            provisional=None,
+        )
+        outcome, _ = self._replay(run_search, batches, covering=False)
+        result = outcome.result
+        if result.verdict is Verdict.CONFORMS:
+            return None
+        if result.error is not None:
+            return result
+        return replace(result, causes=explain_dead_end(outcome.search, self.hint_seconds))
 
     def _replay(
         self, run_search: RunSearch, unread: Iterable[Trace], *, covering: bool
@@ -242,6 +273,8 @@ class Validator:
         """Add warnings and causes to the result of a search that found no matching behaviour."""
         if result.violation is not None:
             return replace(result, causes=explain_violation(search.subject, result.violation))
+        if search.findings.blocking_violation is not None:
+            return replace(result, causes=explain_dead_end(search, self.hint_seconds))
 
         refusals = find_refusals(search, self.hint_seconds)
         if result.verdict is Verdict.DOES_NOT_CONFORM and _lacks_silent_steps(search):

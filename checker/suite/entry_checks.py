@@ -202,6 +202,7 @@ def check_traces(entry: CatalogTrace) -> Finding:
             )
 
     exercised = Exercised()
+    remarks: list[str] = []
     for judgement in map(judge, runs):
         is_refused = judgement.verdict is TraceVerdict.DOES_NOT_CONFORM
         verdict = f"refused at line {judgement.place[1]}" if is_refused else str(judgement.verdict)
@@ -211,10 +212,14 @@ def check_traces(entry: CatalogTrace) -> Finding:
             )
         if not is_refused:
             warnings += [*judgement.warnings, *judgement.unread, *judgement.waived]
+        if judgement.remark:
+            remarks.append(judgement.remark_title)
         exercised += judgement.exercised
     if shortfall := exercised.shortfall(entry.require):
         return Finding(str(TraceVerdict.UNCHECKED), f"{TraceVerdict.UNCHECKED}: {shortfall}", exercised=exercised)
     count = "1 run" if len(runs) == 1 else f"{len(runs)} runs"
+    if remarks:
+        count += f", {len(remarks)} with a note, such as {remarks[0]}"
     return Finding(f"{expected}, {count}", warnings=tuple(dict.fromkeys(warnings)), exercised=exercised)
 
 

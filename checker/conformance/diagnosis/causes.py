@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ...explain.evaluator import BudgetExhausted, Evaluator
 from ..binding.subject import Subject
@@ -46,19 +46,35 @@ class Causes:
     """True if the time budget ran out, so that hints may be missing."""
     violated: Breach | None = None
     """If the event matches but makes an invariant false: why that is false."""
+    ruled_out: Violation | None = None
+    """That violation, if the search has no verdict. Another behaviour might still avoid it."""
 
 
 def find_refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
     """Say why the event at which a search has stopped fails. Raises TraceError if that event is malformed."""
+    refusals = _refusals(search, seconds)
+    if search.findings.frontier:
+        check_field_types(search.subject, search.events[search.findings.refused], refusals)
+    return refusals
+
+
+def _refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
     if not search.findings.frontier:
         return ()
     search.deadline = time.process_time() + seconds / 2
     try:
-        refusals = tuple(Explainer(search).refusals())
+        return tuple(Explainer(search).refusals())
     finally:
         search.deadline = None
-    check_field_types(search.subject, search.events[search.findings.refused], refusals)
-    return refusals
+
+
+def explain_dead_end(search: Search, seconds: float) -> Causes:
+    """Say why the longest matching prefix ends. This changes neither the search nor the verdict of its run."""
+    violation = search.findings.blocking_violation
+    if violation is not None:
+        return replace(explain_violation(search.subject, violation), ruled_out=violation)
+    with search.paused():
+        return Causes(_refusals(search, seconds))
 
 
 def explain_violation(subject: Subject, violation: Violation) -> Causes:

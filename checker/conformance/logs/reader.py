@@ -79,6 +79,7 @@ class LogReader:
         The events have no arguments or observations yet. The function `mapped` adds them.
         """
         root = () if self.log.format == "json" else None
+        is_timed = self.placement.order == "time"
         events = [
             Event(
                 line.source,
@@ -93,6 +94,7 @@ class LogReader:
                 line.fields,
                 before,
                 root,
+                time=line.time if is_timed else None,
             )
             for seq, (line, before) in enumerate(zip(lines, after, strict=True), self.events + 1)
         ]

@@ -66,3 +66,10 @@ class Findings:
     """Index of the event that was being matched when `error` occurred. None for an initial state."""
     waived: dict[str, Use] = field(default_factory=dict)
     """The waived rules that the behaviour found breaks."""
+
+    @property
+    def blocking_violation(self) -> Violation | None:
+        """The violation, unless another behaviour has got at least as far without one."""
+        if self.violation is not None and self.frontier and self.violation.events <= self.deepest:
+            return None
+        return self.violation

@@ -26,6 +26,7 @@ import operator
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from itertools import chain
 from typing import NamedTuple
@@ -50,6 +51,7 @@ MAX_STEPS = 1_000_000
 """The default limit on the number of steps that the search evaluates without matching a further event."""
 ORDER_STEPS = 100_000
 """The same limit if the events are only partially ordered. Ruling out all orders can take exponential time."""
+STALL_STEPS = 2_000
 PROGRESS_EVENTS = 1_000
 PROGRESS_BACKTRACKS = 1_000
 """After this many dead ends without a further match, the search reports the event at which it is stuck."""
@@ -128,8 +130,11 @@ class Search:
         self.precedence = Precedence([event.event for event in events], is_partial=bool(self._upcoming))
         self._steps_without_progress = MAX_STEPS if self.precedence.is_total else ORDER_STEPS
         self._step_limit = self._steps_without_progress if self.max_steps is None else self.max_steps
-        self.on_dead_end: Callable[[Search], None] | None = None
-        """Called when the search has long failed to match a further event."""
+        self.on_stall: Callable[[], None] | None = None
+        """Called after every STALL_STEPS steps without a further match."""
+        self._progress_step = 0
+        """The number of steps that had been evaluated when the search last matched a further event."""
+        self._stall_step = STALL_STEPS
         self.may_halt = False
         """If True, the search gives up when it seems to try every order of the past events. A sweep is cheaper."""
         self.has_halted = False
@@ -274,8 +279,33 @@ class Search:
 
     def renew_limit(self) -> None:
         """Let the default step limit start again. A limit that the user gave covers the whole search."""
+        self._progress_step = self.findings.evaluated
+        self._stall_step = self._progress_step + STALL_STEPS
         if self.max_steps is None:
             self._step_limit = self.findings.evaluated + self._steps_without_progress
+
+    @property
+    def stalled_steps(self) -> int:
+        """The number of steps that were evaluated since the search last matched a further event."""
+        return self.findings.evaluated - self._progress_step
+
+    @property
+    def is_stuck(self) -> bool:
+        """True if the event after the longest matching prefix has been tried in vain."""
+        has_next_event = bool(self.findings.frontier) and self.findings.refused < len(self.events)
+        has_stalled = bool(self.silent) and self.stalled_steps > STALL_STEPS
+        return has_next_event and (self._backtracks > 0 or has_stalled)
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Let a block evaluate steps, without any effect on the limits and the findings of a search that goes on."""
+        findings, on_stall = self.findings, self.on_stall
+        self.findings = replace(findings, evaluated=0)
+        self.on_stall = None
+        try:
+            yield
+        finally:
+            self.findings, self.on_stall = findings, on_stall
 
     def beginnings(self) -> Iterator[Candidate]:
         """Yield the initial states that satisfy the invariants."""
@@ -372,8 +402,6 @@ class Search:
         self._backtracks += 1
         if self.progress is not None and not self._backtracks % PROGRESS_BACKTRACKS:
             self.progress(self.findings.deepest, self.events[self.findings.refused].event)
-        if self.on_dead_end is not None and self._backtracks == PROGRESS_BACKTRACKS:
-            self.on_dead_end(self)
         if self.may_halt and self._backtracks > HALT_BACKTRACKS and self.findings.error is None:
             self.has_halted = self._committed + len(self._frames) < self.findings.deepest - HALT_EVENTS
             if self.has_halted:
@@ -598,6 +626,9 @@ class Search:
         self.findings.evaluated += 1 + len(successors)
         if self.findings.evaluated > self._step_limit or (self.deadline is not None and self.is_late):
             raise StepLimitReached
+        if self.findings.evaluated > self._stall_step and self.on_stall is not None:
+            self._stall_step = self.findings.evaluated + STALL_STEPS
+            self.on_stall()
         if is_filtered:
             return [after for after in successors if self._check_step(after, state, event)]
         return successors

@@ -20,7 +20,7 @@ from ..replay.findings import SilentStep
 from ..result import Result, Verdict
 from ..trace import Event
 from .refusal_text import Origins
-from .text import needs_waived_rule, protocol_notes
+from .text import broken_rule, needs_waived_rule, protocol_notes
 from .values import plain
 
 T = TypeVar("T")
@@ -61,6 +61,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "waived": list(map(_waiver_object, result.waiver_counts.values())),
         "exercised": result.exercised.data(),
         "notes": protocol_notes(result),
+        "time_order": _unless_none(_time_order_object, result.time_order),
         "hints": [
             {"edit": hint.edit.name.lower(), "text": hint.text, "seq": hint.seq, "carried": hint.carried}
             for hint in result.causes.hints
@@ -68,6 +69,15 @@ def result_object(result: Result) -> dict[str, Any]:
         "part": None if result.causes.part is None else [claim.event.seq for claim in result.causes.part.claims],
         "state": None if not result.refusals else _state_object(result, result.refusals[0]),
         "error": _unless_none(_error_object, result.error),
+    }
+
+
+def _time_order_object(failure: Result) -> dict[str, Any]:
+    return {
+        "verdict": str(failure.verdict),
+        "event": _unless_none(Event.reference, failure.refused),
+        "rule": broken_rule(failure),
+        "refusals": [_refusal_object(refusal, Origins(failure, refusal)) for refusal in failure.refusals],
     }
 
 

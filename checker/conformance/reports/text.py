@@ -39,6 +39,7 @@ MAX_RECENT = 4
 MAX_SILENT_STEPS = 10
 """Maximum number of silent steps that the text report lists."""
 STATE_HEADING = "The state before event"
+OTHER_ORDER = ", but not in the order of its timestamps"
 WIDTH = 110
 """The values of a rule share a line up to this length."""
 
@@ -49,15 +50,55 @@ def text_report(result: Result) -> str:
 
 
 def provisional_report(result: Result) -> str:
-    """Return the report on a dead end, while other orders of the events are still being searched."""
+    """Return the report on a dead end, while the search goes on."""
     event = result.refused
     assert event is not None
-    title = f"{event.where}:1: stuck at event {event.seq}, {event.title}; trying other orders of the events"
-    if result.rule:
-        detail = _rule_lines(result)
+    title = f"{event.where}:1: stuck at event {event.seq}, {event.title}; trying other ways to match the earlier events"
+    return "\n".join(map(printable, (title, *_dead_end_lines(result))))
+
+
+def time_order_report(result: Result) -> str:
+    """Return the remark on a run that conforms, but not in the order of its timestamps. Otherwise return ""."""
+    return "\n".join(map(printable, _time_order_lines(result)))
+
+
+def _time_order_lines(result: Result) -> Iterator[str]:
+    failure = result.time_order
+    if failure is None:
+        return
+    event = failure.refused
+    assert event is not None
+    name = broken_rule(failure)
+    fault = "does not match" if name is None else f"breaks {name}"
+    yield f"{event.where}:1: note: in the order of the timestamps, event {event.seq}, {event.title}, {fault}"
+    yield from filter(None, _dead_end_lines(failure))
+    if failure.verdict is Verdict.INCONCLUSIVE:
+        yield f"{INDENT}Not every way to match the earlier events in that order was tried."
+    yield f"{INDENT}This is a bug, unless the clocks differ. If the nodes share a clock, set `skew = 0` under [log]."
+
+
+def broken_rule(result: Result) -> str | None:
+    """Return the name of the rule, invariant or property at which a search is stuck."""
+    violation = result.causes.ruled_out
+    return result.rule if violation is None else violation.invariant
+
+
+def _dead_end_lines(result: Result) -> Iterator[str]:
+    """Yield only the closest reason why the next event fails."""
+    if result.error is not None:
+        yield from (INDENT + line for line in str(result.error).split("\n"))
+    elif result.rule:
+        yield from _rule_lines(result)
     else:
-        detail = (INDENT + line for line in _details(result, result.refusals[:1]))
-    return "\n".join(map(printable, (title, *detail)))
+        yield from _ruled_out_lines(result)
+        yield from _indented(_details(result, result.refusals[:1]))
+
+
+def _ruled_out_lines(result: Result) -> Iterator[str]:
+    violation = result.causes.ruled_out
+    if violation is not None:
+        yield f"{INDENT}The {violation.kind} {violation.invariant} is false after this event."
+        yield from _violation_lines(result, violation.values)
 
 
 def continued_report(result: Result, rule: str) -> str:
@@ -77,12 +118,14 @@ def continued_report(result: Result, rule: str) -> str:
 def _lines(result: Result) -> Iterator[str]:
     name = result.trace.source.name
     if result.verdict is Verdict.CONFORMS:
-        yield f"{name}: {result.exercised.qualified(result.verdict)}: {_statistics(result)}"
+        order = "" if result.time_order is None else OTHER_ORDER
+        yield f"{name}: {result.exercised.qualified(result.verdict)}{order}: {_statistics(result)}"
+        yield from _time_order_lines(result)
         yield from _silent_step_lines(result)
-    elif result.is_interrupted:
+    elif result.is_interrupted and result.refused is None:
         yield f"{name}: inconclusive: interrupted; the run conforms so far: {_statistics(result)}"
     elif result.verdict is Verdict.INCONCLUSIVE:
-        yield from _step_limit_lines(result)
+        yield from _undecided_lines(result)
     elif result.error is not None:
         event = result.refused
         place = f"{event.where}:1: error: event {event.seq}, {event.title}" if event else f"{name}: error"
@@ -98,19 +141,21 @@ def _lines(result: Result) -> Iterator[str]:
         yield from (INDENT + line for line in result.exercised.lines())
 
 
-def _step_limit_lines(result: Result) -> Iterator[str]:
+def _undecided_lines(result: Result) -> Iterator[str]:
     trace = result.trace
     name = trace.source.name
     total = result.events
+    ending = "was stopped" if result.is_interrupted else "reached its limit"
     yield (
-        f"{name}: inconclusive: the search reached its limit after {result.evaluated:,} steps;"
+        f"{name}: inconclusive: the search {ending} after {result.evaluated:,} steps;"
         f" the first {result.explained + result.earlier} of {total} events match"
     )
     event = result.refused
     if event is not None:
         yield f"{INDENT}No behaviour was found for event {event.seq}, {event.title} ({event.where})."
-    if any(other.after is not None for other in trace.events):
+    if not result.is_interrupted and any(other.after is not None for other in trace.events):
         yield f"{INDENT}Not every order of the events was tried. `--max-steps` raises the limit."
+    yield from _ruled_out_lines(result)
     yield from filter(None, _rule_lines(result))
     yield from _cause_lines(result)
 

@@ -156,7 +156,7 @@ def test_the_first_dead_end_is_shown_at_once_and_other_orders_have_a_budget():
             shown.append(report)
 
     script = f"ann open; bob open; {'ann pay 1; bob pay 1; ' * 12} ann take 99"
-    with patch.object(search, "PROGRESS_BACKTRACKS", 5):
+    with patch.object(search, "STALL_STEPS", 5):
         assert judge_run(script, 'order = "nodes"').exit_code == 1
         with patch.object(search, "ORDER_STEPS", 50), patch.multiple(sweep, ORDER_STEPS=50, STEPS_PER_EVENT=0):
             result = judge_run(script, 'order = "nodes"', progress=Shown)

@@ -1,0 +1,62 @@
+"""Narrows the order of a run's events to that of their timestamps, as if all nodes had shared a clock.
+
+A `skew` lets the search swap events that are close in time. That can hide a node which acts before it has an answer.
+So if the matching behaviour has swapped any, the run is also judged without the skew.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+
+from ..trace import Event, Trace
+
+
+@dataclass
+class SwapDetector:
+    """Notices if the events of a behaviour go back in time."""
+
+    has_swapped: bool = False
+    _latest: int | None = None
+
+    def add(self, events: Iterable[Event]) -> None:
+        for event in events:
+            if event.time is None:
+                return
+            if self._latest is not None and event.time < self._latest:
+                self.has_swapped = True
+            self._latest = event.time
+
+
+@dataclass(frozen=True)
+class TimeOrderedRun:
+    """The batches of a run, in which only the events of a "tie" may still swap: those with equal times.
+
+    An event that its message id has moved behind a later timestamp counts as having that time.
+    """
+
+    batches: Iterable[Trace]
+
+    def __iter__(self) -> Iterator[Trace]:
+        index = 0
+        tie_start = 0
+        tie_time: int | None = None
+        tie_ends: set[int] = set()  # the events of the tie that no other event follows yet
+        previous_ends: tuple[int, ...] = ()
+        for batch in self.batches:
+            events: list[Event] = []
+            for event in batch.events:
+                assert event.time is not None
+                if tie_time is None or event.time > tie_time:
+                    tie_start, tie_time = index, event.time
+                    previous_ends = tuple(sorted(tie_ends))
+                    tie_ends.clear()
+
+                within_tie = tie_ends if event.after is None else event.after
+                predecessors = tuple(earlier for earlier in within_tie if earlier >= tie_start)
+                tie_ends.difference_update(predecessors)
+                follows_all = not tie_ends
+                events.append(replace(event, after=None if follows_all else predecessors or previous_ends))
+                tie_ends.add(index)
+                index += 1
+            yield replace(batch, events=events, settled=tie_start, upcoming=())
