@@ -207,6 +207,25 @@ def _statuses_of_action(
         )
 
 
+def closest_refusals(
+    evaluator: Evaluator, actions: Iterable[Action], most: int
+) -> tuple[int, tuple[ActionStatus, ...]]:
+    """Return the most conjuncts that a refused action passes, or -1, and the `most` closest actions, closest first."""
+    groups: dict[tuple[str, Span], list[_Refused]] = {}
+    for action in actions:
+        if guards := _refusal(evaluator, action):
+            groups.setdefault((action.name, action.span), []).append(_Refused(action, guards))
+    closest = [max(group, key=_Refused.progress) for group in groups.values()]
+    closest.sort(key=_Refused.progress, reverse=True)
+    shown = tuple(
+        ActionStatus(
+            action.name, action.span, _bindings(action.names), False, _reasons(evaluator, guards), waits=action.waits
+        )
+        for action, guards in closest[:most]
+    )
+    return (closest[0].progress() if closest else -1), shown
+
+
 def why_refused(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> tuple[Reason, ...]:
     """Return the conjuncts that refuse an action, or nothing if it is not known to be disabled."""
     guards = false_guards(evaluator, expr, scope) or []

@@ -16,8 +16,9 @@ from ...model.warning_kinds import old_warning, warning_tuple
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..results.check_result import CheckResult, Step, Verdict, Violation
-from ..results.explanation import ActionStatus, Explanation, MappedVariable, Reason
+from ..results.explanation import ActionStatus, DeadEnd, Explanation, MappedVariable, Reason
 from .actions import Action, split, statuses, waiting
+from .dead_ends import dead_ends
 from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
 from .fairness import fairness_notes
@@ -74,6 +75,15 @@ def why_disabled(
         for status in statuses(evaluator, actions, most):
             examined.append(status)
     return tuple(examined)
+
+
+def why_stuck(program: Program, behaviours: Sequence[Sequence[Step]]) -> DeadEnd | None:
+    """Explain the behaviour that comes closest to a further step, among those that have none."""
+    closest = None
+    with _stop_at_limits(_Progress()):
+        for dead_end in dead_ends(Evaluator(program), behaviours):
+            closest = dead_end
+    return closest
 
 
 def with_explanations(program: Program, result: CheckResult) -> CheckResult:

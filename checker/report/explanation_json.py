@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...model.diagnostics import place_object
-from ..results.explanation import ActionStatus, Binding, Departure, Explanation, FairnessNote, Reason
+from ..results.explanation import ActionStatus, Binding, DeadEnd, Departure, Explanation, FairnessNote, Reason
 
 
 def explanation_object(explanation: Explanation) -> dict[str, object]:
@@ -22,6 +22,14 @@ def explanation_object(explanation: Explanation) -> dict[str, object]:
         "departures": list(map(_departure_object, explanation.departures)),
         "hints": list(explanation.hints),
         "complete": explanation.is_complete,
+    }
+
+
+def dead_end_object(dead_end: DeadEnd) -> dict[str, object]:
+    return {
+        "state": dead_end.state,
+        "entry": dead_end.entry and _binding_object(dead_end.entry),
+        "actions": list(map(action_object, dead_end.actions)),
     }
 
 

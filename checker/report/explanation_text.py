@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from ..results.explanation import ActionStatus, Binding, Explanation, FairnessNote, Reason
+from ..results.explanation import ActionStatus, Binding, DeadEnd, Explanation, FairnessNote, Reason
 from .layout import short_place
 from .styled import PLAIN, Style, Text
 
@@ -47,6 +47,17 @@ def explanation_lines(explanation: Explanation) -> Iterator[Text]:
         yield Text(f"{STEP}the explanation is incomplete: it reached a limit, or a formula has side effects", DIM)
     for hint in explanation.hints:
         yield Text(f"hint: {hint}")
+
+
+def dead_end_lines(dead_end: DeadEnd | None) -> Iterator[Text]:
+    """Yield the lines that say where a search is stuck; none if it is not."""
+    if dead_end is None:
+        return
+    yield Text(f"state {dead_end.state + 1} is the deepest, and has no successor:", HEADING)
+    if dead_end.entry is not None:
+        yield from _binding_lines([dead_end.entry], 1, "at ")
+    yield Text(f"{STEP}the closest actions:")
+    yield from action_lines(dead_end.actions)
 
 
 def _fairness_lines(notes: Sequence[FairnessNote]) -> Iterator[Text]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ...model.diagnostics import error_object, place_object
 from ...model.structs import values_of
 from ..results.check_result import ActionReport, CheckResult, Count, Counterexample, Guard
-from .explanation_json import explanation_object
+from .explanation_json import dead_end_object, explanation_object
 from .json_style import IS_COMPACT
 
 
@@ -48,6 +48,8 @@ def report_object(
         report["expected_warnings"] = list(map(str, result.expected_warnings))
     if result.explanation is not None:
         report["explanation"] = explanation_object(result.explanation)
+    if result.dead_end is not None:
+        report["dead_end"] = dead_end_object(result.dead_end)
     if bug is not None:
         report["bug"] = bug
 

@@ -16,7 +16,7 @@ from ..page.run import Frame, Mark, ShownRun, StepTest
 from ..results.check_result import CheckResult, Counterexample, Step, Verdict, Violation
 from ..results.explanation import ActionStatus, Explanation, Reason
 from .checked import failure_lines, scope_lines
-from .explanation_text import explanation_lines
+from .explanation_text import dead_end_lines, explanation_lines
 from .styled import Text
 from .terminal import HEADLINES, UNNAMED, headline, statistics_line
 
@@ -26,6 +26,9 @@ OUTCOMES: dict[Verdict, Literal["pass", "open"]] = {Verdict.PASS: "pass", Verdic
 def check_runs(result: CheckResult, name: str, problem: Problem | None) -> list[ShownRun]:
     """Return one run for each violation or witness, or a single one for any other verdict."""
     run = _verdict_run(result, name, problem)
+    if result.dead_end is not None:
+        marks = [*run.marks, *guard_marks(result.dead_end.actions)]
+        run = replace(run, explanation=plain_text(dead_end_lines(result.dead_end)), marks=marks)
     if result.trace is None or problem is None:
         return [with_explanation(run, result.why_assumption, result.violated or "Assumption")]
 

@@ -9,7 +9,7 @@ from ...model.source import Span
 from ...model.warning_kinds import Notice, WarningKind, kind_of
 from ..results.check_result import Checked, CheckResult, Stats, Verdict
 from ..results.outcome import Outcome
-from .explanation_text import explanation_lines
+from .explanation_text import dead_end_lines, explanation_lines
 
 NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE)
 
@@ -90,7 +90,7 @@ def summary_of(result: CheckResult) -> Summary:
         is_violated=result.is_violated,
         checked=result.checked,
         place=None if span is None else (span.source.name, span.line),
-        reason="\n".join(line.plain for line in reason_lines),
+        reason="\n".join(line.plain for line in (*dead_end_lines(result.dead_end), *reason_lines)),
         hunted_in=result.hunted_in,
         violates_only_lemmas=result.violates_only_lemmas,
         newer_kinds=frozenset(map(kind_of, result.newer_warnings)),

@@ -73,6 +73,12 @@ def print_result(
             printer.print(line)
     if result.violated_at is not None:
         printer.print("\n".join(excerpt(result.violated_at)))
+    if result.dead_end is not None:
+        from .explanation_text import dead_end_lines
+
+        for line in dead_end_lines(result.dead_end):
+            for part in wrapped(line, width_of(stream)):
+                printer.print(part)
 
     _print_behaviours(printer, result, model, changes_only, width_of(stream))
     _print_statistics(printer, result)

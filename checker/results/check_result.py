@@ -17,7 +17,7 @@ from ...model.structs import Struct, field, replace
 from ...model.warning_kinds import Notice, WarningKind, kind_of, warning_tuple
 
 if TYPE_CHECKING:
-    from .explanation import Explanation
+    from .explanation import DeadEnd, Explanation
 
 
 class Verdict(StrEnum):
@@ -350,6 +350,8 @@ class CheckResult(Struct, eq=True):
     """Those of `warnings` whose kinds are newer than the model's suite. They are printed, but pass `--strict`."""
     is_deadlock_undecided: bool = False
     """True if a symbolic check has given up looking for a deadlock."""
+    dead_end: DeadEnd | None = None
+    """If a property or postcondition has failed: why the deepest state has no successor, if it has none."""
 
     @property
     def violates_only_lemmas(self) -> bool:

@@ -83,6 +83,15 @@ class ActionStatus(Struct, eq=True):
     """At a deadlock, if the action is a PlusCal label: who is at that label, such as "process 2"."""
 
 
+class DeadEnd(Struct, eq=True):
+    """The deepest state of a search, which has no successor, and the actions that come closest to a step from it."""
+
+    state: int
+    actions: tuple[ActionStatus, ...]
+    entry: Binding | None = None
+    """The entry of a constant at which the state points, such as `Log[30]` in a trace specification."""
+
+
 class MappedVariable(Struct, eq=True):
     """A variable of an instanced module, with its values under the refinement mapping.
 

@@ -178,6 +178,10 @@ def _complete(run: Run, result: CheckResult, *, may_evaluate: bool) -> CheckResu
     is_complete = isinstance(run.traversal, SearchRecord) and run.traversal.is_complete
     result = run.hunted.apply(result, is_complete=is_complete, may_replay=may_evaluate)
     if may_evaluate:
+        if result.verdict is Verdict.PROPERTY or result.is_postcondition:
+            from .dead_end import with_dead_end
+
+            result = with_dead_end(run.program, result, run.traversal, run.make_identity)
         result = with_display_states(run.program, result)
     return result
 
