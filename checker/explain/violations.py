@@ -89,20 +89,30 @@ def why_stuck(program: Program, behaviours: Sequence[Sequence[Step]]) -> DeadEnd
 def with_explanations(program: Program, result: CheckResult) -> CheckResult:
     """Add an explanation to each violation. Neither a failure nor an interrupt changes the verdict."""
     violations = list(result.violations)
-    warnings = result.warnings
-    try:
-        if result.violated_at is not None:
-            result = replace(result, why_assumption=_explain_assumption(program, result.violated_at))
+
+    def explain_all() -> CheckResult:
         for index, violation in enumerate(violations[:MAX_EXPLAINED]):
             violations[index] = replace(violation, explanation=explain_violation(program, violation))
+        if result.violated_at is None:
+            return result
+        return replace(result, why_assumption=_explain_assumption(program, result.violated_at))
+
+    explained = explained_safely(result, explain_all)
+    return replace(explained, violations=tuple(violations))
+
+
+def explained_safely(result: CheckResult, add_explanation: Callable[[], CheckResult]) -> CheckResult:
+    """Return the explained result. After a failure or an interrupt, return `result` with a warning."""
+    try:
+        return add_explanation()
     except KeyboardInterrupt:
-        warnings += (old_warning("interrupted while explaining the violation"),)
+        warning = old_warning("interrupted while explaining the violation")
         result = replace(result, is_interrupted=True)
     except Exception as error:
         if is_verifying():
             raise
-        warnings += (old_warning(f"the violation could not be explained, which is a bug in Comitia: {error!r}"),)
-    return replace(result, violations=tuple(violations), warnings=warning_tuple(*warnings))
+        warning = old_warning(f"the violation could not be explained, which is a bug in Comitia: {error!r}")
+    return replace(result, warnings=warning_tuple(*result.warnings, warning))
 
 
 def _explain_assumption(program: Program, span: Span) -> Explanation | None:

@@ -155,6 +155,7 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
                     raw_result = run.result_after(endings[-1], raw_result)
                 else:
                     raw_result = work()
+                    raw_result = _with_dead_end(run, raw_result)
                 result = _complete(run, raw_result, may_evaluate=may_evaluate)
                 break
             except (KeyboardInterrupt, Exception) as ending:
@@ -173,15 +174,21 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
         return result
 
 
+def _with_dead_end(run: Run, result: CheckResult) -> CheckResult:
+    """Explain the deepest state after a failed property or postcondition. This may repeat the search."""
+    if result.verdict is not Verdict.PROPERTY and not result.is_postcondition:
+        return result
+    from ..explain.violations import explained_safely
+    from .dead_end import with_dead_end
+
+    return explained_safely(result, lambda: with_dead_end(run.program, result, run.traversal, run.make_identity))
+
+
 def _complete(run: Run, result: CheckResult, *, may_evaluate: bool) -> CheckResult:
     """Merge a violation that was found beside the search into a result, and prepare the counterexamples for display."""
     is_complete = isinstance(run.traversal, SearchRecord) and run.traversal.is_complete
     result = run.hunted.apply(result, is_complete=is_complete, may_replay=may_evaluate)
     if may_evaluate:
-        if result.verdict is Verdict.PROPERTY or result.is_postcondition:
-            from .dead_end import with_dead_end
-
-            result = with_dead_end(run.program, result, run.traversal, run.make_identity)
         result = with_display_states(run.program, result)
     return result
 
