@@ -26,9 +26,13 @@ count_workers() {
     "$bin/python" -c 'from comitia.checker.control.workers import processors; print(processors() + 1)'
 }
 
-install_package() {
+update_package_lists() {
     sudo=$([ "$(id -u)" = 0 ] || echo sudo)
     step $sudo apt-get update -qq
+}
+
+install_package() {
+    update_package_lists
     step $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends "$1" >/dev/null
 }
 
@@ -50,6 +54,15 @@ install_programs() {
     if ! command -v go >/dev/null; then
         if command -v brew >/dev/null; then step brew install --quiet go; else install_package golang-go; fi
     fi
+}
+
+# Put Debian's etcd into the folder $1, and on the PATH. It is only unpacked, since installing it starts a service.
+install_etcd() {
+    if command -v etcd >/dev/null; then return; fi
+    update_package_lists
+    mkdir -p "$1"
+    (cd "$1" && step apt-get download -qq etcd-server && dpkg-deb --extract etcd-server_*.deb .)
+    export PATH=$1/usr/bin:$PATH
 }
 
 # Install qemu and Wine, and put a Python for Windows with this checkout into the folder $1. Call install_dev first.

@@ -53,7 +53,7 @@ LAYERS = (
     ("checker/hunts",),
     ("checker/checking",),
     ("checker/api", "checker/hosts"),
-    ("checker/suite", "checker/editor", "checker/cluster"),
+    ("checker/suite", "checker/editor", "checker/cluster", "checker/processes"),
     ("checker/commands", "model/comitia"),
     ("checker/start",),
 )
@@ -119,6 +119,7 @@ ENTRY_POINTS = (
     "impl/pbft/recording",
     "checker/hosts/api",
     "checker/hosts/child",
+    "checker/processes/api",
     "checker/commands/coverage",
     "checker/conformance/pytest_plugin",
     "checker/conformance/protocols/watcher",

@@ -31,6 +31,9 @@ if TYPE_CHECKING:
     from .checker.hosts.api import Hosts, RunFailed  # pyright: ignore[reportMissingImports]
     from .checker.interactive.model import Model  # pyright: ignore[reportMissingImports]
     from .checker.mutation.results import MutationResult  # pyright: ignore[reportMissingImports]
+    from .checker.processes.api import Processes  # pyright: ignore[reportMissingImports]
+    from .checker.processes.clients import Refused  # pyright: ignore[reportMissingImports]
+    from .checker.processes.nodes import Node  # pyright: ignore[reportMissingImports]
     from .checker.results.api_result import InferredProof, Proof, Sweep, TraceStep, Validation  # pyright: ignore[reportMissingImports]
     from .checker.scenarios.playing import Scenario  # pyright: ignore[reportMissingImports]
     from .checker.scenarios.source import Scenarios  # pyright: ignore[reportMissingImports]
@@ -48,10 +51,13 @@ __all__ = [
     "Model",
     "MutationResult",
     "NoProgress",
+    "Node",
     "Packet",
+    "Processes",
     "Proof",
     "RaftState",
     "RaftWatcher",
+    "Refused",
     "Result",
     "RunFailed",
     "Scenario",
@@ -84,6 +90,9 @@ _HOMES |= dict.fromkeys(("Call", "Cluster", "NoProgress", "Packet"), ".checker.c
 _HOMES |= {
     "SpecError": ".model.diagnostics",
     "TraceStep": ".checker.results.api_result",
+    "Node": ".checker.processes.nodes",
+    "Processes": ".checker.processes.api",
+    "Refused": ".checker.processes.clients",
     "Model": ".checker.interactive.model",
     "Scenario": ".checker.scenarios.playing",
     "Scenarios": ".checker.scenarios.source",

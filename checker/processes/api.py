@@ -1,0 +1,135 @@
+"""`comitia.Processes`: describes a cluster of real processes, and runs it with the faults of each seed."""
+
+from __future__ import annotations
+
+import inspect
+import math
+import os
+import sys
+import tempfile
+import warnings
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import ExitStack
+from dataclasses import KW_ONLY, dataclass, field
+from pathlib import Path
+
+from ...model.diagnostics import ConfigError, InputError, quantity
+from ..conformance.batch import Judge
+from ..hosts.failures import TOO_LITTLE, RunFailed, seed_list
+from ..hosts.plan import KINDS, PARTITION
+from ..results.exercised import Exercised
+from .clients import CAS, FUNCTIONS, READ, WRITE, ClientFunction
+from .nodes import CommandLine, Node, node_names
+from .reports import failure, success_lines, warning_lines
+from .run import Run
+from .schedule import draw_schedule
+from .sockets import can_look_up_sockets
+from .verdicts import RunResult, judge_run
+
+MAX_NODES = 13
+
+
+@dataclass(frozen=True)
+class Processes:
+    """A cluster of real processes, and the checks of its runs; see docs/reference/processes.md.
+
+    `command(node)` returns the command line of a `Node`, before each of its starts.
+
+    `call(node, function, key, value)` sends one request to that node, with a timeout, and returns the value of a read.
+    It raises `Refused` if the request has had no effect. After any other exception, the outcome is unknown. Several
+    threads call it at once.
+
+    Raises SpecError if a field is invalid.
+    """
+
+    command: Callable[[Node], CommandLine]
+    call: ClientFunction
+    _: KW_ONLY
+    count: int = 3
+    functions: Collection[str] = (READ, WRITE)
+    faults: Collection[str] = KINDS
+    outage: float = 2
+    interval: float = 0.05
+    patience: float = 30
+    spec: str | os.PathLike[str] | None = None
+    mapping: str | os.PathLike[str] | None = None
+    waivers: Mapping[str, str] = field(default_factory=dict)
+    require: Collection[str] = ()
+    events: Callable[[Path], str | os.PathLike[str]] | None = None
+
+    def __post_init__(self) -> None:
+        for holds, problem in self._requirements():
+            if not holds:
+                raise ConfigError(f"the processes are invalid: {problem}")
+
+    def _requirements(self) -> Iterator[tuple[object, str]]:
+        """Yield each requirement as a truth value, with the message for when it is false."""
+        yield _accepts(self.command, 1), "`command` must be a function of a node"
+        yield _accepts(self.call, 4), "`call` must be a blocking function of (node, function, key, value)"
+        yield self.events is None or _accepts(self.events, 1), "`events` must be a function of the run's folder"
+        yield type(self.count) is int and 1 <= self.count <= MAX_NODES, f"`count` must be from 1 to {MAX_NODES}"
+        for name in ("outage", "interval", "patience"):
+            seconds = getattr(self, name)
+            yield isinstance(seconds, int | float) and 0 < seconds < math.inf, f"`{name}` must be a positive number"
+        for name in ("functions", "faults", "require"):
+            items = getattr(self, name)
+            is_list = isinstance(items, list | tuple | set | frozenset)
+            yield is_list and all(isinstance(item, str) for item in items), f"`{name}` must be a list of names"
+        for name in ("spec", "mapping"):
+            yield isinstance(getattr(self, name), str | os.PathLike | None), f"`{name}` must be a text or a path"
+        yield isinstance(self.waivers, Mapping), "`waivers` must be a dictionary from rules to reasons"
+
+        yield set(self.faults) <= set(KINDS), f"`faults` may only have {', '.join(KINDS)}"
+        yield self.count > 1 or PARTITION not in self.faults, "a partition needs two nodes; leave it out of `faults`"
+        yield set(self.functions) <= set(FUNCTIONS), f"`functions` may only have {', '.join(FUNCTIONS)}"
+        yield WRITE in self.functions, "`functions` must have write"
+        yield READ in self.functions or CAS not in self.functions, "cas needs read in `functions`"
+        if self.spec is None:
+            yield READ in self.functions, "without read in `functions`, there must be a `spec`"
+            yield not (self.mapping or self.waivers or self.require or self.events), "`spec` is missing"
+
+    def check(self, seeds: int | Iterable[int] = 3) -> str:
+        """Run some seeds, or that many, and return a report. Raise RunFailed at the first run that fails."""
+        __tracebackhide__ = True
+        seeds = seed_list(seeds)
+        _require_linux()
+        judge = None
+        if self.spec is not None:
+            mapping = None if self.mapping is None else Path(self.mapping)
+            judge = Judge(os.fspath(self.spec), mapping, is_strict=True, hint_seconds=0, waivers=dict(self.waivers))
+        results: list[RunResult] = []
+        for seed in seeds:
+            with ExitStack() as resources:
+                folder = resources.enter_context(tempfile.TemporaryDirectory(prefix="comitia-"))
+                run = Run(self, seed, Path(folder).resolve(), resources)
+                run.play(draw_schedule(seed, node_names(self.count), self.faults, self.outage))
+                result = judge_run(self, run, judge)
+                if result.findings:
+                    raise failure(run, result, judge)
+            results.append(result)
+
+        exercised = sum((result.exercised for result in results), Exercised())
+        if shortfall := exercised.shortfall(sorted(self.require)):
+            title = f"the test has checked too little in {quantity(len(results), 'run')}"
+            raise RunFailed("\n".join([title, shortfall, *exercised.lines()]), TOO_LITTLE, seeds[-1])
+        if notes := list(warning_lines(self, results)):
+            warnings.warn("\n".join(notes), stacklevel=2)
+        return "\n".join(success_lines(self, results, exercised))
+
+
+def _accepts(function: object, count: int) -> bool:
+    """Test for a blocking function that takes this many arguments."""
+    if not callable(function) or inspect.iscoroutinefunction(function):
+        return False
+    try:
+        inspect.signature(function).bind(*range(count))
+    except (TypeError, ValueError):
+        return False
+    return True
+
+
+def _require_linux() -> None:
+    if sys.platform != "linux":
+        raise InputError("`Processes` needs Linux; elsewhere, run the test in a container or in WSL 2")
+    if not can_look_up_sockets():
+        raise InputError("`Processes` needs the kernel's socket diagnostics (tcp_diag), which this system lacks")

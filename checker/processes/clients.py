@@ -1,0 +1,166 @@
+"""The clients of a run, which call the user's function and record a history of a key-value store.
+
+Each node has one reader and one writer, which never move. Clients that followed the leader would miss the stale reads
+of a deposed one. The reader is separate because a writer at a deposed leader spends its time waiting.
+"""
+
+from __future__ import annotations
+
+import itertools
+import random
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Sequence
+from typing import Any
+
+from ...model.diagnostics import ConfigError
+from ..histories.recorder import Recorder
+from .nodes import Node
+
+READ, WRITE, CAS = FUNCTIONS = "read", "write", "cas"
+WRITES_PER_KEY = {"ok": 6, "info": 12}
+"""The clients move to a new key after this many writes with one outcome.
+
+A later write would hide a lost one, and unknown outcomes make the search for a linearization exponential.
+"""
+OLD_KEY_SHARE = 0.2
+CAS_SHARE = 0.3
+
+ClientFunction = Callable[[Node, str, str, Any], object]
+
+
+class Refused(Exception):
+    """The `call` of `Processes` raises this if the request has certainly had no effect, and never will."""
+
+    __module__ = "comitia"
+
+
+class Clients:
+    """Makes calls from `start` until `stop`."""
+
+    def __init__(self, call: ClientFunction, functions: Collection[str], interval: float, history: Recorder) -> None:
+        self.outcomes = Counter[tuple[str, str]]()
+        """The number of calls, by function and outcome."""
+        self.latest_errors: dict[tuple[str, str], str] = {}
+        """The error of each node's latest call of each function, if that call has raised one."""
+        self.mistake: BaseException | None = None
+        """An error in the user's function, which the test's thread must raise."""
+        self.written_since = 0.0
+        """The latest time at which a successful write has begun."""
+        self.unread_keys: list[int] = []
+        self._call = call
+        self._functions = functions
+        self._interval = interval
+        self._history = history
+        self._lock = threading.Lock()
+        self._threads: list[threading.Thread] = []
+        self._stopped = threading.Event()
+        self._is_writing = True
+        self._values = itertools.count(1)
+        self._key = 0
+        self._key_outcomes = Counter[str]()
+        self._written_keys: set[int] = set()
+
+    def start(self, nodes: Sequence[Node], seed: int) -> None:
+        roles = {"writer": self._write}
+        if READ in self._functions:
+            roles["reader"] = self._read
+        for node, (role, step) in itertools.product(nodes, roles.items()):
+            name = f"{node.name} {role}"
+            draw = random.Random(f"{seed} {name}")
+            thread = threading.Thread(target=self._repeat, args=(step, node, draw), name=name, daemon=True)
+            thread.start()
+            self._threads.append(thread)
+
+    def begin_final_reads(self) -> None:
+        """Stop writing, and read each key that has been written. A lost write shows only if somebody reads it."""
+        self._is_writing = False
+        if READ in self._functions:
+            with self._lock:
+                self.unread_keys = sorted(self._written_keys)
+
+    def stop(self, seconds: float) -> list[str]:
+        """Begin no more calls, and wait for the pending ones. Return the clients that are still in a call."""
+        self._stopped.set()
+        deadline = time.monotonic() + seconds
+        for thread in self._threads:
+            thread.join(max(0, deadline - time.monotonic()))
+        return [thread.name for thread in self._threads if thread.is_alive()]
+
+    def _repeat(self, step: Callable[[Node, random.Random], None], node: Node, draw: random.Random) -> None:
+        try:
+            while not self._stopped.wait(draw.uniform(0, 2 * self._interval)):
+                step(node, draw)
+        except BaseException as error:
+            self.mistake = error
+
+    def _read(self, node: Node, draw: random.Random) -> None:
+        while keys := self.unread_keys:
+            key = draw.choice(keys)
+            outcome, _ = self._invoke(node, READ, key)
+            if outcome != "ok" or self._stopped.is_set():
+                return
+            with self._lock:
+                self.unread_keys = [other for other in self.unread_keys if other != key]
+        is_old = self._key > 0 and draw.random() < OLD_KEY_SHARE
+        self._invoke(node, READ, self._key - 1 if is_old else self._key)
+
+    def _write(self, node: Node, draw: random.Random) -> None:
+        if not self._is_writing:
+            return
+        key = self._key
+        old = None
+        if CAS in self._functions and draw.random() < CAS_SHARE:
+            _, old = self._invoke(node, READ, key)
+        began = time.monotonic()
+        with self._lock:
+            new = str(next(self._values))
+        outcome, _ = self._invoke(node, WRITE, key, new) if old is None else self._invoke(node, CAS, key, (old, new))
+
+        with self._lock:
+            if outcome == "ok":
+                self.written_since = max(self.written_since, began)
+                self._written_keys.add(key)
+            if key == self._key:
+                self._key_outcomes[outcome] += 1
+                if self._key_outcomes[outcome] == WRITES_PER_KEY.get(outcome):
+                    self._key += 1
+                    self._key_outcomes.clear()
+
+    def _invoke(self, node: Node, function: str, key: int, value: object = None) -> tuple[str, object]:
+        """Make one call and record it. Return its outcome and its result."""
+        call = self._history.invoke(threading.current_thread().name, node.name, function, value, f"k{key}")
+        result = None
+        error_text = None
+        try:
+            result = self._call(node, function, f"k{key}", value)
+        except (NameError, ImportError):  # No fault causes these.
+            raise
+        except Exception as error:
+            outcome = "fail" if function == READ or isinstance(error, Refused) else "info"
+            error_text = f"{type(error).__name__}: {error!s:.200}".strip().removesuffix(":")
+        else:
+            _require_valid_result(function, result)
+            outcome = "fail" if result is False else "ok"
+        self._history.complete(call, outcome, result if function == READ else value, error=error_text)
+
+        with self._lock:
+            self.outcomes[function, outcome] += 1
+            if error_text is None:
+                self.latest_errors.pop((node.name, function), None)
+            else:
+                self.latest_errors[node.name, function] = error_text
+        return outcome, result
+
+
+def _require_valid_result(function: str, result: object) -> None:
+    if function == READ and (result == "" or not isinstance(result, str | None)):
+        hint = "return the text that was written, or None if the key is absent"
+    elif function == CAS and not isinstance(result, bool):
+        hint = "return True if the value was replaced, and False if it was not"
+    elif function == WRITE and result is False:
+        hint = "raise comitia.Refused if the write has had no effect, or any other exception if it may have one"
+    else:
+        return
+    raise ConfigError(f"`call` has returned {result!r:.100} for a {function}", hint=hint)

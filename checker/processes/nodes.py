@@ -1,0 +1,178 @@
+"""A node as the user's functions see it, and the control of its processes."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ...model.diagnostics import ConfigError
+from ..hosts.plan import TRACE
+from ..results.escaping import printable
+from . import keeper
+from .sockets import Address, reserve, sockets_of
+
+OUTPUT_LINES = 15
+OUTPUT_BYTES = 2**14
+
+CommandLine = str | Sequence[str | int | float | os.PathLike[str]]
+
+
+@dataclass(eq=False)
+class Node:
+    """One node in a run of `Processes`, which creates it. Each address is a text that also has `host` and `port`."""
+
+    name: str
+    """`n0`, `n1` and so on."""
+    index: int
+    folder: Path
+    """The node's working directory. It is empty at the first start, and survives a crash."""
+    listen: Address
+    """The address that the node must bind for its peers."""
+    address: Address
+    """The address at which everybody reaches `listen`, through the relay."""
+    addresses: list[Address]
+    """An address for each node, as this node needs it: its own is `listen`, and the others lead through the relay."""
+    client: Address
+    """A spare address, for a node that serves clients on a second port. Partitions do not affect it."""
+    events: Path
+    """The file to which all nodes append their states or events."""
+    cluster: Sequence[Node] = field(repr=False)
+    """All nodes, including this one."""
+    restarted: bool = False
+    """False at the node's first start, and True after a crash."""
+
+
+def node_names(count: int) -> list[str]:
+    return [f"n{index}" for index in range(count)]
+
+
+def create_nodes(count: int, folder: Path, stack: ExitStack) -> list[Node]:
+    """Create the folders of the nodes, and reserve their ports until the stack closes."""
+    cluster: list[Node] = []
+    for index, name in enumerate(node_names(count)):
+        addresses = [reserve(stack) for _ in range(count)]
+        node = Node(
+            name=name,
+            index=index,
+            folder=folder / name,
+            listen=addresses[index],
+            address=reserve(stack),
+            addresses=addresses,
+            client=reserve(stack),
+            events=folder / TRACE,
+            cluster=cluster,
+        )
+        node.folder.mkdir()
+        cluster.append(node)
+    return cluster
+
+
+class NodeProcess:
+    """Starts, pauses and kills the processes of one node."""
+
+    def __init__(self, node: Node, command: Callable[[Node], CommandLine]) -> None:
+        self.node = node
+        self._command = command
+        self._output = node.folder.with_suffix(".txt")
+        self._output_start = 0
+        self._words: list[str] = []
+        self._keeper: subprocess.Popen[bytes] | None = None
+        self._pids: list[int] = []
+
+    @property
+    def is_started(self) -> bool:
+        return self._keeper is not None
+
+    @property
+    def exit_code(self) -> int | None:
+        """Return the exit code if the node has ended by itself."""
+        return None if self._keeper is None else self._keeper.poll()
+
+    def start(self) -> None:
+        """Start the node. It is killed when the calling thread ends."""
+        variables, self._words = _parse(self._command(self.node))
+        with self._output.open("ab") as output:
+            self._output_start = output.tell()
+            self._keeper = subprocess.Popen(
+                [sys.executable, "-I", "-S", keeper.__file__, str(os.getpid()), *self._words],
+                cwd=self.node.folder,
+                env=os.environ | variables,
+                stdin=subprocess.PIPE,  # Some programs quit at the end of their input.
+                stdout=output,
+                stderr=output,
+                start_new_session=True,  # The keeper must survive a signal to the test's process group.
+            )
+
+    def pause(self) -> None:
+        if self._keeper is not None and self.exit_code is None:
+            keeper.stop_descendants(self._keeper.pid)
+
+    def resume(self) -> None:
+        keeper.send(self.find_processes(), signal.SIGCONT)
+
+    def kill(self) -> None:
+        """Kill all processes of the node, and wait until they have gone."""
+        if self._keeper is not None:
+            with self._keeper:
+                self._keeper.terminate()
+                self._keeper.wait()
+            self._keeper = None
+            self._pids = []
+            self.node.restarted = True
+
+    def find_processes(self) -> list[int]:
+        """Return the node's processes, and cache them for `sockets`."""
+        process = self._keeper
+        # Once the keeper has been reaped, its id may belong to another process.
+        pids = keeper.descendants(process.pid) if process is not None and process.returncode is None else []
+        self._pids = pids
+        return pids
+
+    def sockets(self) -> Iterator[int]:
+        for pid in self._pids:
+            yield from sockets_of(pid)
+
+    def describe(self) -> list[str]:
+        """Return the latest command line and the end of its output, as lines of a report."""
+        with self._output.open("rb") as output:
+            output.seek(max(self._output_start, self._output.stat().st_size - OUTPUT_BYTES))
+            tail = output.read(OUTPUT_BYTES).decode(errors="replace").splitlines()[-OUTPUT_LINES:]
+        lines = [f"  command: {shlex.join(self._words)}", "  its output ends with:" if tail else "  it has no output"]
+        lines += [f"    {line.expandtabs():.300}" for line in tail]
+        for word in self._words[1:]:
+            if os.path.isfile(word) and not os.path.exists(self.node.folder / word):
+                lines.append(f"hint: a node runs in its own folder, so give {word} as an absolute path")
+        if any("already in use" in line for line in tail):
+            lines.append("hint: bind only `node.listen` and `node.client`, with the socket option SO_REUSEADDR")
+        return list(map(printable, lines))
+
+
+def _parse(line: object) -> tuple[dict[str, str], list[str]]:
+    """Split a command line into the environment variables at its start, and the program with its arguments."""
+    if isinstance(line, str):
+        try:
+            words = shlex.split(line)
+        except ValueError as error:
+            raise ConfigError(f"the command {line!r} is invalid: {error}") from None
+    elif isinstance(line, list | tuple) and all(isinstance(word, str | int | float | os.PathLike) for word in line):
+        words = list(map(str, line))
+    else:
+        raise ConfigError(f"`command` must return a text or a list of arguments, but has returned {line!r:.200}")
+
+    variables: dict[str, str] = {}
+    while words and re.match(r"\w+=", words[0]):
+        name, _, value = words.pop(0).partition("=")
+        variables[name] = value
+    if not words:
+        raise ConfigError(f"the command {line!r} names no program")
+    if "/" in words[0]:
+        words[0] = os.path.abspath(words[0])
+    return variables, words

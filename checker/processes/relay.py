@@ -1,0 +1,177 @@
+"""Carries the TCP connections between nodes, and holds their bytes back during a partition.
+
+A system such as etcd requires that all members know each other by the same addresses. So a port cannot tell who is
+calling, and the relay asks the kernel which process owns the other end. That fails if the caller has already closed
+its socket. For such programs, each node also has its own ports to its peers, in `Node.addresses`.
+
+As with real TCP, bytes arrive late or the connection breaks. The relay never drops a part of a stream.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import threading
+from collections import Counter
+from collections.abc import Coroutine, Generator, Sequence
+from contextlib import closing, contextmanager, suppress
+from functools import partial
+from typing import Any
+
+from .nodes import NodeProcess
+from .schedule import Fault
+from .sockets import LOOPBACK, inode_of, remote_ports, sockets_of
+
+CLIENT = "a client"
+UNKNOWN = "an unknown caller"
+MAX_WAITING = 32
+"""The number of new connections that may wait for one link. Further ones are broken, to save file descriptors."""
+REDIAL_SECONDS = 0.1
+CHUNK_BYTES = 2**16
+
+
+class Relay:
+    """Runs in a thread of its own. The public methods are for the test's thread."""
+
+    def __init__(self, processes: Sequence[NodeProcess]) -> None:
+        self.held = 0
+        """The number of times that a partition has held back traffic between two nodes."""
+        self.unknown_callers = 0
+        self._processes = processes
+        self._loop = asyncio.new_event_loop()
+        self._servers: list[asyncio.Server] = []
+        self._connections: set[asyncio.Task[None]] = set()
+        self._waiting = Counter[tuple[str, str]]()
+        self._partition: Fault | None = None
+        self._changed = asyncio.Event()
+
+    @contextmanager
+    def running(self) -> Generator[None]:
+        thread = threading.Thread(target=self._loop.run_forever, name="relay", daemon=True)
+        thread.start()
+        try:
+            self._call(self._listen())
+            yield
+        finally:
+            self._call(self._close())
+            self._loop.call_soon_threadsafe(self._loop.stop)
+            thread.join()
+            self._loop.close()
+
+    def set_partition(self, partition: Fault | None) -> None:
+        self._call(self._set_partition(partition))
+
+    def find_bypass(self) -> tuple[str, str] | None:
+        """Return a node that is connected to a peer without the relay, and that peer."""
+        listeners = {process.node.listen.port: process.node.name for process in self._processes}
+        callees = {inode: listeners[port] for inode, port in remote_ports().items() if port in listeners}
+        for process in self._processes:
+            process.find_processes()
+            for inode in callees.keys() & process.sockets():
+                if callees[inode] != process.node.name:
+                    return process.node.name, callees[inode]
+        return None
+
+    def _call(self, coroutine: Coroutine[Any, Any, None]) -> None:
+        asyncio.run_coroutine_threadsafe(coroutine, self._loop).result()
+
+    async def _listen(self) -> None:
+        for callee in self._processes:
+            node = callee.node
+            entrances = {peer.name: peer.addresses[node.index] for peer in node.cluster if peer is not node}
+            entrances[UNKNOWN] = node.address
+            for usual_caller, address in entrances.items():
+                accept = partial(self._accept, usual_caller, callee)
+                self._servers.append(await asyncio.start_server(accept, LOOPBACK, address.port))
+
+    async def _close(self) -> None:
+        for server in self._servers:
+            server.close()
+        while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
+            for task in tasks:
+                task.cancel()
+            await asyncio.wait(tasks)
+
+    async def _set_partition(self, partition: Fault | None) -> None:
+        self._partition = partition
+        self._changed.set()
+        self._changed = asyncio.Event()
+
+    def _accept(
+        self, usual_caller: str, callee: NodeProcess, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        caller = self._find_caller(writer) or usual_caller
+        if caller == UNKNOWN:
+            self.unknown_callers += 1
+        connection = asyncio.create_task(self._carry(caller, callee, reader, writer))
+        self._connections.add(connection)
+        connection.add_done_callback(self._connections.remove)
+        connection.add_done_callback(lambda _: writer.close())
+
+    def _find_caller(self, writer: asyncio.StreamWriter) -> str | None:
+        """Return the name of the calling node, or CLIENT. Return None if the caller has closed its socket."""
+        ends = writer.get_extra_info("peername"), writer.get_extra_info("sockname")
+        inode = inode_of(*ends) if all(ends) else 0
+        if not inode:
+            return None
+        for process in self._processes:
+            if inode in process.sockets():
+                return process.node.name
+        if inode in sockets_of(os.getpid()):
+            return CLIENT
+        # A search for new processes is slow, so it comes last.
+        for process in self._processes:
+            if inode_of(*ends) == inode and process.find_processes() and inode in process.sockets():
+                return process.node.name
+        return CLIENT if inode_of(*ends) == inode else None
+
+    async def _carry(
+        self, caller: str, callee: NodeProcess, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        link = caller, callee.node.name
+        with suppress(OSError):  # Closing the connection passes the failure on to both ends.
+            callee_reader, callee_writer = await self._dial(link, callee)
+            with closing(callee_writer):
+                await asyncio.gather(self._copy(link, reader, callee_writer), self._copy(link, callee_reader, writer))
+
+    async def _dial(
+        self, link: tuple[str, str], callee: NodeProcess
+    ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        """Connect to a node. Wait for one that is starting, since the caller believes that it is connected."""
+        self._waiting[link] += 1
+        try:
+            if self._waiting[link] > MAX_WAITING and self._is_cut(*link):
+                raise ConnectionRefusedError
+            await self._wait_for_link(link)
+            while True:
+                try:
+                    return await asyncio.open_connection(LOOPBACK, callee.node.listen.port)
+                except ConnectionRefusedError:
+                    is_down = callee.node.restarted and not callee.is_started
+                    if is_down or self._waiting[link] > MAX_WAITING:
+                        raise
+                await asyncio.sleep(REDIAL_SECONDS)
+        finally:
+            self._waiting[link] -= 1
+
+    async def _copy(self, link: tuple[str, str], source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
+        while data := await source.read(CHUNK_BYTES):
+            await self._wait_for_link(link)
+            target.write(data)
+            await target.drain()
+        await self._wait_for_link(link)
+        target.write_eof()
+
+    async def _wait_for_link(self, link: tuple[str, str]) -> None:
+        """Wait while the link is cut. Raise ConnectionResetError afterwards, if the partition breaks connections."""
+        while (partition := self._partition) is not None and self._is_cut(*link):
+            if UNKNOWN not in link:
+                self.held += 1
+            await self._changed.wait()
+            if partition.breaks_connections:
+                raise ConnectionResetError
+
+    def _is_cut(self, caller: str, callee: str) -> bool:
+        if self._partition is None or caller == CLIENT:
+            return False
+        return caller == UNKNOWN or self._partition.separates(caller, callee)

@@ -1,0 +1,102 @@
+"""Words the result of a test of real processes, and keeps the files of a failed run."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import quantity
+from ...model.values.order import isolated
+from ..conformance.batch import Judge
+from ..hosts.failures import HISTORY, RunFailed, draw_history, failure_folder
+from ..hosts.plan import CRASH, KINDS
+from ..hosts.runs import PAGE
+from ..page.document import report_page
+from ..page.options import DiagramOptions
+from ..results.exercised import Exercised
+from .clients import FUNCTIONS, READ
+from .run import Run, Strike
+from .verdicts import STORE, RunResult
+
+if TYPE_CHECKING:
+    from .api import Processes
+
+SCHEDULE = "schedule.txt"
+REPORT = "report.txt"
+OUTCOMES = {"ok": "succeeded", "fail": "failed", "info": "unknown"}
+
+
+def failure(run: Run, result: RunResult, judge: Judge | None) -> RunFailed:
+    """Copy the run's files to a lasting folder, and return the exception that reports the run."""
+    (run.folder / SCHEDULE).write_text("".join(map(_schedule_line, run.strikes)), encoding="utf-8")
+    draw_history(run.folder / HISTORY, STORE)
+    if judge is not None and result.refused_log is not None:
+        with isolated():
+            page = replace(judge, diagram=DiagramOptions())(result.refused_log).page
+            if page is not None:
+                (run.folder / PAGE).write_text(report_page([page]), encoding="utf-8")
+
+    folder = failure_folder() / f"seed-{run.seed}"
+    if folder.exists():
+        shutil.rmtree(folder)
+    shutil.copytree(run.folder, folder, symlinks=True, copy_function=_move_regular_file)
+    names = ", ".join(sorted(path.name for path in folder.iterdir() if path.is_file()))
+    texts = [finding.text.replace(f"{run.folder}{os.sep}", "") for finding in result.findings]
+    ending = f"check([{run.seed}]) repeats the faults, but not their timing.\nThe folder {folder} has {names}."
+    report = "\n\n".join([f"seed {run.seed} fails", *texts, ending])
+    (folder / REPORT).write_text(f"{report}\n", encoding="utf-8")
+    return RunFailed(report, result.findings[0].rule, run.seed, range(1, len(run.strikes) + 1))
+
+
+def _move_regular_file(source: str, target: str) -> None:
+    """Skip the sockets and pipes that a node has left, which cannot be copied."""
+    if Path(source).is_file():
+        shutil.move(source, target)
+
+
+def _schedule_line(strike: Strike) -> str:
+    remarks = [str(strike.fault)]
+    if strike.has_stalled:
+        remarks.append("no write succeeds meanwhile")
+    if strike.fault.breaks_connections:
+        remarks.append("its end breaks the connections")
+    return f"{strike.began:6.2f} s to {strike.ended:6.2f} s  {'; '.join(remarks)}\n"
+
+
+def warning_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator[str]:
+    yield from dict.fromkeys(f"warning: {text}" for result in results for text in result.warnings)
+    if all(any(strike.has_stalled for strike in result.strikes) for result in results):
+        yield "warning: in each run, a fault of a minority has stopped all writes, so a stale leader may go unnoticed"
+        yield f"hint: if it takes more than {settings.outage:g} s to replace a leader, raise `outage`"
+
+
+def success_lines(settings: Processes, results: Sequence[RunResult], exercised: Exercised) -> Iterator[str]:
+    checks = ["linearizability"] if READ in settings.functions else []
+    if settings.spec is not None:
+        checks.append(os.fspath(settings.spec))
+    struck = Counter(strike.fault.kind for result in results for strike in result.strikes)
+    faults = ", ".join(f"{kind} {struck[kind]:,}" for kind in KINDS if struck[kind])
+    outcomes = sum((result.outcomes for result in results), Counter[tuple[str, str]]())
+
+    yield f"no error found in {quantity(len(results), 'run')} of {quantity(settings.count, 'node')}"
+    yield f"  checked: {' and '.join(checks)}"
+    yield f"  faults: {faults or 'none'}"
+    for function in FUNCTIONS:
+        counts = {word: outcomes[function, outcome] for outcome, word in OUTCOMES.items()}
+        if function in settings.functions:
+            yield f"  {function}: " + ", ".join(f"{count:,} {word}" for word, count in counts.items())
+    yield from exercised.lines()
+    yield from warning_lines(settings, results)
+
+    yield "These runs cannot show:"
+    yield "  a missing fsync or a torn write" if CRASH in settings.faults else "  what a crash would lose"
+    yield "  clocks that drift, or a Byzantine node"
+    if settings.spec is None:
+        yield "  a broken rule of the protocol that no client has noticed; pass `spec`"
+    if READ not in settings.functions:
+        yield '  a lost write or a stale read; add "read" to `functions`'

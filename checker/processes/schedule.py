@@ -1,0 +1,71 @@
+"""Draws the faults of a run from its seed.
+
+The runner does not know which node leads. So each kind of fault strikes each node in turn, and the cluster recovers
+in between. A "burst" of faults follows without such recovery, to interrupt elections and repairs of the log.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+
+from ..hosts.plan import CRASH, KINDS, PARTITION
+
+BURST_FAULTS = 5
+
+
+@dataclass(frozen=True)
+class Fault:
+    """A fault of some nodes that lasts for at least `seconds`."""
+
+    kind: str
+    nodes: tuple[str, ...]
+    seconds: float
+    is_total: bool = False
+    """True if the fault strikes all nodes. Such a partition cuts every link."""
+    is_in_burst: bool = False
+    breaks_connections: bool = False
+    """True if a partition ends by breaking the connections that it has held up, and not by delivering their bytes."""
+
+    @property
+    def awaits_write(self) -> bool:
+        """Return True if the other nodes are expected to complete a write during the fault."""
+        return self.seconds > 0 and not (self.is_total or self.is_in_burst)
+
+    def separates(self, first: str, second: str) -> bool:
+        return first != second if self.is_total else (first in self.nodes) != (second in self.nodes)
+
+    def __str__(self) -> str:
+        return f"{self.kind} of {'all nodes' if self.is_total else ' and '.join(self.nodes)}"
+
+
+def draw_schedule(seed: int, names: Sequence[str], faults: Collection[str], outage: float) -> list[Fault]:
+    draw = random.Random(seed)
+    kinds = [kind for kind in KINDS if kind in faults]
+    draw.shuffle(kinds)
+    largest_minority = max(1, (len(names) - 1) // 2)
+    schedule: list[Fault] = []
+
+    def add(kind: str, nodes: Sequence[str], outages: float, *, is_in_burst: bool = False) -> None:
+        is_total = len(nodes) == len(names)
+        breaks_connections = kind == PARTITION and draw.random() < 0.5
+        schedule.append(Fault(kind, tuple(sorted(nodes)), outages * outage, is_total, is_in_burst, breaks_connections))
+
+    for kind in kinds:
+        for name in draw.sample(names, len(names)):
+            others = [other for other in names if other != name]
+            companions = draw.sample(others, draw.randrange(largest_minority)) if kind == PARTITION else []
+            # A node that restarts at once is back within the same term.
+            is_brief = kind == CRASH and draw.random() < 0.5
+            add(kind, [name, *companions], 0 if is_brief else draw.uniform(1, 1.25))
+
+    if PARTITION in kinds:
+        add(PARTITION, names, 1, is_in_burst=True)
+    if kinds:
+        for kind in draw.choices(kinds, k=BURST_FAULTS):
+            victims = draw.sample(names, draw.randint(1, max(1, len(names) // 2)))
+            add(kind, victims, 0 if kind == CRASH else draw.uniform(0.1, 0.8), is_in_burst=True)
+    if CRASH in kinds:
+        add(CRASH, names, 0)
+    return schedule

@@ -1,0 +1,102 @@
+"""Judges a finished run by its history and by the nodes' log."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from dataclasses import dataclass, field, replace
+from itertools import islice
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import ConfigError
+from ...model.values.order import isolated
+from ..conformance.batch import Judge
+from ..conformance.judgement import Judgement
+from ..conformance.result import Verdict
+from ..histories.checking import NOT_LINEARIZABLE
+from ..hosts.failures import HISTORY, TOO_LITTLE, Finding, history_finding, moment_text
+from ..hosts.plan import TRACE
+from ..results.exercised import Exercised
+from .clients import READ
+from .run import Run, Strike
+
+if TYPE_CHECKING:
+    from .api import Processes
+
+STORE = "kv"
+
+
+@dataclass
+class RunResult:
+    """The findings of one run, and its statistics. `gaps` are the failures that show no violation."""
+
+    strikes: list[Strike]
+    outcomes: Counter[tuple[str, str]]
+    violations: list[Finding] = field(default_factory=list)
+    gaps: list[Finding] = field(default_factory=list)
+    exercised: Exercised = field(default_factory=Exercised)
+    warnings: tuple[str, ...] = ()
+    refused_log: Path | None = None
+
+    @property
+    def findings(self) -> list[Finding]:
+        """Return all violations, and the first gap. Further gaps are usually its consequences."""
+        return [*self.violations, *self.gaps[:1]]
+
+
+def judge_run(settings: Processes, run: Run, judge: Judge | None) -> RunResult:
+    """Judge even an incomplete run, since a violation may be the reason why it has stopped."""
+    result = RunResult(run.strikes, run.clients.outcomes)
+    if run.finding is not None:
+        result.gaps.append(run.finding)
+    if not result.outcomes:  # A node has not started.
+        return result
+
+    if judge is not None:
+        _judge_log(settings, run, judge, result)
+    elif run.log_sizes:
+        problem = 'the nodes have written to `node.events`, but `spec` is missing\nhint: pass one, such as spec="raft"'
+        result.gaps.append(Finding(TOO_LITTLE, problem))
+    if READ in settings.functions and (finding := history_finding(run.folder / HISTORY, STORE)):
+        findings = result.violations if finding.rule == NOT_LINEARIZABLE else result.gaps
+        findings.append(finding)
+    return result
+
+
+def _judge_log(settings: Processes, run: Run, judge: Judge, result: RunResult) -> None:
+    name = TRACE if settings.events is None else settings.events(run.folder)
+    if not isinstance(name, str | os.PathLike):
+        raise ConfigError(f"`events` must return the path of a log, but has returned {name!r:.100}")
+    log = run.folder / name
+    if not log.exists():
+        problem = f"there is a `spec`, but no log {name}\nhint: let each node append its lines to `node.events`"
+        result.gaps.append(Finding(TOO_LITTLE, problem))
+        return
+
+    with isolated():
+        judgement = judge(log)
+    result.exercised = judgement.exercised
+    result.warnings = tuple(map(str, judgement.warnings))
+    for waiver in result.exercised.waivers.values():
+        if waiver.first is not None:  # The temporary file will be gone.
+            waiver.first["file"] = f"seed {run.seed}, {log.name}"
+
+    if judgement.verdict is Verdict.DOES_NOT_CONFORM:
+        finding = Finding(next(iter(judgement.rules), str(judgement.verdict)), judgement.text)
+        result.violations.append(_with_time(finding, judgement, run) if settings.events is None else finding)
+        result.refused_log = log
+    elif judgement.exit_code:
+        result.gaps.append(Finding(str(judgement.verdict), judgement.text))
+
+
+def _with_time(finding: Finding, judgement: Judgement, run: Run) -> Finding:
+    """Add the time at which the refused line had appeared in the shared log, and the fault in force."""
+    _, line = judgement.place
+    with (run.folder / TRACE).open("rb") as log:
+        end = sum(map(len, islice(log, line)))
+    at = next((at for at, size in run.log_sizes if size >= end), None)
+    if at is None:
+        return finding
+    title, _, details = finding.text.partition("\n")
+    return replace(finding, text=f"{title}\n  logged {moment_text(run.folder / HISTORY, at)}\n{details}", at=at)

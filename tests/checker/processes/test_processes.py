@@ -1,0 +1,224 @@
+"""Tests `comitia.Processes` on a small store, and on nodes and clients that misbehave."""
+
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+import pytest
+from comitia import Processes, Refused, RunFailed, SpecError
+from comitia.checker.processes.keeper import descendants
+from comitia.checker.processes.run import Run
+from comitia.checker.processes.schedule import draw_schedule
+
+from . import store
+
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
+
+
+def command(node, variant="correct", field=None):
+    addresses = node.addresses
+    if field is not None:
+        addresses = [node.listen if peer is node else getattr(peer, field) for peer in node.cluster]
+    return [sys.executable, "-IS", store.__file__, variant, node.index, *addresses]
+
+
+def call(node, function, key, value):
+    values = value if function == "cas" else [value or ""]
+    answer = store.ask(node.address, " ".join([function, key, *values]))
+    return bool(answer) if function == "cas" else answer or None
+
+
+STORE = Processes(command, call, count=2, outage=0.1, interval=0.02, patience=120)
+
+
+@pytest.fixture(autouse=True)
+def leaves_no_process(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    before = set(descendants(os.getpid()))
+    yield
+    assert set(descendants(os.getpid())) <= before
+
+
+def failure_of(**changes):
+    with pytest.raises(RunFailed) as raised:
+        replace(STORE, **changes).check(1)
+    return raised.value
+
+
+def test_a_correct_store_passes_as_a_daemon_with_shared_addresses():
+    daemon = partial(command, variant="daemon", field="address")
+    report = replace(STORE, command=daemon, functions=["read", "write", "cas"]).check(1)
+    assert report.startswith("no error found in 1 run of 2 nodes\n  checked: linearizability\n  faults: partition ")
+    assert "pass `spec`" in report
+    assert not Path("failed-runs").exists()
+
+
+def test_a_lost_write_is_reported_and_its_files_are_kept():
+    failure = failure_of(command=partial(command, variant="forgetful"), faults=["crash"], count=1)
+    assert (failure.rule, failure.seed) == ("not linearizable", 1)
+    [folder] = Path("failed-runs").glob("*/seed-1")
+    assert {"history.jsonl", "history.html", "n0.txt", "n0"} <= set(os.listdir(folder))
+    assert "crash of all nodes" in (folder / "schedule.txt").read_text()
+    assert (folder / "report.txt").read_text() == f"{failure}\n"
+
+
+def test_the_relay_knows_callers_that_close_at_once():
+    def ask_first_node(node, *request):
+        return call(node.cluster[0], *request)
+
+    heartbeats = partial(command, variant="heartbeats")
+    assert "partition 8" in replace(STORE, command=heartbeats, call=ask_first_node, faults=["partition"]).check(1)
+
+
+def test_a_store_that_needs_one_node_gets_a_warning():
+    with pytest.warns(UserWarning, match="a fault of a minority has stopped all writes"):
+        replace(STORE, count=3, faults=["pause"]).check(1)
+
+
+@pytest.fixture
+def short_waits(monkeypatch):
+    """Shorten only the waits that are bound to fail, so that a loaded machine cannot change the result."""
+
+    def shorten(method):
+        original = getattr(Run, method)
+
+        def impatient(run, *arguments):
+            run._settings = replace(run._settings, patience=0.3)
+            return original(run, *arguments)
+
+        monkeypatch.setattr(Run, method, impatient)
+
+    return shorten
+
+
+def test_nodes_that_bypass_the_relay_fail(short_waits):
+    short_waits("_partition")
+    failure = failure_of(command=partial(command, field="listen"), faults=["partition"])
+    assert failure.rule == "checks too little"
+    assert "nodes must reach their peers" in str(failure)
+
+
+def test_one_connection_beside_the_relay_fails():
+    def with_direct_connection(node):
+        dial = f"until exec 3<>/dev/tcp/127.0.0.1/{node.cluster[0].listen.port}; do sleep 0.1; done"
+        return ["bash", "-c", f'{dial}; "$@"', "bash", *command(node)] if node.index else command(node)
+
+    failure = failure_of(command=with_direct_connection, faults=["partition"])
+    assert "n1 is connected to the `listen` address of n0" in str(failure)
+
+
+def test_a_lack_of_progress_is_no_violation(short_waits):
+    def refuse_reads(node, function, key, value):
+        if function == "read":
+            raise Refused("no leader")
+        return call(node, function, key, value)
+
+    short_waits("_read_all_keys")
+    failure = failure_of(call=refuse_reads, faults=[], count=1)
+    assert failure.rule == "no progress"
+    assert "the last read at n0: Refused: no leader" in str(failure)
+
+
+@pytest.mark.parametrize(
+    ("line", "texts"),
+    [
+        ("WORD=broken sh -c 'echo is $WORD; exit 3'", ["exit code 3", "is broken"]),
+        ("./absent", ["cannot run /", "No such file"]),
+        ("sh script.sh", ["give script.sh as an absolute path"]),
+    ],
+)
+def test_a_node_that_does_not_start_is_shown_with_its_output(line, texts):
+    Path("script.sh").touch()
+    failure = failure_of(command=lambda node: line)
+    assert failure.rule == "node failed"
+    assert all(text in str(failure) for text in texts), failure
+
+
+def test_a_node_must_listen_on_tcp():
+    assert "cannot carry UDP" in str(failure_of(command=lambda node: "sleep 600", patience=0.1))
+
+
+def logging_command(node):
+    state = (
+        '{"event": "state", "node": "a", "term": 1, "vote": "a", "role": "leader", "commit": 0, "voters": ["a", "b"]}'
+    )
+    first = state.replace('"term": 1, "vote": "a", "role": "leader"', '"term": 0, "role": "follower"')
+    node.events.write_text(f"{first}\n{state}\n")
+    return command(node)
+
+
+def test_a_broken_rule_is_reported_with_its_time():
+    failure = failure_of(command=logging_command, spec="raft", faults=[], count=1)
+    assert "\nrun.ndjson:2:1: does not conform" in str(failure)
+    assert "\n  logged at " in str(failure)
+    assert f"\n  {failure.rule}: " in str(failure)
+    assert list(Path("failed-runs").glob("*/seed-1/run.html"))
+
+
+@pytest.mark.parametrize("changes", [{"spec": "raft"}, {"command": logging_command}])
+def test_a_log_and_a_specification_need_each_other(changes):
+    assert failure_of(faults=[], count=1, **changes).rule == "checks too little"
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        ({"command": "server"}, "`command` must be a function"),
+        ({"command": lambda node: None}, "must return a text or a list"),
+        ({"command": lambda node: "a 'b"}, "No closing quotation"),
+        ({"call": lambda node: None}, "`call` must be"),
+        ({"call": lambda *_: b"1"}, "has returned b'1' for a read"),
+        ({"call": lambda node, function, *_: None if function == "read" else False}, "False for a write"),
+        ({"faults": "crash"}, "must be a list"),
+        ({"faults": ["clock"]}, "may only have"),
+        ({"functions": ["write"]}, "there must be a `spec`"),
+        ({"require": ["LeaderChanged"]}, "`spec` is missing"),
+        ({"count": 1}, "a partition needs two nodes"),
+        ({"outage": float("nan")}, "positive number"),
+    ],
+)
+def test_a_mistake_of_the_test_is_explained(changes, message):
+    with pytest.raises(SpecError, match=message):
+        replace(STORE, **changes).check(1)
+
+
+def test_other_systems_are_refused(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "platform", "darwin")
+        with pytest.raises(SpecError, match="needs Linux"):
+            STORE.check()
+
+
+@pytest.mark.parametrize("signal_name", ["SIGKILL", "SIGINT"])
+def test_a_paused_daemon_ends_with_the_test(signal_name, tmp_path):
+    pipe = tmp_path / "pid"
+    os.mkfifo(pipe)
+    line = ["setsid", "--fork", "sh", "-c", f"echo $$ > {shlex.quote(str(pipe))}; kill -STOP $$"]
+    script = f"""
+import comitia, signal
+signal.signal(signal.SIGINT, signal.default_int_handler)
+comitia.Processes(lambda node: {line}, lambda *_: None, count=1, faults=[], patience=600).check()
+"""
+    with subprocess.Popen([sys.executable, "-c", script], env=os.environ | {"TMPDIR": str(tmp_path)}) as test:
+        daemon = Path("/proc", pipe.read_text().strip())
+        assert daemon.exists()
+        test.send_signal(getattr(signal, signal_name))
+    deadline = time.monotonic() + 120
+    while daemon.exists() and time.monotonic() < deadline:
+        time.sleep(0.05)
+    assert not daemon.exists()
+
+
+def test_a_seed_decides_a_schedule_that_strikes_each_node_in_each_way():
+    kinds = ["partition", "pause", "crash"]
+    schedule = draw_schedule(1, "abcde", kinds, 2)
+    assert schedule == draw_schedule(1, "abcde", kinds[::-1], 2) != draw_schedule(2, "abcde", kinds, 2)
+    minorities = [fault for fault in schedule if not (fault.is_total or fault.is_in_burst)]
+    assert len({(fault.kind, node) for fault in minorities for node in fault.nodes}) == 15
+    assert max(len(fault.nodes) for fault in minorities) == 2

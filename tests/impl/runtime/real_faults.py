@@ -1,0 +1,59 @@
+"""Runs the key-value service under `comitia.Processes`, with its trace validated."""
+
+import threading
+from contextlib import ExitStack
+
+import comitia
+from comitia.impl.protocols import BYZANTINE
+from comitia.impl.runtime import NotLeader, connect, create_cluster
+from comitia.impl.runtime.traces.tracing import merge
+
+from ..service_commands import COMMAND
+
+
+def check_service(protocol, seed, **options):
+    """Return the report of one run."""
+    is_byzantine = protocol in BYZANTINE
+    client = threading.local()
+    connections = ExitStack()
+
+    def command(node):
+        file = node.folder.parent / "cluster.json"
+        if not file.exists():
+            create_cluster(file, protocol, {member.name: str(member.address) for member in node.cluster})
+        places = "--cluster", file, "--listen", node.listen, "--trace", f"../{node.name}.trace"
+        return [*COMMAND, "node", node.name, *places, "--log-megabytes", 0.05 if is_byzantine else 0.01]
+
+    def call(node, function, key, value):
+        # With a connection each, some clients stay at a deposed leader while others have found the new one.
+        if not hasattr(client, "store"):
+            store = connect(node.folder.parent / "cluster.json", timeout=10 if is_byzantine else 2)
+            client.store = connections.enter_context(store)
+        try:
+            if function == "read":
+                return client.store.get(key)
+            if function == "write":
+                return client.store.put(key, value)
+            return client.store.compare_and_swap(key, *value)
+        except NotLeader as error:
+            raise comitia.Refused(error) from error
+
+    def merge_traces(folder):
+        trace = folder / "run.ndjson"
+        trace.write_text("\n".join([*merge(sorted(folder.glob("*.trace"))), ""]), encoding="utf-8")
+        return trace
+
+    processes = comitia.Processes(
+        command,
+        call,
+        count=4 if is_byzantine else 3,
+        functions=["read", "write", "cas"],
+        spec=protocol,
+        events=merge_traces,
+        interval=1.5 if is_byzantine else 0.2,
+        outage=0.7,
+        patience=180,
+        **options,
+    )
+    with connections:
+        return processes.check([seed])
