@@ -98,7 +98,7 @@ class Judge:
     unfinished: list[Judgement] = field(default_factory=list, kw_only=True)
     """Receives the judgement on a run whose search was stuck when an interrupt came."""
     _mapping: Mapping | None = None
-    _general: Judge | None = None
+    _general: Judge | None = field(default=None, init=False)  # A copy with other settings must not share it.
     """The judge of the foreign logs, if the target is a protocol."""
     _maps_general: bool | None = None
     """True if the user's mapping is for the general specification. None until that is known."""

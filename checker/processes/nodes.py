@@ -108,7 +108,9 @@ class NodeProcess:
                 stdin=subprocess.PIPE,  # Some programs quit at the end of their input.
                 stdout=output,
                 stderr=output,
-                start_new_session=True,  # The keeper must survive a signal to the test's process group.
+                # The keeper must survive a signal to the test's process group. In a session of its own, each node
+                # would get as large a share of the processors as the whole test, and could starve the relay.
+                process_group=0,
             )
 
     def pause(self) -> None:

@@ -1,8 +1,8 @@
 """Carries the TCP connections between nodes, and holds their bytes back during a partition.
 
-A system such as etcd requires that all members know each other by the same addresses. So a port cannot tell who is
-calling, and the relay asks the kernel which process owns the other end. That fails if the caller has already closed
-its socket. For such programs, each node also has its own ports to its peers, in `Node.addresses`.
+Each node has its own ports to its peers, in `Node.addresses`, so the port tells who is calling. But a system such as
+etcd requires that all members know each other by the same `Node.address`. There the relay asks the kernel which process
+owns the other end. That is slower, and fails if the caller has already closed its socket.
 
 As with real TCP, bytes arrive late or the connection breaks. The relay never drops a part of a stream.
 """
@@ -15,19 +15,31 @@ import threading
 from collections import Counter
 from collections.abc import Coroutine, Generator, Sequence
 from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
 from .nodes import NodeProcess
 from .schedule import Fault
-from .sockets import LOOPBACK, inode_of, remote_ports, sockets_of
+from .sockets import LOOPBACK, inode_of, is_listening, remote_ports, sockets_of
 
 CLIENT = "a client"
 UNKNOWN = "an unknown caller"
 MAX_WAITING = 32
 """The number of new connections that may wait for one link. Further ones are broken, to save file descriptors."""
+BACKLOG = 1024
 REDIAL_SECONDS = 0.1
 CHUNK_BYTES = 2**16
+
+
+@dataclass
+class _Connection:
+    """The caller's side of a connection. `caller` may be None until a partition needs it."""
+
+    caller: str | None
+    callee: NodeProcess
+    reader: asyncio.StreamReader
+    writer: asyncio.StreamWriter
 
 
 class Relay:
@@ -36,12 +48,12 @@ class Relay:
     def __init__(self, processes: Sequence[NodeProcess]) -> None:
         self.held = 0
         """The number of times that a partition has held back traffic between two nodes."""
-        self.unknown_callers = 0
+        self.has_unknown_callers = False
         self._processes = processes
         self._loop = asyncio.new_event_loop()
         self._servers: list[asyncio.Server] = []
-        self._connections: set[asyncio.Task[None]] = set()
-        self._waiting = Counter[tuple[str, str]]()
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._waiting = Counter[tuple[str | None, str]]()
         self._partition: Fault | None = None
         self._changed = asyncio.Event()
 
@@ -79,10 +91,9 @@ class Relay:
         for callee in self._processes:
             node = callee.node
             entrances = {peer.name: peer.addresses[node.index] for peer in node.cluster if peer is not node}
-            entrances[UNKNOWN] = node.address
-            for usual_caller, address in entrances.items():
-                accept = partial(self._accept, usual_caller, callee)
-                self._servers.append(await asyncio.start_server(accept, LOOPBACK, address.port))
+            for caller, address in (*entrances.items(), (None, node.address)):
+                accept = partial(self._accept, caller, callee)
+                self._servers.append(await asyncio.start_server(accept, LOOPBACK, address.port, backlog=BACKLOG))
 
     async def _close(self) -> None:
         for server in self._servers:
@@ -98,22 +109,19 @@ class Relay:
         self._changed = asyncio.Event()
 
     def _accept(
-        self, usual_caller: str, callee: NodeProcess, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+        self, caller: str | None, callee: NodeProcess, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> None:
-        caller = self._find_caller(writer) or usual_caller
-        if caller == UNKNOWN:
-            self.unknown_callers += 1
-        connection = asyncio.create_task(self._carry(caller, callee, reader, writer))
-        self._connections.add(connection)
-        connection.add_done_callback(self._connections.remove)
-        connection.add_done_callback(lambda _: writer.close())
+        task = asyncio.create_task(self._carry(_Connection(caller, callee, reader, writer)))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.remove)
+        task.add_done_callback(lambda _: writer.transport.abort() if task.cancelled() else writer.close())
 
-    def _find_caller(self, writer: asyncio.StreamWriter) -> str | None:
-        """Return the name of the calling node, or CLIENT. Return None if the caller has closed its socket."""
+    def _find_caller(self, writer: asyncio.StreamWriter) -> str:
+        """Return the name of the calling node, or CLIENT. Return UNKNOWN if the caller has closed its socket."""
         ends = writer.get_extra_info("peername"), writer.get_extra_info("sockname")
         inode = inode_of(*ends) if all(ends) else 0
         if not inode:
-            return None
+            return UNKNOWN
         for process in self._processes:
             if inode in process.sockets():
                 return process.node.name
@@ -123,55 +131,60 @@ class Relay:
         for process in self._processes:
             if inode_of(*ends) == inode and process.find_processes() and inode in process.sockets():
                 return process.node.name
-        return CLIENT if inode_of(*ends) == inode else None
+        return CLIENT if inode_of(*ends) == inode else UNKNOWN
 
-    async def _carry(
-        self, caller: str, callee: NodeProcess, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
-    ) -> None:
-        link = caller, callee.node.name
+    async def _carry(self, connection: _Connection) -> None:
         with suppress(OSError):  # Closing the connection passes the failure on to both ends.
-            callee_reader, callee_writer = await self._dial(link, callee)
-            with closing(callee_writer):
-                await asyncio.gather(self._copy(link, reader, callee_writer), self._copy(link, callee_reader, writer))
+            reader, writer = await self._dial(connection)
+            with closing(writer):
+                requests = self._copy(connection, connection.reader, writer)
+                answers = self._copy(connection, reader, connection.writer)
+                await asyncio.gather(requests, answers)
 
-    async def _dial(
-        self, link: tuple[str, str], callee: NodeProcess
-    ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    async def _dial(self, connection: _Connection) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         """Connect to a node. Wait for one that is starting, since the caller believes that it is connected."""
+        callee = connection.callee
+        is_cut = self._is_cut(connection)
+        link = connection.caller, callee.node.name
+        may_wait = self._waiting[link] < MAX_WAITING
+        if is_cut and not may_wait:
+            raise ConnectionRefusedError
         self._waiting[link] += 1
         try:
-            if self._waiting[link] > MAX_WAITING and self._is_cut(*link):
-                raise ConnectionRefusedError
-            await self._wait_for_link(link)
-            while True:
-                try:
-                    return await asyncio.open_connection(LOOPBACK, callee.node.listen.port)
-                except ConnectionRefusedError:
-                    is_down = callee.node.restarted and not callee.is_started
-                    if is_down or self._waiting[link] > MAX_WAITING:
-                        raise
+            await self._wait_for_link(connection)
+            while not is_listening(callee.node.listen):
+                is_down = callee.node.restarted and not callee.is_started
+                if is_down or not may_wait:
+                    raise ConnectionRefusedError
                 await asyncio.sleep(REDIAL_SECONDS)
+            return await asyncio.open_connection(LOOPBACK, callee.node.listen.port)
         finally:
             self._waiting[link] -= 1
 
-    async def _copy(self, link: tuple[str, str], source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
+    async def _copy(self, connection: _Connection, source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
         while data := await source.read(CHUNK_BYTES):
-            await self._wait_for_link(link)
+            await self._wait_for_link(connection)
             target.write(data)
             await target.drain()
-        await self._wait_for_link(link)
+        await self._wait_for_link(connection)
         target.write_eof()
 
-    async def _wait_for_link(self, link: tuple[str, str]) -> None:
+    async def _wait_for_link(self, connection: _Connection) -> None:
         """Wait while the link is cut. Raise ConnectionResetError afterwards, if the partition breaks connections."""
-        while (partition := self._partition) is not None and self._is_cut(*link):
-            if UNKNOWN not in link:
+        while (partition := self._partition) is not None and self._is_cut(connection):
+            if connection.caller == UNKNOWN:
+                self.has_unknown_callers = True
+            else:
                 self.held += 1
             await self._changed.wait()
             if partition.breaks_connections:
                 raise ConnectionResetError
 
-    def _is_cut(self, caller: str, callee: str) -> bool:
-        if self._partition is None or caller == CLIENT:
+    def _is_cut(self, connection: _Connection) -> bool:
+        if self._partition is None:
             return False
-        return caller == UNKNOWN or self._partition.separates(caller, callee)
+        if connection.caller is None:
+            connection.caller = self._find_caller(connection.writer)
+        if connection.caller == CLIENT:
+            return False
+        return connection.caller == UNKNOWN or self._partition.separates(connection.caller, connection.callee.node.name)

@@ -65,7 +65,7 @@ class Run:
         self.log_sizes: list[tuple[float, int]] = []
         """The size of the shared log at various times. Its lines have no times of their own."""
         self._began = time.monotonic()
-        self._history = Recorder(resources.enter_context((folder / HISTORY).open("wb", buffering=0)), self._now)
+        self._history = Recorder(resources.enter_context((folder / HISTORY).open("wb")), self._now)
         resources.callback(self._history.close)
         self.clients = Clients(settings.call, settings.functions, settings.interval, self._history)
         self._settings = settings
@@ -141,7 +141,7 @@ class Run:
             raise _Abandoned(TOO_LITTLE, problem, RELAY_HINT)
         # In a burst, the nodes may have good reason to be silent.
         if not strike.fault.is_in_burst and not self._wait(lambda: relay.held > held_before, self._settings.patience):
-            hint = CLOSED_HINT if relay.unknown_callers else RELAY_HINT
+            hint = CLOSED_HINT if relay.has_unknown_callers else RELAY_HINT
             raise _Abandoned(TOO_LITTLE, f"the {strike.fault} has held nothing back", hint)
         relay.set_partition(None)
 

@@ -65,7 +65,7 @@ def can_look_up_sockets() -> bool:
 
 
 def sockets_of(pid: int) -> Iterator[int]:
-    """Yield the inodes of a process's sockets, likely the newest first. The process may close any, or end, meanwhile."""
+    """Yield the inodes of a process's sockets, likely the newest first. The process may end meanwhile."""
     with suppress(OSError):
         for descriptor in reversed(os.listdir(f"/proc/{pid}/fd")):
             try:

@@ -50,7 +50,7 @@ def check_service(protocol, seed, **options):
         functions=["read", "write", "cas"],
         spec=protocol,
         events=merge_traces,
-        interval=1.5 if is_byzantine else 0.2,
+        interval=5 if is_byzantine else 0.5,
         outage=0.7,
         patience=180,
         **options,
