@@ -45,6 +45,7 @@ LONG = [
     "docs/run/operate.md",
     "docs/run/protocols.md",
     "docs/test-code/deterministic-simulation.md",
+    "docs/test-code/real-processes.md",
 ]
 """The guides that take too long for the gate."""
 

@@ -141,8 +141,8 @@ class Run:
             raise _Abandoned(TOO_LITTLE, problem, RELAY_HINT)
         # In a burst, the nodes may have good reason to be silent.
         if not strike.fault.is_in_burst and not self._wait(lambda: relay.held > held_before, self._settings.patience):
-            hint = CLOSED_HINT if relay.has_unknown_callers else RELAY_HINT
-            raise _Abandoned(TOO_LITTLE, f"the {strike.fault} has held nothing back", hint)
+            hints = [RELAY_HINT, CLOSED_HINT] if relay.has_unknown_callers else [RELAY_HINT]
+            raise _Abandoned(TOO_LITTLE, f"the {strike.fault} has held nothing back", *hints)
         relay.set_partition(None)
 
     def _hold(self, strike: Strike) -> None:

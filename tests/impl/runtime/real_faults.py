@@ -1,5 +1,6 @@
 """Runs the key-value service under `comitia.Processes`, with its trace validated."""
 
+import json
 import threading
 from contextlib import ExitStack
 
@@ -39,8 +40,11 @@ def check_service(protocol, seed, **options):
             raise comitia.Refused(error) from error
 
     def merge_traces(folder):
+        header, *events = merge(sorted(folder.glob("*.trace")))
+        if is_byzantine:  # A member without a trace would count as faulty, and go unchecked.
+            assert json.loads(header)["constants"]["Byzantine"] == {"#set": []}
         trace = folder / "run.ndjson"
-        trace.write_text("\n".join([*merge(sorted(folder.glob("*.trace"))), ""]), encoding="utf-8")
+        trace.write_text("\n".join([header, *events, ""]), encoding="utf-8")
         return trace
 
     processes = comitia.Processes(
@@ -50,8 +54,8 @@ def check_service(protocol, seed, **options):
         functions=["read", "write", "cas"],
         spec=protocol,
         events=merge_traces,
-        interval=5 if is_byzantine else 0.5,
-        outage=0.7,
+        interval=3 if is_byzantine else 0.5,
+        outage=1 if is_byzantine else 0.7,
         patience=180,
         **options,
     )
