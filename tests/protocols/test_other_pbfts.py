@@ -253,6 +253,7 @@ def test_the_proof_holds_without_the_other_rules(tmp_path):
 @pytest.mark.parametrize("rule", FORKS)
 def test_the_proof_fails_without_the_rule(tmp_path, rule, monkeypatch):
     monkeypatch.setattr(strategy, "cross_checked", lambda proof, *_: proof)  # A walk must not hide a false proof.
+    monkeypatch.setattr(strategy, "is_quickly_refuted", lambda *_: False)
     result = prove_without([rule], tmp_path)
     assert result.exit_code == 3, result.output
 

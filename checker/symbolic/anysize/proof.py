@@ -9,11 +9,13 @@ system. There are several only if a refinement inherits lemmas, which must first
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
+from functools import cache, partial
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ....model.values.order import current_order
 from ....model.warning_kinds import Notice, old_warning
 from ...analysis.actions import actions_of
 from ..assumptions import check_assumptions
@@ -30,19 +32,26 @@ from .systems import Inheritance, inheritances, system_of
 from .terms import TRUE, Term, and_, implies, not_, or_
 from .translate import Translator
 
+Refuter = Callable[[Collection[str]], bool]
+"""Takes the names of the inherited lemmas, and returns True if it finds a counterexample to the claim."""
+
 
 def prove_for_any_size(
-    problem: Problem, goals: Goals, keep: Collection[str] = (), options: SolverOptions | None = None
+    problem: Problem,
+    goals: Goals,
+    keep: Collection[str] = (),
+    options: SolverOptions | None = None,
+    refuter: Refuter | None = None,
 ) -> ProofResult:
     """Check that the invariant is inductive, and the other goals, for generalised constants.
 
     The constants that are named in `keep` stay at the model's values. Raises UnsupportedError for a construct that
-    can be neither translated nor abstracted.
+    can be neither translated nor abstracted. `refuter` is called at most once, before the costly rounds.
     """
     if problem.init is None or problem.next is None:
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
     try:
-        return _prove(problem, goals, keep, options or SolverOptions())
+        return _prove(problem, goals, keep, options or SolverOptions(), refuter)
     except TimeLimit as limit:
         lemmas = tuple(lemma.name for lemma in lemmas_of(problem, goals.invariant))
         actions = tuple(action.name for action in actions_of(problem, problem.next))
@@ -50,7 +59,9 @@ def prove_for_any_size(
         return ProofResult(goals.invariant.name, lemmas, actions, (rest,))
 
 
-def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: SolverOptions) -> ProofResult:
+def _prove(
+    problem: Problem, goals: Goals, keep: Collection[str], options: SolverOptions, refuter: Refuter | None
+) -> ProofResult:
     started = time.monotonic()
     with prepared(problem) as program:
         vacuity, unchecked = check_assumptions(program)
@@ -70,7 +81,8 @@ def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: Solve
         if vacuity is not None:
             obligations = [Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=vacuity)]
         else:
-            obligations = list(_decide(encodings, translator, search, options))
+            is_refuted = cache(partial(_is_refuted, refuter, encoding.inherited))
+            obligations = list(_decide(encodings, translator, search, options, is_refuted))
 
     generality = _generality(encodings, translator, search)
     generality.premises.extend(unchecked)
@@ -99,6 +111,12 @@ def _prove(problem: Problem, goals: Goals, keep: Collection[str], options: Solve
         history=tuple(encoding.history),
         supersets=tuple(translator.constants.supersets.items()),
     )
+
+
+def _is_refuted(refuter: Refuter | None, inherited: Collection[str]) -> bool:
+    # The refuter opens the model again, which would leave another order of strings selected.
+    with current_order().installed():
+        return refuter is not None and refuter(inherited)
 
 
 def _add_assumptions(translator: Translator, search: Search) -> list[Notice]:
@@ -163,12 +181,16 @@ def _is_provable(formula: Term, search: Search, options: SolverOptions) -> bool:
 
 
 def _decide(
-    encodings: Sequence[Encoding], translator: Translator, search: Search, options: SolverOptions
+    encodings: Sequence[Encoding],
+    translator: Translator,
+    search: Search,
+    options: SolverOptions,
+    is_refuted: Callable[[], bool],
 ) -> Iterator[Obligation]:
     """Decide the obligations of each encoding in turn. An inherited lemma counts only if all before it is proved."""
     has_unproved_theorem = False
     for encoding in encodings:
-        schedule = Schedule(encoding.tasks, search, options)
+        schedule = Schedule(encoding.tasks, search, options, is_refuted)
         obligations = [*schedule.obligations()]
         for obligation in obligations:
             if obligation.lemma in encoding.inherited and obligation.goal in (Goal.INITIATION, Goal.CONSECUTION):

@@ -6,7 +6,7 @@ open task, then the second, and so on. An `Attempt` holds the settings of one ro
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from ..results import Answer, Goal, Obligation
@@ -22,6 +22,8 @@ The limit is meant for SAT solving, which spends resources much faster. Each rou
 """
 LEAN_ROUNDS = ((20_000, True), (4000, False))
 """The rounds before those, with only the types that a query mentions. They decide most queries of a large system."""
+CHEAP_ROUNDS = 3
+"""The number of rounds after which an open task raises the suspicion that the claim is false."""
 
 
 def attempts_of(options: SolverOptions) -> list[Attempt]:
@@ -36,10 +38,14 @@ def attempts_of(options: SolverOptions) -> list[Attempt]:
 class Schedule:
     """The outcomes of the queries so far. A task may rely only on the tasks before it."""
 
-    def __init__(self, tasks: Sequence[Task], search: Search, options: SolverOptions) -> None:
+    def __init__(
+        self, tasks: Sequence[Task], search: Search, options: SolverOptions, is_refuted: Callable[[], bool]
+    ) -> None:
         self._tasks = tasks
         self._search = search
         self._options = options
+        self._is_refuted = is_refuted
+        """Looks for a counterexample. If there is one, the costly rounds are skipped, and their tasks stay open."""
         self._outcomes: dict[Query, dict[Attempt, Outcome]] = {}
         self._proved: set[Query] = set()
         self._unfinished: set[Query] = set()
@@ -61,7 +67,7 @@ class Schedule:
                 undecided = Obligation(task.goal, task.lemma, task.action, Answer.UNDECIDED, reason=reasons[task])
                 is_consequence = task.statement is not None and not task.statement.actions
                 # An open task with a complete route lacks only a lemma on which that route relies.
-                is_waiting = any(map(self._is_complete, task.routes))
+                is_waiting = self._has_complete_route(task)
                 yield replace(undecided, is_consequence=is_consequence, is_waiting=is_waiting)
             elif task.requirement is None:
                 yield Obligation(task.goal, task.lemma, task.action, Answer.PROVED)
@@ -69,8 +75,10 @@ class Schedule:
     def _run(self, tasks: Sequence[Task]) -> None:
         attempts = attempts_of(self._options)
         for number, attempt in enumerate(attempts, 1):
+            if number > CHEAP_ROUNDS and not all(map(self._has_complete_route, tasks)) and self._is_refuted():
+                return
             for position in range(max((len(task.routes) for task in tasks), default=0)):
-                tasks = [task for task in tasks if not any(map(self._is_complete, task.routes))]
+                tasks = [task for task in tasks if not self._has_complete_route(task)]
                 queries = self._due_queries(tasks, position, number, attempt)
                 for done, (query, outcome) in enumerate(self._search.decide(queries, attempt), 1):
                     self._record(query, attempt, outcome)
@@ -118,6 +126,9 @@ class Schedule:
 
     def _is_complete(self, route: Route) -> bool:
         return self._proved.issuperset(route.queries)
+
+    def _has_complete_route(self, task: Task) -> bool:
+        return any(map(self._is_complete, task.routes))
 
     def _open_tasks(self) -> dict[Task, str]:
         """Map the tasks that are not proved to the reason."""

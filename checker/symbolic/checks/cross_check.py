@@ -40,6 +40,8 @@ INDUCTION_RESOURCES = 1_000_000
 """The limit for each query that confirms the induction of a proved claim."""
 INDUCTION_SECONDS = 3.0
 """The processor time after which no further such query is started in one instance."""
+QUICK_SECONDS = 3.0
+"""The time that the finite prover and the walks each get to refute a claim whose proof is still being sought."""
 MAX_NODES = 150_000
 """The largest circuit, except in the search for a counterexample with the model's constants."""
 AFTER_PROOF = 2
@@ -112,6 +114,29 @@ def cross_checked(
         warnings=warning_tuple(*proof.warnings, *checker.warnings),
         queries=checker.queries,
     )
+
+
+def is_quickly_refuted(
+    problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions, guide: Guide | None
+) -> bool:
+    """Look briefly for a counterexample with the model's constants. `cross_checked` finds it again, and reports it."""
+    options.progress(1, f"looking for a counterexample with {MODEL}")
+    if guide is None or not guide.has_own_module:
+        _, failure = take_walks(problem, claim, LARGEST, _quick_options(options))
+        if failure is not None:
+            return True
+    try:
+        finite = prove(problem, claim, replace(bounds, max_nodes=MAX_NODES), _quick_options(options))
+    except UnsupportedError:
+        return False  # the prover for any size supports other constructs
+    return finite.answer is Answer.REFUTED
+
+
+def _quick_options(options: SolverOptions) -> SolverOptions:
+    """Limit a search to QUICK_SECONDS, and leave most of the user's time limit to the proof."""
+    now = time.monotonic()
+    seconds = QUICK_SECONDS if options.deadline is None else min(QUICK_SECONDS, (options.deadline - now) / 10)
+    return replace(options, resources=RESOURCES, deadline=now + seconds, recheck=False, smtlib=None)
 
 
 class _CrossChecker:

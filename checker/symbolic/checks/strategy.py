@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from ....model.diagnostics import UnsupportedError
 from ....model.problem import Problem
@@ -13,8 +14,11 @@ from ..finite import Bounds
 from ..induction import model_assumptions
 from ..results import Answer, ProofResult
 from ..solver import SolverOptions
-from .cross_check import Guide, Loader, cross_checked
+from .cross_check import Guide, Loader, cross_checked, is_quickly_refuted
 from .induction import Claim, prove
+
+if TYPE_CHECKING:
+    from ..anysize.proof import Refuter
 
 
 def prove_any_size(
@@ -23,7 +27,13 @@ def prove_any_size(
     """Prove a claim for generalised constants, and examine it on small instances. `bounds` applies only to those."""
     problem, claim = load(())
     started = time.monotonic()
-    proof = _prove_first_order(problem, claim, keep, options)
+
+    def refuter(inherited: Collection[str]) -> bool:
+        if claim.only:
+            return False  # no cross-check follows that would report the counterexample
+        return is_quickly_refuted(problem, replace(claim, inherited=inherited), bounds, options, guide)
+
+    proof = _prove_first_order(problem, claim, keep, options, refuter)
     if proof.generality and not proof.generality.generalised:
         warning = old_warning(
             "no constant is generalised: the model has no set of model values, and no ASSUME has a number"
@@ -80,10 +90,12 @@ def prove_without_bounds(load: Loader, bounds: Bounds, options: SolverOptions) -
     return replace(proof, generality=None, assumptions=(*model_assumptions(problem), *proof.generality.premises))
 
 
-def _prove_first_order(problem: Problem, claim: Claim, keep: Sequence[str], options: SolverOptions) -> ProofResult:
+def _prove_first_order(
+    problem: Problem, claim: Claim, keep: Sequence[str], options: SolverOptions, refuter: Refuter | None = None
+) -> ProofResult:
     from ..anysize.obligations import Goals
     from ..anysize.proof import prove_for_any_size  # most proofs for a model do not need it
 
     goals = Goals(claim.invariant, claim.implied, claim.refined, claim.original, only=claim.only)
-    proof = prove_for_any_size(problem, goals, keep, options=options)
+    proof = prove_for_any_size(problem, goals, keep, options=options, refuter=refuter)
     return replace(proof, warnings=warning_tuple(*problem.warnings, *proof.warnings))

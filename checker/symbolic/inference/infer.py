@@ -265,7 +265,10 @@ class _Inferrer:
             if (lemmas := search.strengthen(literals, max(variables, min_variables))) is not None:
                 return lemmas
         last = ROUNDS[-1]
-        raise Exhausted(f"no lemmas of at most {last.literals} atoms and {last.variables} variables suffice")
+        raise Exhausted(
+            f"the search found no sufficient lemmas of at most {last.literals} atoms and {last.variables} variables; "
+            "its variables range only over constant sets, not over a set in the state, such as the sent messages"
+        )
 
     def _report_error(self, encoder: Encoder) -> None:
         """Raise the error of a sampled state on which the interpreter failed, unless it only met an infinite set."""

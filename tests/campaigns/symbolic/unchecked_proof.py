@@ -21,6 +21,7 @@ def unchecked_proof(module: str, *implies: str, **claims: str) -> dict[str, Any]
     original = proof.prove_for_any_size
 
     def answer(*args: Any, options: Any, **more: Any) -> None:
+        more.pop("refuter", None)  # a counterexample must not hide a false proof
         raise _Answered(original(*args, options=replace(options, resources=RESOURCES), **more))
 
     try:

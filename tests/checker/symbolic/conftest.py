@@ -20,3 +20,4 @@ def credulous_solver(monkeypatch):
 def without_cross_check(monkeypatch):
     """Let the prover for any size answer alone, so that a counterexample cannot hide a false proof."""
     monkeypatch.setattr(strategy, "cross_checked", lambda proof, *_: proof)
+    monkeypatch.setattr(strategy, "is_quickly_refuted", lambda *_: False)

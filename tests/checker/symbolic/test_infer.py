@@ -96,6 +96,7 @@ def test_a_step_that_resists_is_shown_and_a_given_atom_rules_it_out(write):
     result = run(module, "--invariant", "Safe", "--json", "-")
     report = json.loads(result.stdout)
     assert (result.exit_code, report["verdict"], report["obstacle"]["lemma"]) == (3, "undecided", "Safe")
+    assert "found no sufficient lemmas" in report["reason"] and "only over constant sets" in report["reason"]
     assert [state["x"] for state in report["obstacle"]["trace"]["states"]] == [999, 1001]
     result = run(module, "--invariant", "Safe", "--quantifier", r"\A r \in 0..1", "--atom", "x % 2 = r")
     assert result.exit_code == 0 and "x % 2" in result.stdout

@@ -2,7 +2,9 @@
 
 import comitia
 import pytest
+from comitia.checker.symbolic.anysize import schedule, search
 from comitia.checker.symbolic.checks import cross_check, strategy
+from comitia.checker.symbolic.solver import SolverOptions
 
 pytestmark = pytest.mark.slow
 
@@ -100,6 +102,32 @@ def test_a_failed_proof_is_refuted_at_another_size(prove):
     proof = prove(*FEW, any_size=True)
     assert (proof.verdict, len(proof.trace)) == ("refuted", 2)
     assert proof.warnings == ("this was found with --constant 'Node = {a, b, b1, b2}'",)
+
+
+@pytest.mark.parametrize(
+    ("spec", "verdict"),
+    [
+        pytest.param(("x = <<>>", "x' = Append(x, 1)", r"x \in Seq({1}) /\ Len(x) < 9"), "refuted", id="by a walk"),
+        pytest.param(("x = 0", "x' = x + 1", r"x \in Nat /\ x < 1000"), "refuted", id="by the finite prover"),
+        pytest.param(("x = 0", "x' = x + 1", r"x \in Nat"), "proved", id="true"),
+    ],
+)
+def test_only_a_counterexample_skips_the_costly_rounds(prove, monkeypatch, spec, verdict):
+    attempts = schedule.attempts_of(SolverOptions())
+    decide = search.Search.decide
+    tried = set()
+
+    def give_up_in_cheap_rounds(self, queries, attempt):
+        if queries:
+            tried.add(attempt)
+        if attempt in attempts[: schedule.CHEAP_ROUNDS]:
+            return [(query, search.Outcome.GAVE_UP) for query in queries]
+        return decide(self, queries, attempt)
+
+    monkeypatch.setattr(search.Search, "decide", give_up_in_cheap_rounds)
+    monkeypatch.setattr(cross_check, "QUICK_SECONDS", 600)
+    assert prove(*spec, any_size=True).verdict == verdict
+    assert tried.isdisjoint(attempts[schedule.CHEAP_ROUNDS :]) == (verdict == "refuted")
 
 
 @pytest.mark.usefixtures("credulous_solver")
