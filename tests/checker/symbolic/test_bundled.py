@@ -52,6 +52,8 @@ NEEDED_GUARDS = {
 """For the large proofs, the guards that each lemma needs. A seeded bug is tested against that lemma alone."""
 OPEN_SPEC = ("raft/open-any-size", "raft/refinement-any-size", "pbft/open-any-size", "pbft/refinement-any-size")
 """These proofs have lemmas about huge sets. test_other_*.py and test_*_refinement.py break them."""
+TESTED_ELSEWHERE = (*OPEN_SPEC, "raft/progress-any-size")
+"""The proof of progress has infinitely many initial states. tests/specs/test_raft_progress.py breaks it."""
 
 
 class Refuted(BaseException):
@@ -84,7 +86,7 @@ def first_proofs() -> list[CatalogProof]:
 
 def bugs_against(proof: CatalogProof) -> list[CatalogModel]:
     """Return the seeded bugs that drop guards of the proof's specification, and violate a property that it proves."""
-    if proof.name in OPEN_SPEC:
+    if proof.name in TESTED_ELSEWHERE:
         return []
     text = text_with_extended_modules(specs_folder() / proof.module)
     bugs = (bug for bug in seeded_bugs(proof.protocol) if bug.violated in proof.implies)
@@ -170,7 +172,7 @@ def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_p
 @pytest.mark.protocol
 @pytest.mark.slow
 @pytest.mark.full(except_for=["epaxos/visibility", "hotstuff/basic-agreement", "raft/safety-any-size"])
-@pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in OPEN_SPEC], ids=name_of)
+@pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in TESTED_ELSEWHERE], ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
     constants = FINITE_SETS.get(proof.name, {})
     result = comitia.check(
@@ -187,7 +189,7 @@ def test_a_proof_is_documented_and_has_seeded_bugs(proof: CatalogProof) -> None:
         text for least, text in ((90, "minutes"), (30, "a minute"), (0, "seconds")) if proof.seconds >= least
     )
     assert f"| `{proof.name}` | {properties} | {proof.scope} | {duration} |" in readme
-    assert bugs_against(proof) or proof.name in OPEN_SPEC
+    assert bugs_against(proof) or proof.name in TESTED_ELSEWHERE
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
