@@ -948,8 +948,9 @@ class RaftCore:
         return not self.is_joining and any(membership.may_vote(self.node_id) for membership in in_force)
 
     def _electorate(self) -> list[str]:
-        """Return the peers whose votes count."""
-        return [peer for peer in self.peers if self.membership.may_vote(peer)]
+        """Return the other servers whose votes count. `peers` lacks those that this batch has added."""
+        servers = dict.fromkeys((*self.peers, *sorted(self.membership.members - {self.node_id})))
+        return [server for server in servers if self.membership.may_vote(server)]
 
     def _on_change(self, membership: Membership) -> Position | Refusal:
         if not self.config.membership_changes:

@@ -164,7 +164,7 @@ class Tracer:
                 # In the specification a snapshot holds entries, not state, so identify the message by its other fields.
                 args |= {"j": self._source_and_dest(value)["msource"], "term": value.term, "n": value.last_index}
             elif isinstance(value, Message):
-                args[name] = _message_record(value, _EXTENDED_FIELDS, self._entry) | self._source_and_dest(value)
+                args[name] = self._message(value)
             elif isinstance(value, str):
                 args[name] = self._member(value)
             elif isinstance(value, Membership):
@@ -198,6 +198,9 @@ class Tracer:
 
     def _member(self, name: str) -> str:
         return self._server(name, self._core.membership.incarnation_of(name))
+
+    def _message(self, message: Message) -> dict[str, Value]:
+        return _message_record(message, _EXTENDED_FIELDS, self._entry) | self._source_and_dest(message)
 
     def _source_and_dest(self, message: Message) -> dict[str, Value]:
         source, dest = incarnations_in(message) or (0, 0)

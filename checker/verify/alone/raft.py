@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import groupby
 from random import Random
 from typing import ClassVar
 
 from ....impl.raft import Config, Effects, Entry, Membership, RaftCore, Refusal, Role
 from ....impl.raft.core import Argument
 from ....impl.raft.inputs import Change, CompactionAt, Input, Proposal, Proposals, Read, Receipt, Tick, Transfer
-from ....impl.raft.messages import JoinRequest, Message, SnapshotRequest, is_well_formed
+from ....impl.raft.messages import AppendRequest, JoinRequest, Message, SnapshotRequest, is_well_formed
 from ....impl.raft.tracing import make_extended_header
 from ....impl.replication import Compaction
 from ....impl.simulator.raft.contract import Contract
 from ....impl.trace import Header
 from ...results.python_values import PythonValue
+from ..display import text_of
 from .harness import Harness, Json, MakeCore
 from .raft_draws import draw_move, draw_start
 from .raft_duties import Duties, may_ignore
@@ -30,6 +32,8 @@ ELECTION_TICKS = 6
 TIMEOUT_TICKS = 11
 PATIENCE_TICKS = 9
 """The time for which a core may put off a duty. An election timeout would end most duties, so this is shorter."""
+MAX_REPETITIONS = 3
+"""An ignored message is repeated at this many ticks. They must end before the core's loyalty to a leader does."""
 MAX_SILENT_TICKS = 20 * TIMEOUT_TICKS
 """The time after which any timer must have expired."""
 MAX_EMPTY_BATCHES = 1_000
@@ -64,8 +68,8 @@ class RaftHarness(Harness):
     def __init__(self, start: Json, make_core: MakeCore | None) -> None:
         super().__init__(start, make_core)
         self._make_core = make_core or RaftCore
-        self._settings = start.get("settings", {})
-        self._favoured = start.get("favours", [])
+        self._settings = start["settings"]
+        self._theme = start["theme"]
         self._config = Config(heartbeat_ticks=HEARTBEAT_TICKS, election_ticks=ELECTION_TICKS, **self._settings)
         log, admission, self._disk = made_up_past(start)
         self._peers = Peers(log, admission, self._disk, self._config.membership_changes)
@@ -87,7 +91,7 @@ class RaftHarness(Harness):
         return draw_start(rng)
 
     def draw(self, rng: Random) -> Json:
-        return draw_move(rng, self._core, self._favoured)
+        return draw_move(rng, self._core, self._theme)
 
     def header(self) -> Header:
         commands = [command.encode() for command in COMMANDS]
@@ -176,10 +180,10 @@ class RaftHarness(Harness):
     def _insist(self, delivery: Delivery) -> None:
         """Repeat a message that the core has ignored. In the end, let the specification decide if it may do so."""
         message = delivery.message
-        for ticks in range(PATIENCE_TICKS + 1):
+        for repetitions in range(MAX_REPETITIONS + 1):
             if self._duties.handled or may_ignore(self._core, message):
                 return
-            if ticks < PATIENCE_TICKS:
+            if repetitions < MAX_REPETITIONS:
                 self._give([Tick(), delivery])
         self.events.append(self._tracer.ignored(message))
 
@@ -320,8 +324,12 @@ class RaftHarness(Harness):
             self._reads.sends(message, self._first_tick, self._now)
             if isinstance(message, SnapshotRequest):
                 wholes = (whole.data for whole in self._peers.snapshots if whole.index == message.last_index)
-                is_part = any(len(data) == message.total and data.startswith(message.data, message.offset) for data in wholes)
-                self.require("KeepSnapshotIntact", is_part, "the core sends data that its snapshot does not have there.")
+                is_part = any(
+                    len(data) == message.total and data.startswith(message.data, message.offset) for data in wholes
+                )
+                self.require(
+                    "KeepSnapshotIntact", is_part, "the core sends data that its snapshot does not have there."
+                )
         self._duties.check_batch(sent)
 
     def _apply(self, effects: Effects) -> None:
@@ -355,7 +363,7 @@ class RaftHarness(Harness):
     @classmethod
     def simpler_starts(cls, start: Json) -> Iterator[Json]:
         settings = start["settings"]
-        yield from _with_fewer_keys(start, kept={"settings"})
+        yield from _with_fewer_keys(start, kept={"theme", "settings"})
         needed = {"check_quorum": "lease_ticks" in settings, "membership_changes": "joins" in start}
         kept = {name for name, is_needed in needed.items() if is_needed}
         yield from (start | {"settings": fewer} for fewer in _with_fewer_keys(settings, kept))

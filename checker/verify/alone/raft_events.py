@@ -30,6 +30,10 @@ class AloneTracer(IncarnationTracer):
         super().observe(action, arguments)
         self._watch(action, arguments)
 
+    @property
+    def awaits_write(self) -> bool:
+        return bool(self._unsaved)
+
     def started(self, disk: DurableState) -> Event:
         vote = self._node if disk.voted_for == OWN else disk.voted_for or NIL
         return self._event("StartFromDisk", self._observe_all(), disk=self._disk(disk) | {"vote": vote})

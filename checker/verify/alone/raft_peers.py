@@ -90,6 +90,8 @@ class Peers:
         self._term = 0
         self._log: FullLog = ()
         self._commit_index = 0
+        self._supported_term = 0
+        """The term that the core may win in this batch."""
 
     def log_up_to(self, index: int, term: int) -> FullLog:
         return self._led.get(term, ())[:index]
@@ -117,16 +119,21 @@ class Peers:
         """Raise Impossible if the core's own steps contradict a leader that was made up before them."""
         if self._has_rival:
             raise Impossible("a term would have two leaders")
-        for term in {message.term for message, _ in deliveries if isinstance(message, FROM_LEADER)}:
-            for earlier, committed in self._commits.items():
-                if earlier < term and shared_length(committed, self._led[term]) < len(committed):
-                    raise Impossible("a leader would lack a committed entry")
+        if any(self._lacks_commits(message) for message, _ in deliveries):
+            raise Impossible("a leader would lack a committed entry")
+
+    def _lacks_commits(self, message: Message) -> bool:
+        if not isinstance(message, FROM_LEADER):
+            return False
+        earlier = (committed for term, committed in self._commits.items() if term < message.term)
+        return any(shared_length(committed, self._led[message.term]) < len(committed) for committed in earlier)
 
     def begin_batch(self, core: RaftCore) -> None:
         self._term = max(core.current_term, self._first_term)
         self._log = self.log_of(core)
         self._commit_index = len(self._committed)
         self._nonce = core.nonce or 0
+        self._supported_term = core.current_term if core.role is Role.CANDIDATE and core.has_more else 0
 
     def make(self, recipe: Json) -> Delivery | None:
         """Return the message of a recipe, or None if no peer could send one now."""
@@ -137,10 +144,14 @@ class Peers:
         else:
             message = self._unrequested(recipe)
             delivery = message and Delivery(message)
-        if delivery is None:
+        if delivery is None or self._lacks_commits(delivery.message):
             return None
         if recipe.get("is_misaddressed"):
             return Delivery(replace(delivery.message, dest="d" if delivery.message.source == "e" else "e"))
+        if isinstance(delivery.message, VoteResponse) and delivery.message.vote_granted:
+            self._supported_term = delivery.message.term
+        elif isinstance(delivery.message, AppendResponse) and self._leaders.get(self._term) == OWN:
+            self._commit_index = max(self._commit_index, delivery.message.index)
         if not is_hypothetical(delivery.message):
             self._term = max(self._term, delivery.message.term)
         self._delivered.append(delivery)
@@ -162,7 +173,7 @@ class Peers:
                 nonce = self._nonce - recipe.get("is_old", 0)
                 leader = self._leaders.setdefault(self.admission.term, source)
                 return JoinResponse(leader, OWN, self.admission.term, nonce, self.admission.index)
-        while self._leaders.setdefault(term, source) == OWN:
+        while term == self._supported_term or self._leaders.setdefault(term, source) == OWN:
             term += 1
         return self._from_leader(recipe, term)
 
@@ -190,7 +201,7 @@ class Peers:
         return self._led[author]
 
     def _candidacy(self, recipe: Json, source: str, term: int) -> Message:
-        log = self._branch(recipe, term, 0)
+        log = self._branch(recipe, term, self._commit_index if "missed" in recipe else 0)
         incarnations = self._incarnations(source, log)
         end = last_term(log), len(log)
         if self.admission and end < (self.admission.term, self.admission.index) and recipe.get("is_old"):
@@ -266,19 +277,22 @@ class Peers:
         """Answer a request from before the start, perhaps one of the server that had the core's name."""
         if not self._first_term:
             return None
-        head = source, OWN, self._first_term
+        request = recipe.get("to", "vote")
+        agrees = "refuses" not in recipe or request == "heartbeat"
+        # A refusal bears the present term of its sender.
+        head = source, OWN, self._first_term if agrees else self._term + recipe.get("later", 0)
         incarnations = (0, 0) if self._has_changes else None
         index = max(1, len(self._log) - recipe.get("omits", 0))
-        match recipe.get("to", "vote"):
+        match request:
             case "vote":
-                return VoteResponse(*head, True, incarnations)
+                return VoteResponse(*head, agrees, incarnations)
             case "pre-vote":
-                return PreVoteResponse(*head, True, incarnations)
+                return PreVoteResponse(*head, agrees, incarnations)
             case "heartbeat":
                 return HeartbeatResponse(*head, 1 + recipe.get("round", 0), incarnations)
             case "snapshot":
-                return SnapshotResponse(*head, index, 4, incarnations)
-        return AppendResponse(*head, "refuses" not in recipe, index, incarnations=incarnations)
+                return SnapshotResponse(*head, index, 4 if agrees else 0, incarnations)
+        return AppendResponse(*head, agrees, index, incarnations=incarnations)
 
     def _ask_to_join(self) -> Message | None:
         requests = self._requests("acknowledgement", REPLACEABLE)

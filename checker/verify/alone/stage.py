@@ -9,6 +9,7 @@ from dataclasses import replace as with_fields
 from typing import Any
 
 from ....model.diagnostics import TraceError
+from ....model.gc_pause import gc_paused
 from ....model.structs import replace
 from ...conformance.reports.answer import trace_answer
 from ...page.answer import Answer
@@ -24,10 +25,11 @@ from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
 from .harness import BrokenRule, Harness, Json
 from .judge import Finding, Judge
+from .raft import RaftHarness
 from .runs import Run, draw_run, repeat_run
 from .shrinking import Shrinker
 
-HARNESSES: dict[str, type[Harness]] = {}
+HARNESSES: dict[str, type[Harness]] = {"raft": RaftHarness}
 MADE_UP = (
     "The starting state and the inputs were made up; no cluster has run. See docs/reference/core-alone.md.",
     "`--save FILE` keeps this run for `--replay FILE`.",
@@ -54,8 +56,9 @@ class Alone(Report):
         self.result = replace(self.result, stats=stats, seed=0)
         checks = Counter[str]()
         for count, seed in enumerate(seeds, 1):
-            run = draw_run(self._harness_class, self._make_core, seed)
-            finding = self._judge.finding(run)
+            with gc_paused():
+                run = draw_run(self._harness_class, self._make_core, seed)
+                finding = self._judge.finding(run)
             if finding is not None:
                 shrinker = Shrinker(self._judge, self._make_core, run, finding)
                 shrinker.shrink()
