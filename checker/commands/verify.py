@@ -56,6 +56,7 @@ def verify(
     """Search all states of TARGET: MODULE:NAME or FILE.py:NAME of a comitia.System, or a model such as `raft/small`.
 
     A protocol such as `raft` gets all stages, in a minute or two: its small models, validated simulations and a hunt.
+    Raft and PBFT begin with a test of one core among made-up peers, which `raft/alone` runs by itself.
     With --search, --max-states or --max-depth it gets one search. A folder that `comitia new --from` has written
     stands for its protocol, with the specifications in that folder.
 

@@ -41,7 +41,8 @@ tables and run on live objects. A walk cannot show that something never happens,
 a stall, though: after each walk the faults end (`suffix`), and `progress` must then become true.
 
 `verification` runs one search, hunt or replay. For a bundled protocol, `stages` runs one for each model, with the
-validated `simulations` in between. `task` chooses among these, and `report` prints the result.
+validated `simulations` in between. `task` chooses among these, and `report` prints the result. The first
+stage of Raft and PBFT is no search: the package `alone` tests one core among made-up peers.
 
 Some of these files have helpers: `moves` and `choices` for `handlers`; `forms` and `introspection` for `freezing`;
 `state_arrays`, `property_checker` and `beam` for `search`; `forbidden_calls` for `monitor`; `order_hooks` for `orders`;

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import read_data
 from ..targets.catalog import CatalogSearch, find_entry, names_near, other_command_hint
-from ..targets.code_models import code_models, wide_models
+from ..targets.code_models import ALONE, code_models, stage_sizes, wide_models
 from ..targets.other_commands import command_hint
 from ..targets.protocol_folders import ProtocolFolder, find_protocol_folder
 from .errors import call_user_code
@@ -64,7 +64,8 @@ def core_system(target: CoreTarget, make_core: Any = None) -> tuple[str, System]
     shown = folder.model_name(name)
     if any(name == model.name for model in wide_models()):
         raise InputError(f"{shown} is too large for a complete search", hint="use `--search hunt`")
-    raise _unknown_target(shown, map(folder.model_name, models))
+    alone = [f"{folder.protocol}/{ALONE}"] if stage_sizes(folder.protocol).alone_runs else []
+    raise _unknown_target(shown, map(folder.model_name, [*models, *alone]))
 
 
 def find_system(target: str) -> tuple[str, System]:

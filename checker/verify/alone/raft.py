@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
 from random import Random
@@ -16,7 +16,7 @@ from ....impl.raft.tracing import make_extended_header
 from ....impl.replication import Compaction
 from ....impl.simulator.raft.contract import Contract
 from ....impl.trace import Header
-from ...results.python_values import PythonValue
+from ....model.diagnostics import quantity
 from ..display import text_of
 from .harness import Harness, Json, MakeCore
 from .raft_draws import draw_move, draw_start
@@ -78,9 +78,8 @@ class RaftHarness(Harness):
         """The end of the current batch, which began at `_first_tick`."""
         self._starts = 0
         self._requests = 0
-        self._inputs: list[Input] = []
+        self._batches: list[list[Input]] = []
         self._sent: list[Message] = []
-        """The inputs and the sent messages of the current move."""
 
     @classmethod
     def probe(cls, make_core: MakeCore) -> None:
@@ -127,8 +126,6 @@ class RaftHarness(Harness):
     # Moves -----------------------------------------------------------------------------------------------------------
 
     def take(self, move: Json) -> None:
-        self._inputs = []
-        self._sent = []
         self._duties.handled.clear()
         match move[0]["kind"]:
             case "restart":
@@ -210,7 +207,7 @@ class RaftHarness(Harness):
         return duties
 
     def _await_campaign(self, noise: str | None) -> None:
-        """Let time pass until the core campaigns. Messages of an earlier term, of the kind `noise`, must not stop it."""
+        """Let time pass until the core campaigns. Stale messages of the kind `noise` must not stop it."""
         core = self._core
         campaigns = self._duties.campaigns
         if not core._may_campaign():
@@ -228,14 +225,15 @@ class RaftHarness(Harness):
 
     def _isolate_leader(self) -> None:
         omission = None
+        sent_before = len(self._sent)
         for _ in range(0, MAX_SILENT_TICKS, ELECTION_TICKS):
             self._give([Tick()] * ELECTION_TICKS)
-            omission = self._omission_in_isolation()
+            omission = self._omission_in_isolation(self._sent[sent_before:])
             if omission is None:
                 break
         self.require("ActOnSilence", omission is None, f"the core never {omission}.")
 
-    def _omission_in_isolation(self) -> str | None:
+    def _omission_in_isolation(self, sent: list[Message]) -> str | None:
         core = self._core
         if core.role is not Role.LEADER:
             return None
@@ -243,7 +241,7 @@ class RaftHarness(Harness):
             return "steps down"
         if core.transferring_to is not None:
             return "gives up its transfer"
-        served = {message.dest for message in self._sent if isinstance(message, AppendRequest | SnapshotRequest)}
+        served = {message.dest for message in sent if isinstance(message, AppendRequest | SnapshotRequest)}
         for peer in sorted(core.membership.members - served - {OWN}):
             if core.match_index.get(peer, 0) < core.log.last_index:
                 return f"repeats a request to {peer}, which lacks entries"
@@ -255,7 +253,7 @@ class RaftHarness(Harness):
         """Give a batch to the core, and carry out and check its effects."""
         deliveries = [cause for cause in batch if isinstance(cause, Delivery)]
         inputs = [Receipt(cause.message) if isinstance(cause, Delivery) else cause for cause in batch]
-        self._inputs += inputs
+        self._batches.append(inputs)
         self._advance_time(inputs)
         for delivery in deliveries:
             self._reads.receives(delivery)
@@ -384,8 +382,8 @@ class RaftHarness(Harness):
     def state(self) -> dict[str, object]:
         core = self._core
         return {
-            "inputs": _listed(cause.message if isinstance(cause, Receipt) else cause for cause in self._inputs),
-            "sent": _listed(self._sent),
+            "batches": [_shown_batch(inputs) for inputs in self._batches if inputs],
+            "sent": list(self._sent),
             "settings": self._settings,
             "role": core.role,
             "term": core.current_term,
@@ -407,10 +405,14 @@ def _with_fewer_keys(options: Json, kept: set[str]) -> Iterator[Json]:
         yield {key: value for key, value in options.items() if key != dropped}
 
 
-def _listed(values: Iterable[object]) -> PythonValue:
-    """Describe inputs or messages in one text, so that a report shows them in full and not as a difference."""
-    counted = [(text, len(list(repeats))) for text, repeats in groupby(map(text_of, values))]
-    return PythonValue("; ".join(text if count == 1 else f"{count} × {text}" for text, count in counted) or "none")
+def _shown_batch(inputs: list[Input]) -> list[object]:
+    shown: list[object] = []
+    for cause, repeats in groupby(inputs):
+        if isinstance(cause, Tick):
+            shown.append(quantity(len(list(repeats)), "tick") + (" with slow peers" if cause.slow_peers else ""))
+        else:
+            shown += [repeat.message if isinstance(repeat, Receipt) else repeat for repeat in repeats]
+    return shown
 
 
 def _members_text(membership: Membership) -> str:

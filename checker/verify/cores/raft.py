@@ -128,6 +128,7 @@ class RaftNode(CoreNode[RaftCore]):
 
         self.machine = SealedMachine()
         self.machine.load(b"" if durable.snapshot is None else durable.snapshot.data)
+        # The header must list all servers in advance, so a wiped one keeps its name, as only `SpecByName` allows.
         self._tracer = Tracer(self.core, is_restart) if self.model.has_spec else None
         trace(ctx, self._tracer.take() if self._tracer else ())
         self._read_log()

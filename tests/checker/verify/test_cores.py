@@ -41,13 +41,6 @@ def test_the_cores_deserve_to_be_trusted(name):
 
 
 KILLERS = {
-    "raft/join": ["snapshot-latest-membership"],
-    "raft/second-term": ["counts-old-acks", "answers-old-rounds", "counts-old-rounds", "forgets-vote"],
-    "raft/learner-reads": ["learners-confirm-reads"],
-    "raft/snapshots": ["install-keeps-conflict"],
-    "raft/learners": ["leads-before-term-is-saved"],
-    "raft/conflicts": ["figure-8"],
-    "raft/lost-change": ["keeps-truncated-membership"],
     "pbft/crash": ["certificate-not-saved"],
     "pbft/view-change": ["new-view-drops-certificate"],
     "pbft/new-view": ["old-view-changes-count", "primary-twice-in-certificate", "false-prepares-count"],
@@ -63,10 +56,8 @@ KILLERS = {
 
 @pytest.mark.protocol
 @pytest.mark.slow
-@pytest.mark.full(
-    except_for=["multipaxos-acknowledges-a-gap", "pbft-new-view-drops-certificate", "raft-keeps-truncated-membership"]
-)
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.full(except_for=["multipaxos-acknowledges-a-gap", "pbft-new-view-drops-certificate"])
+@pytest.mark.parametrize("bug", [bug for bug in BUGS if not bug.startswith("raft-")])
 def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
     (name,) = (name for name, bugs in KILLERS.items() if bug.removeprefix(f"{MODELS[name].protocol}-") in bugs)
     with seeded(bug):
@@ -77,14 +68,11 @@ def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
 
 
 REPORTED_KILLERS = {
-    "raft-installs-a-stale-snapshot": "raft/snapshots",
     "multipaxos-reuses-a-ballot": "multipaxos/snapshots",
     "zab-snapshot-is-not-saved": "zab/snapshots",
     "zab-epoch-is-saved-before-the-history": "zab/snapshots",
     "pbft-takes-a-proposal-of-a-later-view": "pbft/view-change",
-    # These four survived until their models were written.
-    "raft-commits-beyond-the-request": "raft/large-commands",
-    "raft-acknowledges-its-whole-log": "raft/large-commands",
+    # These two survived until their models were written.
     "epaxos-ranks-votes-by-the-joined-ballot": "epaxos/recoveries",
     "pbft-commits-of-any-view-count": "pbft/late-commits",
 }
@@ -93,7 +81,7 @@ REPORTED_KILLERS = {
 
 @pytest.mark.protocol
 @pytest.mark.full
-@pytest.mark.parametrize("bug", REPORTED)
+@pytest.mark.parametrize("bug", [bug for bug in REPORTED if not bug.startswith("raft-")])
 def test_a_reported_bug_is_found(bug, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
     with seeded(bug):

@@ -127,7 +127,7 @@ class SeededBug:
     Two guards have no scenario. They matter when a follower accepts a request that ends before its own log does, and
     what follows is not the leader's. With small commands, a leader of this implementation never sends such a request
     first: its first entry not yet verified is there, its no-op at the latest, and contradicts the follower's. Only the
-    heartbeat behind a large probe has no entries. Unit tests hold these guards.
+    heartbeat behind a large probe has no entries. `comitia verify raft` finds both.
     """
 
     guard: str

@@ -1,7 +1,7 @@
 """Variants of the Raft core that each lack one guard that services need, to prove that a missing guard is noticed.
 
 Each comes with a scenario of the simulator in which the specification refuses what the variant does within few seeds.
-Three have none: they matter in moments that few runs come to, and unit tests hold them.
+Three have none: they matter in moments that few runs come to, but `comitia verify raft` finds them.
 """
 
 from __future__ import annotations
@@ -75,6 +75,13 @@ class WithoutCountSaved(RaftCore):
 
     def _own_index(self) -> int:
         return self.log.last_index
+
+
+class WithoutLeaseLimit(RaftCore):
+    """Holds its lease twice as long as its followers have promised."""
+
+    def _has_lease(self) -> bool:
+        return not self._has_handed_over and self._reads.has_lease(self._ticks, 2 * self.config.lease_ticks)
 
 
 SERVICE_BUGS = (

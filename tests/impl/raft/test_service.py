@@ -28,7 +28,6 @@ from comitia.impl.raft import (
 )
 from comitia.impl.replication import Compaction, Proposal, Read, Receipt, Tick
 
-from .seeded_service import WithoutKeepSuffix, WithoutLeaseEndingOnTransfer, WithoutLoyalty
 from .support import append_request, append_response, log_of, vote_request
 
 TICKS = 10
@@ -172,19 +171,22 @@ def test_a_snapshot_travels_in_parts_to_a_follower_whose_entries_are_gone() -> N
     assert (follower.last_applied, follower.log.last_index, core.match_index["n3"]) == (7, 7, 7)
 
 
-@pytest.mark.parametrize(
-    ("make_core", "last_term", "kept"), [(RaftCore, 1, 2), (RaftCore, 2, 0), (WithoutKeepSuffix, 1, 0)]
-)
-def test_an_installed_snapshot_leaves_what_follows_its_last_entry_and_nothing_else(
-    make_core: type[RaftCore], last_term: int, kept: int
-) -> None:
-    core = make_core("n1", ("n2", "n3"), SERVICE, lambda: TICKS, DurableState(1, None, log_of(*[1] * 5)))
+@pytest.mark.parametrize(("last_term", "kept"), [(1, 2), (2, 0)])
+def test_an_installed_snapshot_leaves_what_follows_its_last_entry_and_nothing_else(last_term: int, kept: int) -> None:
+    core = RaftCore("n1", ("n2", "n3"), SERVICE, lambda: TICKS, DurableState(1, None, log_of(*[1] * 5)))
     snapshot = SnapshotRequest("n2", "n1", 2, 3, last_term, THREE, 0, b"", 0)
     effects = core.step(snapshot)
     assert effects.persist is not None
     durable = DurableState(1, None, log_of(*[1] * 5)).after(effects.persist)
     assert len(core.log.entries) == len(durable.entries) == kept
     assert effects.send == (AppendResponse("n1", "n2", 2, True, 3),)
+
+
+def test_a_candidate_asks_the_voters_that_the_same_batch_has_added() -> None:
+    joint = THREE.toward(Membership(THREE.voters | {"n4", "n5"}))
+    request = AppendRequest("n2", "n1", 1, 1, 1, (Entry(1, joint),), 0)
+    effects = make(1).handle([Receipt(request), *[Tick()] * TICKS])
+    assert [message.dest for message in effects.send if isinstance(message, PreVoteRequest)] == ["n2", "n3", "n4", "n5"]
 
 
 def test_nobody_starts_a_term_without_pre_votes() -> None:
@@ -208,9 +210,6 @@ def test_who_hears_from_a_leader_ignores_candidates_unless_the_leader_sent_them(
     core = make(1)
     core.step(append_request(1, source="n3"))
     assert core.step(vote_request(2, 1, 1)) == Effects()
-    disloyal = WithoutLoyalty("n1", ("n2", "n3"), SERVICE, lambda: TICKS)
-    disloyal.step(append_request(1, source="n3"))
-    assert disloyal.step(vote_request(2)).send == (VoteResponse("n1", "n2", 2, True),)
     assert core.step(PreVoteRequest("n2", "n1", 2, 1, 1)) == Effects()
     assert core.step(replace(vote_request(2, 1, 1), is_transfer=True)).send == (VoteResponse("n1", "n2", 2, True),)
 
@@ -260,10 +259,9 @@ def test_a_new_leader_answers_no_read_before_its_first_entry_is_committed() -> N
     assert core.step(append_response(2, True, 2)).reads == ("a",)
 
 
-@pytest.mark.parametrize("make_core", [RaftCore, WithoutLeaseEndingOnTransfer])
-def test_a_lease_ends_with_time_and_with_handing_over(make_core: type[RaftCore]) -> None:
+def test_a_lease_ends_with_time_and_with_handing_over() -> None:
     config = Config.service(2, TICKS, lease_ticks=5)
-    core = lead(make_core("n1", ("n2", "n3"), config, lambda: TICKS))
+    core = lead(RaftCore("n1", ("n2", "n3"), config, lambda: TICKS))
     core.handle([Tick(), Tick()])
     core.step(HeartbeatResponse("n2", "n1", 1, 1))
     assert core.read("a").reads == ("a",)
@@ -271,7 +269,7 @@ def test_a_lease_ends_with_time_and_with_handing_over(make_core: type[RaftCore])
     core.step(HeartbeatResponse("n2", "n1", 1, 3))
     assert core.read("c").reads == ("c",)
     core.transfer("n2")
-    assert core.read("d").reads == (() if make_core is RaftCore else ("d",))
+    assert core.read("d").reads == ()
 
 
 def test_a_change_of_voters_goes_through_a_joint_membership() -> None:
