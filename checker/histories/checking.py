@@ -11,7 +11,6 @@ import time
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
@@ -24,7 +23,7 @@ from ..targets.java_classes import refuse_java_classes
 from .effects import Effects
 from .history import History, Operation, read_history
 from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
-from .pruning import is_prunable, unseen_writes
+from .pruning import is_prunable, merge_unseen_writes, unseen_writes
 from .search import Call, Outcome, Search
 from .shrinking import minimal_part
 from .values import canonical
@@ -36,6 +35,8 @@ TURN_STEPS = 10_000
 
 A key that is not decided in its first turn, and has unknown calls, also gets a frugal search.
 """
+MERGED_STEPS = 50_000
+"""After its first turn, an undecided key gets one search of this length with merged writes (`pruning.py`)."""
 MAX_STATES_SHOWN = 5
 
 LINEARIZABLE = "linearizable"
@@ -176,11 +177,17 @@ class HistoryChecker:
             outcome = search.run(min(TURN_STEPS, self._max_steps - total))
             total += outcome.steps - before
             if outcome.is_linearizable is False:
-                return _explain(replace(result, steps=total), history, objects[key], outcome, effects, self.rules)
+                return self._explain(replace(result, steps=total), history, objects[key], outcome, effects)
             if outcome.is_linearizable:
                 del objects[key]
                 continue
             was_first_turn = before == 0 and not search.is_frugal
+            if was_first_turn and self._is_prunable and (merged := merge_unseen_writes(calls, effects)) != calls:
+                outcome = Search(merged, effects.initial, effects.step).run(min(MERGED_STEPS, self._max_steps - total))
+                total += outcome.steps
+                if outcome.is_linearizable:
+                    del objects[key]
+                    continue
             if was_first_turn and any(call.returned is None for call in calls):
                 turns.append((key, Search(calls, effects.initial, effects.step, is_frugal=True)))
             turns.append((key, search))
@@ -199,6 +206,41 @@ class HistoryChecker:
                 pairs[:] = [(operation, call) for operation, call in pairs if call not in unseen]
         return objects
 
+    def _explain(
+        self,
+        result: HistoryResult,
+        history: History,
+        pairs: ObjectCalls,
+        outcome: Outcome,
+        effects: Effects,
+    ) -> HistoryResult:
+        """Add the explanation of a violation. Raises TraceError if a truncated value may be its cause."""
+        assert outcome.stuck is not None
+        stuck, _ = pairs[outcome.stuck]
+        if stuck.end_line is not None and stuck.end_line == history.doubtful_line:
+            message = "this return is not linearizable, but the line has no newline, so its value may be truncated"
+            raise TraceError(message, history.place(stuck.end_line), hint="if the line is complete, add the newline")
+
+        earlier = [(operation, call) for operation, call in pairs if operation.line < (stuck.end_line or 0)]
+        unknown = [(operation, call.effect) for operation, call in earlier if call.returned is None]
+        hints = [*effects.inputs_outside_constants(stuck), *effects.outputs_outside_constants(unknown, outcome.states)]
+
+        def search(calls: list[Call]) -> Search:
+            unseen = unseen_writes(calls, effects) if self._is_prunable else ()
+            return Search([call for call in calls if call not in unseen], effects.initial, effects.step, is_frugal=True)
+
+        part = minimal_part([call for _, call in pairs], outcome, search, effects.relaxed)
+        return replace(
+            result,
+            verdict=NOT_LINEARIZABLE,
+            warnings=(*result.warnings, *hints),
+            operation=operation_data(stuck, history, self.rules),
+            states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
+            part=tuple(operation_data(pairs[index][0], history, self.rules) for index in sorted(part.calls)),
+            given=len(part.given),
+            is_minimal=part.is_minimal,
+        )
+
 
 def _require_keys(history: History) -> None:
     """Raise TraceError if only some operations have a key, because the others would form an object of their own."""
@@ -207,38 +249,6 @@ def _require_keys(history: History) -> None:
     if with_key and without_key:
         message = f"this operation has no key, but the one in line {with_key[0]} has"
         raise TraceError(message, history.place(without_key[0]), expected="a key in every call, or in none")
-
-
-def _explain(
-    result: HistoryResult,
-    history: History,
-    pairs: ObjectCalls,
-    outcome: Outcome,
-    effects: Effects,
-    rules: HistoryMapping,
-) -> HistoryResult:
-    """Add the explanation of a violation to the result. Raises TraceError if a truncated value may be its cause."""
-    assert outcome.stuck is not None
-    stuck, _ = pairs[outcome.stuck]
-    if stuck.end_line is not None and stuck.end_line == history.doubtful_line:
-        message = "this return is not linearizable, but the line has no newline, so its value may be truncated"
-        raise TraceError(message, history.place(stuck.end_line), hint="if the line is complete, add the newline")
-
-    earlier = [(operation, call) for operation, call in pairs if operation.line < (stuck.end_line or 0)]
-    unknown = [(operation, call.effect) for operation, call in earlier if call.returned is None]
-    hints = [*effects.inputs_outside_constants(stuck), *effects.outputs_outside_constants(unknown, outcome.states)]
-    search = partial(Search, initial=effects.initial, step=effects.step, is_frugal=True)
-    part = minimal_part([call for _, call in pairs], outcome, search, effects.relaxed)
-    return replace(
-        result,
-        verdict=NOT_LINEARIZABLE,
-        warnings=(*result.warnings, *hints),
-        operation=operation_data(stuck, history, rules),
-        states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
-        part=tuple(operation_data(pairs[index][0], history, rules) for index in sorted(part.calls)),
-        given=len(part.given),
-        is_minimal=part.is_minimal,
-    )
 
 
 def operation_data(operation: Operation, history: History, rules: HistoryMapping) -> dict[str, Any]:

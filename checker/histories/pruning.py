@@ -7,7 +7,7 @@ The verdict stays the same. An unknown call need not take effect, so an order wi
 the whole history. Conversely, take an order with a dropped call, and look at the calls from there to the next write
 or `delete`. They find a value that is not seen, so each is a read without an output, or another dropped `cas`. All of
 them can be left out, because the next write or `delete` does not depend on the state. The same holds for a prefix of
-the history, and for the relaxed calls of `shrinking.py`.
+the history, and for the relaxed calls of `shrinking.py`, which need not take effect either.
 
 The argument fails in other cases, where nothing is dropped:
 
@@ -46,24 +46,44 @@ def is_prunable(target: str, module: Path, mapping: Path) -> bool:
 
 def unseen_writes(calls: Sequence[Call], effects: Effects) -> set[Call]:
     """Return the calls that can be dropped, among those on one key of a prunable object."""
+    return {call for call in _unseen(calls, effects) if _is_optional(call)}
+
+
+def merge_unseen_writes(calls: Sequence[Call], effects: Effects) -> list[Call]:
+    """Give one value to all successful writes that nobody has seen, among the calls that remain after pruning.
+
+    No remaining call distinguishes these values, so the verdict stays the same. The search then need not try each
+    subset of many overlapping writes. Its states are no longer those of the history, so it cannot explain a violation.
+    """
+    unseen = _unseen(calls, effects)
+    effect = min((call.effect for call in unseen), default=0)
+    return [call._replace(effect=effect) if call in unseen else call for call in calls]
+
+
+def _is_optional(call: Call) -> bool:
+    return call.returned is None or call.is_optional
+
+
+def _unseen(calls: Sequence[Call], effects: Effects) -> set[Call]:
+    """Return the writes, and the optional calls of `cas`, whose new value is not seen."""
     seen: list[Value] = []
-    unknown = defaultdict[Value, list[tuple[Call, list[Value]]]](list)  # new value → calls, with the values they need
+    writers = defaultdict[Value, list[tuple[Call, list[Value]]]](list)  # new value → calls, with the values they need
     for call in calls:
         match effects.action_of(call.effect):
             case "Read" | "Get", {"v": value}:
                 seen.append(value)
-            case "Cas", {"old": old, "new": new} if call.returned is None:
-                unknown[new].append((call, [old]))
+            case "Cas", {"old": old, "new": new} if _is_optional(call):
+                writers[new].append((call, [old]))
             case "Cas", {"old": old}:
                 seen.append(old)
-            case "Write" | "Put", {"v": new} if call.returned is None:
-                unknown[new].append((call, []))
-            case "Read" | "Get" | "Write" | "Put" | "Delete", _:
+            case "Write" | "Put", {"v": new}:
+                writers[new].append((call, []))
+            case "Read" | "Get" | "Delete", _:
                 pass
             case _:
                 return set()
 
     while seen:
-        for _, needed in unknown.pop(seen.pop(), []):
+        for _, needed in writers.pop(seen.pop(), []):
             seen += needed
-    return {call for writes in unknown.values() for call, _ in writes}
+    return {call for writes in writers.values() for call, _ in writes}

@@ -79,6 +79,8 @@ def test_pruning_changes_no_verdict_of_a_generated_history(first, tmp_path, monk
         dropped.extend(calls)
         return calls
 
+    monkeypatch.setattr(checking, "unseen_writes", noting)
+    monkeypatch.setattr(checking, "TURN_STEPS", 1)  # Even a short history gets the search with merged writes.
     verdicts_with_drops = Counter()
     for seed in range(first, first + BATCH):
         random = Random(seed)
@@ -90,12 +92,13 @@ def test_pruning_changes_no_verdict_of_a_generated_history(first, tmp_path, monk
         checker = HistoryChecker(spec, constants={"Initial": initial})
 
         dropped.clear()
-        monkeypatch.setattr(checking, "unseen_writes", noting)
         pruned = checker.check(path)
-        monkeypatch.setattr(checking, "unseen_writes", lambda *_: set())
+        monkeypatch.setattr(checker, "_is_prunable", False)
         whole = checker.check(path)
-        assert (pruned.verdict, pruned.operation) == (whole.verdict, whole.operation), seed
-        assert pruned.part == whole.part or not whole.is_minimal, seed
+        assert pruned.verdict == whole.verdict, seed
+        if not whole and pruned.operation["key"] == whole.operation["key"]:  # Either of two bad keys may come first.
+            assert pruned.operation == whole.operation, seed
+            assert pruned.part == whole.part or not whole.is_minimal, seed
         verdicts_with_drops[pruned.verdict] += bool(dropped)
     assert min(verdicts_with_drops["linearizable"], verdicts_with_drops["not linearizable"]) > 0
 
@@ -109,6 +112,18 @@ def test_unseen_writes_cost_no_steps(spec, tmp_path):
     ]
     short, long = (comitia.linearize(saved(tmp_path, sequential(calls)), spec) for calls in (stale, unseen + stale))
     assert (long.verdict, long.steps, long.operations["info"]) == ("not linearizable", short.steps, 60)
+
+
+def test_a_long_history_gets_a_minimal_explanation(tmp_path):
+    calls = [*(("write", "ok", number) for number in range(300)), ("read", "ok", 3)]
+    result = comitia.linearize(saved(tmp_path, sequential(calls)), "register")
+    assert result.is_minimal and [call["function"] for call in result.part] == ["write", "read"]
+
+
+def test_a_batch_of_writes_may_return_in_any_order(tmp_path):
+    writes = [{"process": number, "f": "write", "key": "k", "value": number} for number in range(40)]
+    batch = [write | {"type": kind} for kind in ("invoke", "ok") for write in writes]
+    assert comitia.linearize(saved(tmp_path, [*batch, *sequential([("read", "ok", 0)])]), "kv", max_steps=30_000)
 
 
 @pytest.mark.parametrize(
