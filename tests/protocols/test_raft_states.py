@@ -274,6 +274,7 @@ def test_each_node_may_write_its_own_file(tmp_path):
         ({"entries": [{"term": 1, "value": "x", "voters": ["a"]}]}, "both a `value` and `voters`"),
         ({"durable": {"term": 1, "index": 1}}, "beyond its end"),
         ({"vote": "z"}, "is no node of this run"),
+        ({"vote": "none"}, "write null"),
         ({"voters": ["a", "b"]}, "the voters change"),
         ({"node": None}, "the state has no node"),
     ],

@@ -12,7 +12,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from itertools import chain, count, islice
+from itertools import accumulate, chain, count, islice
 from operator import attrgetter
 from pathlib import Path
 from typing import Any
@@ -34,6 +34,7 @@ from .rotation import rotations
 from .table import FILE, FOLDER
 from .times import SECOND
 
+SHORT_RUN_CHARACTERS = 2**20
 BATCH_EVENTS = 2_000
 INTEGER = re.compile(r"0|[1-9][0-9]*")
 ITF_KEY = re.compile(rb'"(#meta|vars|states)"\s*:')
@@ -119,7 +120,7 @@ def _ordered_by_nodes(batches: Iterable[Trace]) -> Iterator[Trace]:
 
 
 class _Run:
-    """The logs of one run. They are read twice if constants are collected, or nodes share a log in time order."""
+    """The logs of one run. They may be read twice if constants are collected, or nodes share a log in time order."""
 
     def __init__(self, path: Path, files: list[Path], mapping: Mapping, spec: str, actions: Iterable[str]) -> None:
         self.path = path
@@ -160,10 +161,15 @@ class _Run:
         order = reader.placement.order = self._choose_order()
         skew = round(log.skew * SECOND)
         lookahead = self._lookahead_reader()
-        if log.collect or (order == "time" and not log.sending):
+        logs = [self._lines(reader, parts) for parts in self.logs]
+        if log.collect and order == "file" and self._is_short():
+            # Deriving events from states is slow, so keep the events instead of reading the logs twice.
+            held = [list(lines) for lines in logs]
+            self._collect_constants(chain.from_iterable(held))
+            logs = [iter(lines) for lines in held]
+        elif log.collect or (order == "time" and not log.sending):
             self._survey(lookahead)
 
-        logs = [self._lines(reader, parts) for parts in self.logs]
         merge = None
         if log.sending or order in ("nodes", "clocks"):
             merge = Merge(logs, order, skew, frozenset(log.sending), is_whole=not self.mapping.begins_anywhere)
@@ -207,8 +213,18 @@ class _Run:
         """Collect the constants, and let `lookahead` measure how far the nodes in each log are out of order."""
         if not os.path.isfile(self.logs[0][0]):
             self._piped = list(recordings(self.logs[0][0]))
+        self._collect_constants(self._surveyed_lines(lookahead, needs_all=bool(self.log.collect)))
 
-        values_by_field = self._collect_values(lookahead)
+    def _is_short(self) -> bool:
+        """Test whether the logs are files whose unpacked text is short enough to hold all its events in memory."""
+        files = list(chain.from_iterable(self.logs))
+        if not all(map(os.path.isfile, files)):
+            return False
+        sizes = (len(recording.source.text) for file in files for recording in recordings(file))
+        return all(total <= SHORT_RUN_CHARACTERS for total in accumulate(sizes))
+
+    def _collect_constants(self, lines: Iterable[Line]) -> None:
+        values_by_field = self._collect_values(lines)
         node = self.log.node or NODE
         for constant, names in self.log.collect.items():
             fixed = self.mapping.constants.get(constant, {"#set": []})["#set"]
@@ -221,13 +237,13 @@ class _Run:
                 reason = f"no event has a value for `{constant}`; give it a set under [constants] if none need have"
                 self.account.expect("fields", f"{names[0]} for {constant}", old_warning(reason))
 
-    def _collect_values(self, lookahead: LogReader) -> dict[str, dict[str, Any]]:
+    def _collect_values(self, lines: Iterable[Line]) -> dict[str, dict[str, Any]]:
         """Return the distinct values of each field that `collect` names, keyed by text since some cannot be hashed."""
         values_by_field: dict[str, dict[str, Any]] = {name: {} for names in self.log.collect.values() for name in names}
         node = self.log.node or NODE
         sources = [(node if name == NODE else name, values) for name, values in values_by_field.items()]
         paths = [(name, name.split("."), values) for name, values in sources]
-        for line in self._surveyed_lines(lookahead, needs_all=bool(values_by_field)):
+        for line in lines:
             for name, keys, values in paths:
                 value = line.fields.get(name)
                 if value is not None:

@@ -115,20 +115,21 @@ class Fields:
 
     def get(self, kind: type, *path: str | int, default: Any = REQUIRED) -> Any:
         value = self._value_at(path)
-        name = ".".join(key for key in path if isinstance(key, str))
+        if type(value) is kind and (kind is not int or value >= 0):
+            return value
         if value is None and default is not REQUIRED:
             return default
+
+        name = ".".join(key for key in path if isinstance(key, str))
         if value is None:
             raise self.error(path[:-1], f"the state has no `{name}`", KINDS[kind])
-        if type(value) is not kind or (kind is int and value < 0):
-            error = self.error(path, f"`{name}` has the wrong type", KINDS[kind])
-            if value == -1 and path[0] == "entries":
-                error.hint = WITH_DUMMY
-            elif value == -1 and "term" not in path:
-                error.hint = FROM_ZERO
-            error.got = json.dumps(value)[:60]
-            raise error
-        return value
+        error = self.error(path, f"`{name}` has the wrong type", KINDS[kind])
+        if value == -1 and path[0] == "entries":
+            error.hint = WITH_DUMMY
+        elif value == -1 and "term" not in path:
+            error.hint = FROM_ZERO
+        error.got = json.dumps(value)[:60]
+        raise error
 
     def node(self, *path: str | int) -> Name:
         return self.get(int if type(self._value_at(path)) is int else str, *path)

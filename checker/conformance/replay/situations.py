@@ -89,14 +89,14 @@ class Situations:
         module = self.subject.module
         text = situation.when
         title = f"`when` of the situation `{situation.name}`"
-        place = self.subject.mapping.place(situation.name)
+        locate = partial(self.subject.mapping.place, situation.name)
         try:
             formula = parse_expression(Source(text, text))
             definition = module.define("situation", formula, {parameter.name: parameter for parameter in parameters})
         except SpecError as error:
-            raise MappingError(f"{title} is invalid: {error.message}", place, got=text, hint=error.hint) from error
+            raise MappingError(f"{title} is invalid: {error.message}", locate(), got=text, hint=error.hint) from error
         if module.levels.definition_level(definition) > ir.Level.ACTION:
-            raise MappingError(f"{title} is a temporal formula", place, expected="a formula about one state or step")
+            raise MappingError(f"{title} is a temporal formula", locate(), expected="a formula about one state or step")
         return definition.body
 
     def _test_without_action(self, situation: Situation) -> StepTest:

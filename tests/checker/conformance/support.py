@@ -79,7 +79,7 @@ def short_segments(overlap: int = 1) -> Iterator[None]:
     """Inside the block, divide even a run of a few events into segments."""
     with (
         patch.multiple(segments, FIRST_EVENTS=0, SEGMENT_EVENTS=0, OVERLAP=overlap, OVERLAP_GROWTH=2),
-        patch.object(runs, "BATCH_EVENTS", overlap),
+        patch.multiple(runs, BATCH_EVENTS=overlap, SHORT_RUN_CHARACTERS=0),
         patch.object(causality, "HELD_LINES", overlap),
         patch.multiple(search, HALT_BACKTRACKS=overlap, HALT_EVENTS=overlap),
         patch.object(files, "BLOCK_BYTES", 256),
