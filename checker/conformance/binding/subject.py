@@ -251,7 +251,7 @@ class Subject(OpenModel):
             elif action is None:
                 calls = [Occurrence(self.problem.next, (), {})]
             elif action.name == STUTTER:
-                only_step = ir.Call(action.span, self.stutter)
+                only_step = ir.Call(self.stutter.body.span, self.stutter)
                 calls = occurrences(self._calls, self.stutter, given, restricted=action, within=only_step)
             elif action in self._unrestricted:
                 calls = occurrences(self._calls, self._unrestricted[action], given, restricted=action)
