@@ -25,11 +25,12 @@ from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
 from .harness import BrokenRule, Harness, Json
 from .judge import Finding, Judge
+from .pbft.harness import PbftHarness
 from .raft import RaftHarness
 from .runs import Run, draw_run, repeat_run
 from .shrinking import Shrinker
 
-HARNESSES: dict[str, type[Harness]] = {"raft": RaftHarness}
+HARNESSES: dict[str, type[Harness]] = {"raft": RaftHarness, "pbft": PbftHarness}
 MADE_UP = (
     "The starting state and the inputs were made up; no cluster has run. See docs/reference/core-alone.md.",
     "`--save FILE` keeps this run for `--replay FILE`.",

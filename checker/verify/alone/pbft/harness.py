@@ -1,0 +1,242 @@
+"""One run of a PBFT core among made-up peers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from functools import partial
+from itertools import chain
+from random import Random
+from typing import Any
+
+from .....impl.common.printing import brief
+from .....impl.pbft import Config, PbftCore, Scheme, Snapshot
+from .....impl.pbft.messages import Message, NewView, PreparedCertificate, Proposal, Signed, ViewChange
+from .....impl.pbft.tracing import make_header
+from .....impl.trace import Header
+from ..harness import BrokenRule, Harness, Json, MakeCore
+from . import driver, duties
+from .disks import after_leaving, make_disk
+from .driver import Driver
+from .duties import PERIODIC_RULES, Duties, Duty
+from .keys import Keys
+from .moves import Chooser, Delivery, Kind, Move, make_message
+from .peers import FORGED_OPERATION, OPERATIONS, Peers
+from .tampering import Tampering
+
+SHAPES = {("abcd", 1, 3): 3, ("abcd", 2, 4): 4, ("abcde", 2, 4): 1, ("abcdef", 1, 2): 1, ("abcdefg", 2, 4): 1}
+"""The replicas, the checkpoint interval and the window, with their frequencies."""
+TIMEOUT_TICKS = 32
+STATUS_TICKS = 4
+PATIENT_TIMEOUTS = 16
+"""The number of the core's own timeouts that a duty of `PERIODIC_RULES` may take. The others get half a timeout."""
+TITLES = {Kind.TICK: "ticks until it reports its status", Kind.ABANDON: "times out", Kind.RESTART: "restarts"}
+
+
+class PbftHarness(Harness):
+    MODULE = "PBFTAlone"
+    RULES = {  # noqa: RUF012
+        **driver.RULES,
+        "FollowCorrectReplicas": "No f backups can make a replica leave its view.",
+        **duties.RULES,
+    }
+    MOVES = 100
+
+    def __init__(self, start: Json, make_core: MakeCore | None) -> None:
+        super().__init__(start, make_core)
+        self._start = start
+        self._make_core = make_core or PbftCore
+        self._replica: str = start["replica"]
+        self._config = Config(
+            tuple(start["replicas"]),
+            ("p", "q"),
+            checkpoint_interval=start["checkpoint_interval"],
+            window=start["window"],
+            max_batch=start["max_batch"],
+            max_in_flight=start["max_in_flight"],
+            request_timeout_ticks=TIMEOUT_TICKS,
+            status_ticks=STATUS_TICKS,
+            max_timeout_doublings=1,
+        )
+        self._moves: list[Move] = []
+        self._first_send = 0
+
+    @classmethod
+    def draw_start(cls, rng: Random) -> Json:
+        ((replicas, interval, window),) = rng.choices(list(SHAPES), list(SHAPES.values()))
+        view = rng.choice((0, 0, 1, 2, 3, 4, 9, 255))
+        return {
+            "replicas": replicas,
+            "replica": replicas[(view + rng.choice((0, 0, 1, 1, 2, -1))) % len(replicas)],
+            "checkpoint_interval": interval,
+            "window": window,
+            "max_batch": rng.choice((1, 3, 3, 3)),
+            "max_in_flight": rng.choice((1, 3, 9)),
+            "has_macs": rng.random() < 0.3,
+            "view": view,
+            "checkpoints": rng.choice((0, 0, 0, 1, 1, 2, 4)),
+            "proposals": rng.choice((0, 1, 2, window)),
+            "has_left": rng.random() < 0.15,
+            "seed": rng.randrange(1_000_000),
+        }
+
+    @classmethod
+    def simpler_starts(cls, start: Json) -> Iterator[Json]:
+        simplest = {"has_macs": False, "has_left": False, "proposals": 0, "checkpoints": 0, "view": 0, "max_batch": 1}
+        return (start | {key: value} for key, value in simplest.items() if start[key] != value)
+
+    @classmethod
+    def simpler_moves(cls, move: Json) -> Iterator[Json]:
+        if move["delivery"] != Delivery.ONCE:
+            yield move | {"delivery": Delivery.ONCE}
+
+    def header(self) -> Header:
+        # No peer counts as faulty. The specification would otherwise assume votes that the core has never received.
+        return replace(make_header(self._config, (), (*OPERATIONS, FORGED_OPERATION)), spec=self.MODULE)
+
+    def boot(self) -> None:
+        start, config = self._start, self._config
+        keys = Keys(config, self._replica, Scheme.AUTHENTICATORS if start["has_macs"] else Scheme.SIGNATURES)
+        self._peers = Peers(self._make_core(self._replica, config, keys.of(self._replica), None), keys, start["seed"])
+        disk = make_disk(
+            self._peers, start["view"], start["checkpoints"] * config.checkpoint_interval, start["proposals"]
+        )
+        if start["has_left"]:
+            disk = after_leaving(self._peers, disk)
+        self._driver = Driver(self, self._peers, self._make_core, disk)
+        self._duties = Duties(self._driver, self._peers)
+
+    def draw(self, rng: Random) -> Json:
+        return vars(Chooser(self._config, self._peers.names, self._driver.state, rng).draw(self._moves))
+
+    def take(self, move: Json) -> None:
+        parsed = _parse(move)
+        self._moves.append(parsed)
+        self._first_send = len(self._driver.sends)
+        self._duties.begin_move()
+        match parsed.kind:
+            case Kind.RESTART:
+                self._driver.restart()
+                self._duties = Duties(self._driver, self._peers)
+            case Kind.ABANDON:
+                self._driver.core.abandon_view()
+                self._driver.tick()
+            case Kind.TICK:
+                self._driver.tick()
+                self._demand(self._duties.periodic)
+            case _:
+                self._deliver(parsed)
+
+    def _message(self, move: Move) -> tuple[Any, list[str]]:
+        """Return the message of a move, and its defects."""
+        random = Random(move.seed)
+        message = make_message(self._peers, move, [send.message for send in self._driver.sends[-5:]], random)
+        if move.kind is Kind.ECHO:
+            return message, []
+        tampering = Tampering(self._peers, random)
+        if move.delivery is Delivery.DAMAGED:
+            message = tampering.damage(message)
+        elif move.delivery is Delivery.MALFORMED:
+            message = tampering.malform(message)
+        return message, tampering.defects
+
+    def _deliver(self, move: Move) -> None:
+        message, defects = self._message(move)
+        if defects and move.delivery is Delivery.MALFORMED:
+            self._driver.receive_malformed(message)
+            return
+        before = self._driver.state
+        self._driver.receive(message)
+        self._check_departure(before, message)
+        self._duties.note(message)
+        if move.kind is Kind.ECHO or move.delivery is Delivery.DAMAGED:
+            self._demand()
+            return
+        self._demand(partial(self._duties.answers, message))
+        if move.delivery is Delivery.UNTIL_TIMEOUT:
+            self._demand(partial(self._duties.timeout, message))
+
+    def _check_departure(self, before: Snapshot, message: Message) -> None:
+        """Check the reason of a VIEW-CHANGE that a message has caused."""
+        after = self._driver.state
+        if after.view <= before.view or after.is_active:
+            return
+        # A core may replace a primary that misbehaves or resigns, or change the primary after some batches.
+        senders = {statement.sender for statement in self._driver.evidence.statements(message)}
+        has_progressed = (after.executed, after.low) != (before.executed, before.low)
+        if after.view == before.view + 1 and (has_progressed or self._config.primary(before.view) in senders):
+            return
+        count = sum(view >= after.view for view in self._driver.views_of_peers.values())
+        detail = f"the core asks for view {after.view}, which only {count} of its peers have reached"
+        self.require("FollowCorrectReplicas", count >= self._config.witness, detail)
+
+    def _demand(self, further: Callable[[], Iterable[Duty]] = tuple) -> None:
+        """Give the core ticks and retransmissions until it has met its standing and `further` duties."""
+        driver = self._driver
+        view = driver.state.view, driver.state.is_active
+        timeout = max(TIMEOUT_TICKS, driver.core.timeout_ticks)
+        waited: dict[str, int] = {}
+        while view == (driver.state.view, driver.state.is_active):
+            current = list(chain(self._duties.standing(), further()))
+            if not waited:
+                self.exercised.update(duty.rule for duty in current)
+            duty = next((duty for duty in current if not duty.is_met), None)
+            if duty is None:
+                return
+            ticks = waited.get(duty.step, 0)
+            if ticks > (PATIENT_TIMEOUTS * timeout if duty.rule in PERIODIC_RULES else TIMEOUT_TICKS // 2):
+                raise BrokenRule(duty.rule, f"the core does not {duty.step}, despite {ticks} ticks and retransmissions")
+            pause = STATUS_TICKS if ticks else 1
+            waited[duty.step] = ticks + pause
+            for _ in range(pause):
+                driver.tick()
+            for message in duty.reminders:
+                driver.receive(message)
+
+    def title(self, move: Json) -> str:
+        parsed = _parse(move)
+        if parsed.kind in TITLES:
+            return f"{self._replica} {TITLES[parsed.kind]}"
+        message, defects = self._message(parsed)
+        if defects and parsed.delivery is Delivery.MALFORMED:
+            message, _ = self._message(replace(parsed, delivery=Delivery.ONCE))
+        verb = "keeps receiving" if parsed.delivery is Delivery.UNTIL_TIMEOUT else "receives"
+        remark = f" ({': '.join(defects)})" if defects else ""
+        return f"{self._replica} {verb} {self._describe(message)}{remark}"
+
+    def _describe(self, value: object) -> str:
+        match value:
+            case Signed(sender, ViewChange(view, stable, prepared)):
+                reports = ", ".join(map(self._describe, prepared))
+                return f"ViewChange(view={view}, stable={stable.sequence}, prepared=[{reports}]) by {sender}"
+            case Signed(sender, NewView(view, view_changes, pre_prepares)):
+                changes = ", ".join(map(self._describe, view_changes))
+                order = ", ".join(f"{vote.content.sequence}: {brief(vote.content.digest)}" for vote in pre_prepares)
+                return f"NewView(view={view}, order=[{order}], view_changes=[{changes}]) by {sender}"
+            case PreparedCertificate(view, sequence, digest):
+                return f"{sequence}: {brief(digest)} in view {view}"
+            case Proposal(pre_prepare, batch):
+                return f"{brief(pre_prepare)} with {brief(batch)}"
+        return brief(value)
+
+    def state(self) -> dict[str, object]:
+        state, disk, config = self._driver.state, self._driver.disk, self._config
+        sent = (self._describe(send.message) for send in self._driver.sends[self._first_send :])
+        return {
+            "cluster": {"replicas": config.replicas, "interval": config.checkpoint_interval, "window": config.window},
+            "view": state.view,
+            "primary": config.primary(state.view),
+            "is_active": state.is_active,
+            "low": state.low,
+            "executed": state.executed,
+            "timestamps": dict(state.timestamps),
+            "votes_on_disk": [brief(slot.pre_prepare) for slot in disk.slots if slot.pre_prepare],
+            "prepared_on_disk": [self._describe(slot.prepared) for slot in disk.slots if slot.prepared],
+            "sent": list(dict.fromkeys(sent)),
+        }
+
+
+def _parse(move: Json) -> Move:
+    return Move(
+        Kind(move["kind"]), move["sender"], move["view"], move["number"], move["seed"], Delivery(move["delivery"])
+    )
