@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
+from typing import Any
 
 from .....impl.pbft import DurableState
 from .....impl.pbft.effects import DurableSlot
-from .....impl.pbft.messages import NULL_DIGEST, PrePrepare, ViewChange
+from .....impl.pbft.messages import NULL_DIGEST, Commit, Prepare, PrePrepare, Signed, ViewChange
 from .peers import Peers
 
 
@@ -57,8 +59,50 @@ def make_disk(peers: Peers, view: int, near: int, proposals: int) -> DurableStat
     return DurableState(view, True, tuple(slots), stable, state, new_view)
 
 
+def after_executing(peers: Peers, disk: DurableState) -> DurableState:
+    """Return the disk after its replica has executed its batches, as far as they can commit in its view."""
+    if disk.state is None and disk.stable.sequence > 0:
+        return disk
+    executed: list[DurableSlot] = []
+    for sequence, slot in enumerate(disk.slots, disk.stable.sequence + 1):
+        if slot.sequence != sequence or slot.pre_prepare is None:
+            break
+        digest = slot.pre_prepare.content.digest
+        if peers.digest_at(disk.view, sequence) != digest or peers.decide(sequence, disk.view) != disk.view:
+            break
+        bodies = dict(slot.bodies)
+        if digest != NULL_DIGEST:
+            bodies[digest] = peers.batches[digest]
+        executed.append(replace(slot, bodies=tuple(bodies.items()), prepared=peers.prepared(disk.view, sequence)))
+    last = disk.stable.sequence + len(executed)
+    slots = (*executed, *disk.slots[len(executed) :])
+    return replace(disk, slots=slots, last_checkpoint=last - last % peers.config.checkpoint_interval)
+
+
 def after_leaving(peers: Peers, disk: DurableState) -> DurableState:
-    """Return the disk after its replica has asked for the next view."""
+    """Return the disk after its replica has asked for the next view. It may have fetched a state since."""
     prepared = tuple(slot.prepared for slot in disk.slots if slot.prepared is not None)
     view_change = peers.keys.seal(peers.replica, ViewChange(disk.view + 1, disk.stable, prepared))
-    return replace(disk, view=disk.view + 1, is_active=False, view_change=view_change)
+    disk = replace(disk, view=disk.view + 1, is_active=False, view_change=view_change)
+    if peers.random("fetch").random() < 0.7:
+        return disk
+    low = disk.stable.sequence + peers.config.checkpoint_interval
+    slots = tuple(slot for slot in disk.slots if slot.sequence > low)
+    return replace(disk, slots=slots, stable=peers.stable(low, disk.view), state=peers.state_at(low, disk.view))
+
+
+def implied_messages(peers: Peers, disk: DurableState) -> Iterator[Signed[Any]]:
+    """Yield the messages that the replica must have sent or received, but that its disk does not store."""
+    seal = peers.keys.seal
+    for slot in disk.slots:
+        if slot.pre_prepare is not None and slot.pre_prepare.sender != peers.replica:
+            vote = slot.pre_prepare.content
+            yield seal(peers.replica, Prepare(vote.view, vote.sequence, vote.digest))
+        if slot.prepared is None:
+            continue
+        commit = Commit(slot.prepared.view, slot.sequence, slot.prepared.digest)
+        yield seal(peers.replica, commit)
+        if slot.sequence <= disk.last_checkpoint:
+            yield from (seal(peer, commit) for peer in peers.names)
+            if slot.sequence % peers.config.checkpoint_interval == 0:
+                yield seal(peers.replica, peers.checkpoint(slot.sequence, commit.view))

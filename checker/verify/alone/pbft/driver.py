@@ -27,6 +27,7 @@ from .....impl.pbft.messages import (
 )
 from .....impl.trace import Event, Value
 from ..harness import Harness, MakeCore
+from .disks import implied_messages
 from .evidence import Evidence
 from .peers import History, Peers
 
@@ -40,7 +41,6 @@ RULES = {
     "ExecuteNextBatch": "The service gets the batches in the order of their sequence numbers.",
     "RefuseMalformed": "A malformed or oversized message changes nothing.",
 }
-NO_EFFECTS = Effects()
 ARRIVALS = (
     ("ReceiveRequests", Request),
     ("Receive", (PrePrepare, Prepare, Commit, Checkpoint)),
@@ -51,7 +51,7 @@ ARRIVALS = (
 
 
 class Driver:
-    """Starts a core from `disk`. The events go to `harness`, which also counts the checks of `RULES`."""
+    """Starts `make_core(disk)`. The events go to `harness`, which also counts the checks of `RULES`."""
 
     def __init__(self, harness: Harness, peers: Peers, make_core: MakeCore, disk: DurableState) -> None:
         self._events = harness.events
@@ -73,13 +73,7 @@ class Driver:
 
     def _boot(self) -> None:
         disk, peers = self.disk, self._peers
-        statements = self.evidence.statements(disk)
-        for slot in disk.slots:
-            if slot.pre_prepare is not None and slot.pre_prepare.sender != peers.replica:
-                vote = slot.pre_prepare.content
-                statements.append(peers.keys.seal(peers.replica, Prepare(vote.view, vote.sequence, vote.digest)))
-            if (proof := slot.prepared) is not None:
-                statements.append(peers.keys.seal(peers.replica, Commit(proof.view, proof.sequence, proof.digest)))
+        statements = [*self.evidence.statements(disk), *implied_messages(peers, disk)]
         for statement in statements:
             if statement.sender == peers.replica:
                 peers.hear(statement.content)
@@ -89,7 +83,7 @@ class Driver:
 
     def restart(self) -> None:
         peers = self._peers
-        self.core: PbftCore = self._make_core(peers.replica, peers.config, peers.keys.of(peers.replica), self.disk)
+        self.core: PbftCore = self._make_core(self.disk)
         self.state = self.core.snapshot()
         state = self.disk.state
         self.history: History = () if state is None else peers.histories[state.service]
@@ -108,6 +102,9 @@ class Driver:
             if statement.sender != self._peers.replica and (statement.sender, statement.content) not in self._recorded:
                 self._arrived[statement] = None
         self._handle(Receipt(message))
+        if isinstance(message, Signed) and isinstance(message.content, NewView):
+            # The tracer has no step for a NEW-VIEW that takes effect later.
+            self._arrived.pop(message, None)
 
     def receive_malformed(self, message: object) -> None:
         effects = self.core.step(message)
@@ -130,7 +127,8 @@ class Driver:
 
     def _give(self, cause: Input) -> Effects:
         effects = give(self.core, cause)
-        if effects.refused is not None or (isinstance(cause, Tick) and effects == NO_EFFECTS):
+        is_empty = not (effects.persist or effects.send or effects.apply) and effects.restore is None
+        if is_empty and (effects.refused is not None or isinstance(cause, Tick)):
             return effects
         before = self.state
         old_disk = self.disk

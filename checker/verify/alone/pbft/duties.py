@@ -72,8 +72,10 @@ class Duties:
         # By type, view and sequence number, and then by sender. The entry of a sender that equivocates is None.
         self._votes: defaultdict[tuple[object, ...], dict[str, Signed[Any] | None]] = defaultdict(dict)
         self._view_changes: dict[str, Signed[ViewChange]] = {}
-        self._first_statuses: dict[str, Signed[Status]] = {}
+        self._earliest: dict[tuple[str, type], Signed[Any]] = {}
         self._requests: dict[str, Signed[Request]] = {}
+        # A core that delays its messages may have lost these votes in the crash, and resends them only on request.
+        self._recovered = {(slot.view, slot.sequence, slot.digest): slot for slot in driver.state.slots.values()}
         self.begin_move()
 
     def begin_move(self) -> None:
@@ -97,8 +99,15 @@ class Duties:
                 self._view_changes[sender] = signed
             case Request(timestamp) if timestamp > self._requests.setdefault(sender, signed).content.timestamp:
                 self._requests[sender] = signed
-            case Status():
-                self._first_statuses.setdefault(sender, signed)
+        self._earliest.setdefault((sender, type(content)), signed)
+
+    def _among_replays(self, messages: Sequence[Signed[Any]]) -> list[Message]:
+        """Surround each message with one of an earlier view from its sender, which any faulty member can replay."""
+        sequence: list[Message] = []
+        for message in messages:
+            old = self._earliest.get((message.sender, type(message.content)), message)
+            sequence += [old, message, old] if old.content.view < message.content.view else [message]
+        return sequence
 
     def _votes_for(self, content: Prepare | Commit | Checkpoint) -> list[Signed[Any]]:
         view = None if isinstance(content, Checkpoint) else content.view
@@ -133,7 +142,11 @@ class Duties:
         yield from self._proposal_duties()
         for slot in state.slots.values():
             # A core may work on one sequence number at a time.
-            if slot.digest is not None and slot.sequence <= state.executed + 1:
+            if (
+                slot.digest is not None
+                and slot.sequence <= state.executed + 1
+                and self._core._is_in_window(slot.sequence)
+            ):
                 yield from self._slot_duties(slot, slot.digest)
                 if not slot.is_prepared:
                     break
@@ -141,9 +154,6 @@ class Duties:
     def _proposal_duties(self) -> Iterator[Duty]:
         state = self._driver.state
         if not self._core.is_primary or not self._core._is_in_window(state.executed + 1):
-            return
-        # A primary may leave half of the window to backups whose checkpoint is not yet stable.
-        if state.executed >= state.low + self._config.checkpoint_interval:
             return
         is_busy = any(slot.digest is not None and slot.sequence > state.executed for slot in state.slots.values())
         # A fetched state may have replaced a proposal of this view. A later view has then begun.
@@ -156,11 +166,14 @@ class Duties:
     def _slot_duties(self, slot: SlotPicture, digest: bytes) -> Iterator[Duty]:
         state, core, heard = self._driver.state, self._core, self._peers.heard
         place = state.view, slot.sequence, digest
-        if not core.is_primary:
+        recovered = self._recovered.get(place)
+        if not core.is_primary and recovered is None:
             yield Duty("MustPrepare", Prepare(*place) in heard, f"send PREPARE for {slot.sequence}")
-        prepares = [vote for vote in self._votes_for(Prepare(*place)) if vote.sender != core.primary]
+        prepares = [vote for vote in self._votes_for(Prepare(*place)) if core._may_prepare(vote.sender)]
         if slot.has_body and len(prepares) + (not core.is_primary) >= core._prepares_needed():
-            is_sent = slot.is_prepared and Commit(*place) in heard
+            is_sent = slot.is_prepared and (
+                Commit(*place) in heard or (recovered is not None and recovered.is_prepared)
+            )
             yield Duty("MustCommit", is_sent, f"send COMMIT for {slot.sequence}", prepares)
         commits = self._votes_for(Commit(*place))
         if slot.is_prepared and slot.has_body and len(commits) + 1 >= core._commits_needed():
@@ -181,10 +194,16 @@ class Duties:
         later = [message for message in self._view_changes.values() if message.content.view > state.view]
         if later:
             needed = min(core._view_changes_to_join(), len(self._config.replicas) - self._config.faults)
-            yield Duty("MustJoin", len(later) < needed, f"follow {len(later)} peers to a later view", later)
+            yield Duty(
+                "MustJoin",
+                len(later) < needed,
+                f"follow {len(later)} peers to a later view",
+                self._among_replays(later),
+            )
         if core.is_primary and not state.is_active:
             current = [message for message in self._view_changes.values() if message.content.view == state.view]
-            yield Duty("MustEnterView", len(current) + 1 < core._view_changes_needed(), "send NEW-VIEW", current)
+            lacks_quorum = len(current) + 1 < core._view_changes_needed()
+            yield Duty("MustEnterView", lacks_quorum, "send NEW-VIEW", self._among_replays(current))
 
     # Duties that follow from time ------------------------------------------------------------------------------------
 
@@ -225,11 +244,8 @@ class Duties:
 
     def answers(self, message: Message) -> Iterator[Duty]:
         reminders = [message]
-        if isinstance(message, Signed) and isinstance(status := message.content, Status):
-            # A faulty member can replay an old status, to use up the rate limit.
-            first = self._first_statuses[message.sender]
-            if first.content.view < status.view:
-                reminders.insert(0, first)
+        if isinstance(message, Signed) and isinstance(message.content, Status):
+            reminders = self._among_replays([message])
         return (duty._replace(reminders=reminders) for duty in self._answers(message))
 
     def _answers(self, message: Message) -> Iterator[Duty]:
@@ -248,8 +264,9 @@ class Duties:
                 yield Duty(rule, is_adopted, "act on the stable checkpoint")
             case StateBody(certificate) if state.is_missing_state and certificate.sequence >= state.low:
                 yield Duty("MustFetch", state.executed >= certificate.sequence, "install the state")
-            case Signed(sender, NewView(view)) if sender == self._config.primary(view):
-                yield Duty("MustEnterView", (state.view, state.is_active) >= (view, True), f"enter view {view}")
+            case Signed(sender, NewView(view) as new_view) if sender == self._config.primary(view):
+                if self._core._has_quorum_of_view_changes(new_view):
+                    yield Duty("MustEnterView", (state.view, state.is_active) >= (view, True), f"enter view {view}")
             case Signed(client, Request(timestamp) as request) if state.timestamps.get(client) == timestamp:
                 if state.is_active and request in self._driver.history:
                     is_sent = any(reply.timestamp == timestamp for reply in self._sent(Reply, client))

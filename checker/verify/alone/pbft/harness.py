@@ -16,7 +16,7 @@ from .....impl.pbft.tracing import make_header
 from .....impl.trace import Header
 from ..harness import BrokenRule, Harness, Json, MakeCore
 from . import driver, duties
-from .disks import after_leaving, make_disk
+from .disks import after_executing, after_leaving, make_disk
 from .driver import Driver
 from .duties import PERIODIC_RULES, Duties, Duty
 from .keys import Keys
@@ -40,7 +40,7 @@ class PbftHarness(Harness):
         "FollowCorrectReplicas": "No f backups can make a replica leave its view.",
         **duties.RULES,
     }
-    MOVES = 100
+    MOVES = 40
 
     def __init__(self, start: Json, make_core: MakeCore | None) -> None:
         super().__init__(start, make_core)
@@ -74,21 +74,26 @@ class PbftHarness(Harness):
             "max_in_flight": rng.choice((1, 3, 9)),
             "has_macs": rng.random() < 0.3,
             "view": view,
-            "checkpoints": rng.choice((0, 0, 0, 1, 1, 2, 4)),
+            "checkpoints": rng.choice((0, 0, 0, 0, 1, 1, 1, 2, 4)),
             "proposals": rng.choice((0, 1, 2, window)),
-            "has_left": rng.random() < 0.15,
+            "has_executed": rng.random() < 0.3,
+            "has_left": rng.random() < 0.2,
+            "focus": rng.sample([*Kind, Kind.VIEW_CHANGE, Kind.VIEW_CHANGE], 2),
             "seed": rng.randrange(1_000_000),
         }
 
     @classmethod
     def simpler_starts(cls, start: Json) -> Iterator[Json]:
-        simplest = {"has_macs": False, "has_left": False, "proposals": 0, "checkpoints": 0, "view": 0, "max_batch": 1}
+        simplest = {"has_macs": False, "has_left": False, "has_executed": False}
+        simplest |= {"proposals": 0, "checkpoints": 0, "view": 0, "max_batch": 1}
         return (start | {key: value} for key, value in simplest.items() if start[key] != value)
 
     @classmethod
     def simpler_moves(cls, move: Json) -> Iterator[Json]:
         if move["delivery"] != Delivery.ONCE:
-            yield move | {"delivery": Delivery.ONCE}
+            yield move | {"delivery": Delivery.ONCE, "defects": []}
+        if len(move["defects"]) > 1:
+            yield from (move | {"defects": [seed]} for seed in move["defects"])
 
     def header(self) -> Header:
         # No peer counts as faulty. The specification would otherwise assume votes that the core has never received.
@@ -97,17 +102,19 @@ class PbftHarness(Harness):
     def boot(self) -> None:
         start, config = self._start, self._config
         keys = Keys(config, self._replica, Scheme.AUTHENTICATORS if start["has_macs"] else Scheme.SIGNATURES)
-        self._peers = Peers(self._make_core(self._replica, config, keys.of(self._replica), None), keys, start["seed"])
-        disk = make_disk(
-            self._peers, start["view"], start["checkpoints"] * config.checkpoint_interval, start["proposals"]
-        )
+        make_core = partial(self._make_core, self._replica, config, keys.of(self._replica))
+        self._peers = Peers(make_core(None), keys, start["seed"])
+        checkpoint = start["checkpoints"] * config.checkpoint_interval
+        disk = make_disk(self._peers, start["view"], checkpoint, start["proposals"])
+        if start["has_executed"]:
+            disk = after_executing(self._peers, disk)
         if start["has_left"]:
             disk = after_leaving(self._peers, disk)
-        self._driver = Driver(self, self._peers, self._make_core, disk)
+        self._driver = Driver(self, self._peers, make_core, disk)
         self._duties = Duties(self._driver, self._peers)
 
     def draw(self, rng: Random) -> Json:
-        return vars(Chooser(self._config, self._peers.names, self._driver.state, rng).draw(self._moves))
+        return vars(Chooser(self._peers, self._driver.state, self._start["focus"], rng).draw(self._moves))
 
     def take(self, move: Json) -> None:
         parsed = _parse(move)
@@ -127,34 +134,39 @@ class PbftHarness(Harness):
             case _:
                 self._deliver(parsed)
 
-    def _message(self, move: Move) -> tuple[Any, list[str]]:
-        """Return the message of a move, and its defects."""
-        random = Random(move.seed)
-        message = make_message(self._peers, move, [send.message for send in self._driver.sends[-5:]], random)
-        if move.kind is Kind.ECHO:
-            return message, []
-        tampering = Tampering(self._peers, random)
-        if move.delivery is Delivery.DAMAGED:
-            message = tampering.damage(message)
-        elif move.delivery is Delivery.MALFORMED:
-            message = tampering.malform(message)
-        return message, tampering.defects
+    def _message(self, move: Move) -> Message:
+        return make_message(self._peers, move, [send.message for send in self._driver.sends[-5:]], Random(move.seed))
+
+    def _bad_copies(self, move: Move, message: Message) -> list[tuple[Any, str]]:
+        """Return the copies that replace the message of a move, each with its defect."""
+        copies: list[tuple[Any, str]] = []
+        # No peer can sign a changed message in the name of the replica under test.
+        for seed in () if move.kind is Kind.ECHO else move.defects:
+            tampering = Tampering(self._peers, Random(seed))
+            copy = tampering.malform(message) if move.delivery is Delivery.MALFORMED else tampering.damage(message)
+            copies.append((copy, ": ".join(tampering.defects)))
+        return copies
 
     def _deliver(self, move: Move) -> None:
-        message, defects = self._message(move)
-        if defects and move.delivery is Delivery.MALFORMED:
-            self._driver.receive_malformed(message)
-            return
-        before = self._driver.state
-        self._driver.receive(message)
-        self._check_departure(before, message)
-        self._duties.note(message)
-        if move.kind is Kind.ECHO or move.delivery is Delivery.DAMAGED:
+        message = self._message(move)
+        copies = self._bad_copies(move, message)
+        receive = self._driver.receive_malformed if move.delivery is Delivery.MALFORMED else self._receive
+        for copy, _ in copies:
+            receive(copy)
+        if not copies:
+            self._receive(message)
+        if copies or move.kind is Kind.ECHO:
             self._demand()
             return
         self._demand(partial(self._duties.answers, message))
         if move.delivery is Delivery.UNTIL_TIMEOUT:
             self._demand(partial(self._duties.timeout, message))
+
+    def _receive(self, message: Message) -> None:
+        before = self._driver.state
+        self._driver.receive(message)
+        self._check_departure(before, message)
+        self._duties.note(message)
 
     def _check_departure(self, before: Snapshot, message: Message) -> None:
         """Check the reason of a VIEW-CHANGE that a message has caused."""
@@ -174,7 +186,8 @@ class PbftHarness(Harness):
         """Give the core ticks and retransmissions until it has met its standing and `further` duties."""
         driver = self._driver
         view = driver.state.view, driver.state.is_active
-        timeout = max(TIMEOUT_TICKS, driver.core.timeout_ticks)
+        base_timeout = max(TIMEOUT_TICKS, driver.core.config.request_timeout_ticks)
+        timeout = max(base_timeout, driver.core.timeout_ticks)
         waited: dict[str, int] = {}
         while view == (driver.state.view, driver.state.is_active):
             current = list(chain(self._duties.standing(), further()))
@@ -184,7 +197,7 @@ class PbftHarness(Harness):
             if duty is None:
                 return
             ticks = waited.get(duty.step, 0)
-            if ticks > (PATIENT_TIMEOUTS * timeout if duty.rule in PERIODIC_RULES else TIMEOUT_TICKS // 2):
+            if ticks > (PATIENT_TIMEOUTS * timeout if duty.rule in PERIODIC_RULES else base_timeout // 2):
                 raise BrokenRule(duty.rule, f"the core does not {duty.step}, despite {ticks} ticks and retransmissions")
             pause = STATUS_TICKS if ticks else 1
             waited[duty.step] = ticks + pause
@@ -197,11 +210,12 @@ class PbftHarness(Harness):
         parsed = _parse(move)
         if parsed.kind in TITLES:
             return f"{self._replica} {TITLES[parsed.kind]}"
-        message, defects = self._message(parsed)
-        if defects and parsed.delivery is Delivery.MALFORMED:
-            message, _ = self._message(replace(parsed, delivery=Delivery.ONCE))
+        message = self._message(parsed)
+        copies = self._bad_copies(parsed, message)
+        if len(copies) == 1 and parsed.delivery is Delivery.DAMAGED:
+            message = copies[0][0]
         verb = "keeps receiving" if parsed.delivery is Delivery.UNTIL_TIMEOUT else "receives"
-        remark = f" ({': '.join(defects)})" if defects else ""
+        remark = "".join(f" ({defect})" for _, defect in copies)
         return f"{self._replica} {verb} {self._describe(message)}{remark}"
 
     def _describe(self, value: object) -> str:
@@ -237,6 +251,4 @@ class PbftHarness(Harness):
 
 
 def _parse(move: Json) -> Move:
-    return Move(
-        Kind(move["kind"]), move["sender"], move["view"], move["number"], move["seed"], Delivery(move["delivery"])
-    )
+    return replace(Move(**move), kind=Kind(move["kind"]), delivery=Delivery(move["delivery"]))

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from random import Random
 
-from .....impl.pbft import Config, Snapshot
+from .....impl.pbft import Snapshot
 from .....impl.pbft.messages import (
     BatchBody,
     Commit,
@@ -66,58 +66,73 @@ class Move:
     number: int
     seed: int
     delivery: Delivery = Delivery.ONCE
+    defects: Sequence[int] = ()
+    """The seeds of the damaged or malformed copies that arrive in place of the message."""
 
 
 WEIGHTS = dict.fromkeys(Kind, 2) | {
-    Kind.REQUEST: 7,
+    Kind.REQUEST: 5,
     Kind.PROPOSAL: 4,
     Kind.VIEW_CHANGE: 4,
     Kind.NEW_VIEW: 3,
-    Kind.STATUS: 7,
-    Kind.RESTART: 5,
+    Kind.STATUS: 5,
+    Kind.RESTART: 3,
     Kind.TICK: 3,
     Kind.REPLY: 0.2,
 }
 """The frequencies of the inputs that the replica does not wait for."""
-DAMAGED_SHARES = {
-    Kind.NEW_VIEW: 0.75,
-    Kind.VIEW_CHANGE: 0.35,
-    Kind.STATE: 0.6,
-    Kind.STABLE: 0.6,
-    Kind.BATCH: 0.4,
-    Kind.PROPOSAL: 0.3,
+FOCUS_FACTOR = 8
+"""Each run makes a few kinds this much more frequent, as in swarm testing."""
+DAMAGED_COPIES = {
+    Kind.NEW_VIEW: 8,
+    Kind.STATE: 4,
+    Kind.STABLE: 3,
+    Kind.PROPOSAL: 4,
+    Kind.REQUEST: 4,
+    Kind.VIEW_CHANGE: 4,
 }
-"""A message with more parts has more possible defects."""
+"""A message with more parts has more possible defects. A refused copy costs little, so one move tries several."""
 
 
 class Chooser:
-    """Draws one move for a replica in the state `state`."""
+    """Draws one move for a replica in the state `state`, with a preference for the kinds in `focus`."""
 
-    def __init__(self, config: Config, peers: Sequence[str], state: Snapshot, random: Random) -> None:
-        self._config = config
-        self._peers = peers
+    def __init__(self, peers: Peers, state: Snapshot, focus: Sequence[str], random: Random) -> None:
+        self._config = peers.config
+        self._peers = peers.names
         self._state = state
+        self._focus = focus
         self._random = random
-        self._is_primary = config.primary(state.view) not in peers
+        self._is_primary = peers.config.primary(state.view) == peers.replica
 
     def draw(self, earlier: Sequence[Move]) -> Move:
         random = self._random
         chance = random.random()
-        if earlier and earlier[-1].kind is Kind.RESTART and random.random() < 0.7:
-            return self._move(Kind.TICK, 0)
+        if self._state.low <= self._state.executed < self._state.last_checkpoint and random.random() < 0.25:
+            # A stable checkpoint tempts the replica to discard the log that it has yet to execute again.
+            kind = random.choice((Kind.NEW_VIEW, Kind.NEW_VIEW, Kind.STABLE))
+            return self._move(kind, self._state.last_checkpoint, view=self._state.view + 1)
+        if (not earlier or earlier[-1].kind is Kind.RESTART) and chance < 0.7:
+            # The answer to a status shows what the replica has recovered.
+            return self._of_kind(Kind.STATUS)
         if earlier and chance < 0.12:
             move = random.choice(earlier[-random.choice((1, 4, len(earlier))) :])
-        elif chance < 0.37:
+        elif chance < 0.35:
             move = self._arbitrary()
         else:
             move = self._awaited()
 
-        if random.random() < 0.08:
-            move = replace(move, view=max(0, move.view + random.choice((-1, -1, 1, 1, len(self._config.replicas)))))
-        if random.random() < DAMAGED_SHARES.get(move.kind, 0.12):
-            return replace(move, delivery=Delivery.DAMAGED)
-        (delivery,) = random.choices((Delivery.ONCE, Delivery.MALFORMED, Delivery.UNTIL_TIMEOUT), (94, 5, 1))
-        return replace(move, delivery=delivery)
+        if random.random() < (0.2 if move.kind is Kind.PROPOSAL else 0.07):
+            # One rotation later or earlier, the primary is the same.
+            rotation = len(self._config.replicas)
+            move = replace(move, view=max(0, move.view + random.choice((-1, 1, -rotation, rotation))))
+        if random.random() < (0.6 if move.kind is Kind.NEW_VIEW else 0.3 if move.kind in DAMAGED_COPIES else 0.12):
+            first = random.randrange(10_000)
+            defects = tuple(range(first, first + DAMAGED_COPIES.get(move.kind, 2)))
+            delivery = Delivery.MALFORMED if random.random() < 0.15 else Delivery.DAMAGED
+            return replace(move, delivery=delivery, defects=defects)
+        waits = random.random() < (0.015 if self._state.is_active else 0.15)
+        return replace(move, delivery=Delivery.UNTIL_TIMEOUT if waits else Delivery.ONCE, defects=())
 
     def _move(self, kind: Kind, number: int, *, view: int | None = None, voted: Sequence[str] = ()) -> Move:
         sender = self._random.choice([peer for peer in self._peers if peer not in voted] or self._peers)
@@ -131,15 +146,18 @@ class Chooser:
         return replace(self._move(Kind.REQUEST, timestamp), sender=client)
 
     def _arbitrary(self) -> Move:
+        weights = [weight * (FOCUS_FACTOR if kind in self._focus else 1) for kind, weight in WEIGHTS.items()]
+        return self._of_kind(self._random.choices(list(WEIGHTS), weights)[0])
+
+    def _of_kind(self, kind: Kind) -> Move:
         state, random = self._state, self._random
-        (kind,) = random.choices(list(WEIGHTS), list(WEIGHTS.values()))
         if kind is Kind.REQUEST:
             return self._request()
         if kind in (Kind.VIEW_CHANGE, Kind.NEW_VIEW):
             # The next view that the replica leads would otherwise be rare.
             views = range(state.view + 1, state.view + len(self._config.replicas) + 1)
             own = next(view for view in views if self._config.primary(view) not in self._peers)
-            return self._move(kind, state.low, view=random.choice((state.view, views[0], views[0], views[1], own)))
+            return self._move(kind, state.low, view=random.choice((state.view, views[0], views[0], views[1], own, own)))
         if kind is Kind.STATUS:
             number = random.choice((0, state.low, state.executed))
             return self._move(kind, number, view=max(0, state.view - random.choice((0, 0, 1))))
@@ -150,18 +168,20 @@ class Chooser:
     def _awaited(self) -> Move:
         state, random = self._state, self._random
         later = {peer: view for peer, view in state.view_changes.items() if view > state.view}
-        if later and random.random() < 0.15:
+        if later and random.random() < (0.6 if Kind.VIEW_CHANGE in self._focus else 0.15):
             return self._move(Kind.VIEW_CHANGE, state.low, view=max(later.values()), voted=list(later))
         if state.is_missing_state and random.random() < 0.3:
-            return self._move(Kind.STATE, max(state.low, state.executed + 1) + random.choice((0, 0, 0, 2)))
+            wanted = max(state.low, state.executed + 1)
+            stale = wanted - self._config.checkpoint_interval
+            return self._move(Kind.STATE, random.choice((stale, wanted, wanted, wanted + 2)))
         if state.checkpoints and random.random() < 0.15:
             sequence = random.choice(list(state.checkpoints))
             return self._move(Kind.CHECKPOINT, sequence, voted=list(state.checkpoints[sequence]))
-        if state.is_active or random.random() < 0.08:
+        if state.is_active or random.random() < 0.15:
             return self._agreement()
-        if self._is_primary or random.random() < 0.3:
+        if self._is_primary or random.random() < 0.45:
             missing = [peer for peer in self._peers if peer not in state.view_changes]
-            view = state.view if missing else state.view + 1
+            view = state.view if missing and random.random() < 0.8 else state.view + 1
             return self._move(Kind.VIEW_CHANGE, state.low, view=view, voted=list(state.view_changes))
         return self._move(Kind.NEW_VIEW, state.low)
 
@@ -173,6 +193,8 @@ class Chooser:
             if self._is_primary:
                 return self._request()
             return self._move(random.choice((*[Kind.PROPOSAL] * 4, Kind.PREPARE, Kind.PREPARE, Kind.COMMIT)), sequence)
+        if random.random() < 0.05:
+            return self._move(Kind.PROPOSAL, sequence)
         if not slot.has_body and (slot.is_committed or random.random() < 0.1):
             return self._move(random.choice((Kind.BATCH, Kind.BATCH, Kind.PROPOSAL)), sequence)
         if slot.is_prepared or random.random() < 0.25:

@@ -38,6 +38,7 @@ from .....impl.pbft.messages import (
     ViewChange,
     Votes,
 )
+from .....impl.pbft.view_change import make_plan
 from .keys import Keys
 
 History = tuple[Request, ...]
@@ -70,6 +71,7 @@ class Peers:
         self._preparable: defaultdict[int, dict[int, Digest]] = defaultdict(dict)
         self._decided_in: dict[int, int] = {}
         self._states = [self.make_state(0, ())]
+        self._checkpoints: dict[int, Checkpoint] = {}
         self._view_changes: defaultdict[int, dict[tuple[str, int], Signed[ViewChange]]] = defaultdict(dict)
 
     def random(self, *subject: object) -> Random:
@@ -186,7 +188,9 @@ class Peers:
         return self._states[sequence]
 
     def checkpoint(self, sequence: int, view: int) -> Checkpoint:
-        return Checkpoint(sequence, digest_of(self.state_at(sequence, view)))
+        if sequence not in self._checkpoints:
+            self._checkpoints[sequence] = Checkpoint(sequence, digest_of(self.state_at(sequence, view)))
+        return self._checkpoints[sequence]
 
     def stable(self, sequence: int, view: int) -> CheckpointCertificate:
         if sequence == 0:
@@ -252,7 +256,11 @@ class Peers:
             for sender in senders
         ]
 
-    def new_view(self, sender: str, view: int, view_changes: Sequence[Signed[ViewChange]]) -> Signed[NewView]:
-        plan = self.rules._plan(message.content for message in view_changes)
+    def new_view(
+        self, sender: str, view: int, view_changes: Sequence[Signed[ViewChange]], *, is_valid: bool = True
+    ) -> Signed[NewView]:
+        contents = [message.content for message in view_changes]
+        # A core's own plan may assume valid VIEW-CHANGEs.
+        plan = self.rules._plan(contents) if is_valid else make_plan(contents)
         pre_prepares = tuple(self.keys.seal(sender, PrePrepare(view, *assigned)) for assigned in plan.digests)
         return self.keys.seal(sender, NewView(view, tuple(view_changes), pre_prepares))

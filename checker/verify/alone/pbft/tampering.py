@@ -274,7 +274,7 @@ class Tampering:
             case _:
                 index = self._random.randrange(len(changes))
                 changes = _spliced(changes, index, self._view_change(changes[index]))
-        return self._peers.new_view(sender, content.view, changes)
+        return self._peers.new_view(sender, content.view, changes, is_valid=False)
 
     def _quorum(self, changes: tuple[Signed[ViewChange], ...]) -> tuple[Signed[ViewChange], ...]:
         of_peers = [message for message in changes if message.sender != self._peers.replica]
