@@ -90,6 +90,8 @@ class StageSizes:
 
     seeds_per_mix: int
     random_seeds: int
+    further_seeds: Sequence[int] = ()
+    """Seeds of random mixes with a situation that the first `random_seeds` lack."""
     hunt_steps: int
     alone_runs: int = 0
 

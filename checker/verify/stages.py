@@ -107,7 +107,8 @@ class Stages(Report):
         mixes = list(simulator.scenarios)
         title = f"{len(mixes)} mixes of faults" + (" and attacks" if simulator.attacks else "")
         yield title, partial(self._simulate, [(mix, seed) for seed in range(sizes.seeds_per_mix) for mix in mixes])
-        yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in range(sizes.random_seeds)])
+        seeds = *sizes.further_seeds, *range(sizes.random_seeds)
+        yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in seeds])
         yield f"hunt in {self._folder.name}/wide", self._hunt
 
     def _is_replaced(self, model: CodeModel) -> bool:

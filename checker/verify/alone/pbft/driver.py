@@ -243,7 +243,7 @@ class Driver:
                 is_durable = disk.view_change == statement or (disk.view, disk.is_active) > (view, False)
             case NewView(view):
                 is_durable = disk.new_view == statement or disk.view > view
-            case PrePrepare(_, sequence, digest) | Prepare(_, sequence, digest):
+            case PrePrepare(view, sequence, digest) | Prepare(view, sequence, digest) if view == disk.view:
                 carried = disk.new_view.content.pre_prepares if disk.new_view else ()
                 is_new = sequence > max([disk.stable.sequence, *(message.content.sequence for message in carried)])
                 is_durable = not is_new or (sequence, digest) in stored_batches(disk)

@@ -58,8 +58,9 @@ class Keys:
         return Votes(sum(1 << position for position in positions), signatures)
 
     def signers(self, votes: Votes) -> list[str]:
-        """Return the replicas that a certificate claims as its signers."""
-        return [replica for position, replica in enumerate(self._replicas) if votes.signers >> position & 1]
+        """Return the replicas for which a certificate has a signature, genuine or not."""
+        named = [replica for position, replica in enumerate(self._replicas) if votes.signers >> position & 1]
+        return named[: len(votes.signatures)]
 
     def unpack(self, votes: Votes, statement: object) -> list[Signed[Any]]:
         """Return the messages that a certificate claims to contain."""

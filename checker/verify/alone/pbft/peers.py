@@ -249,7 +249,8 @@ class Peers:
         own = [content for content in self.heard if isinstance(content, ViewChange) and content.view == view]
         backups = [name for name in (self.config.replicas if own else self.names) if name != primary]
         random.shuffle(backups)
-        senders = [primary, *backups][: max(self.config.quorum, self.rules._view_changes_needed())]
+        size = max(self.config.quorum, self.rules._view_changes_needed()) + random.choice((0, 0, 1))
+        senders = [primary, *backups][:size]
         random.shuffle(senders)
         return [
             self.keys.seal(sender, own[0]) if own and sender == self.replica else self.view_change(sender, view, near)

@@ -176,7 +176,11 @@ class Tampering:
         # A core that waits for a larger quorum may still accept a certificate of the default size.
         needed = self._config.quorum - isinstance(statement, Prepare)
         too_few = signers[: needed - 1]
-        match self._choose("too few votes", "no votes", "repeated signature", "forged vote", "ineligible voter"):
+        match self._choose(
+            "too few votes", "no votes", "repeated signature", "missing signature", "forged vote", "ineligible voter"
+        ):
+            case "missing signature":
+                return replace(votes, signatures=votes.signatures[: needed - 1])
             case "too few votes":
                 return self._keys.votes(too_few, statement)
             case "no votes":
@@ -262,7 +266,11 @@ class Tampering:
     def _new_view(self, message: Signed[NewView]) -> Signed[NewView]:
         sender, content = message.sender, message.content
         changes = content.view_changes
-        match self._choose("forged", "from a backup", *["bad order", "bad quorum"] * 3, *["bad VIEW-CHANGE"] * 5):
+        match self._choose(
+            "forged", "from a backup", *["bad order", "bad quorum"] * 3, *["bad VIEW-CHANGE"] * 6, "empty"
+        ):
+            case "empty":
+                return self._keys.seal(sender, NewView(content.view, (), ()))
             case "forged":
                 return self._forge(message)
             case "bad order":
@@ -303,7 +311,12 @@ class Tampering:
 
         index = self._random.randrange(len(order))
         vote = order[index].content
-        match self._choose("one omitted", "truncated", "forged", "of a backup", "other view", "other batch", "null"):
+        match self._choose(
+            "one omitted", "truncated", "forged", "of a backup", "other view", "other batch", "null", "two batches"
+        ):
+            case "two batches":
+                rival = self._keys.seal(sender, replace(vote, digest=self._rival(vote.sequence)))
+                return _spliced(order, index, *self._random.sample([rival, order[index]], 2))
             case "one omitted":
                 return _spliced(order, index)
             case "truncated":
