@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import sys
 from collections import Counter
+from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -19,10 +20,9 @@ from comitia.checker.conformance.validation import load_validator
 from comitia.impl.pbft import ClientCore, PbftCore, Scheme, SymmetricKeyring
 from comitia.impl.pbft.recording import Recorder
 from comitia.impl.simulator.pbft.run import _PbftSimulation
-from comitia.impl.simulator.pbft.scenarios import draw_scenario
+from comitia.impl.simulator.pbft.scenarios import Attack, attack_scenario, draw_scenario
 
 from ..impl.pbft.seeded import SEEDED_BUGS
-from ..tools.kill_table import scenario_of
 from ..tools.runner import log_of, parser_of, seeds_of
 
 
@@ -69,8 +69,9 @@ def check_seed(seed):
 def first_refusal(guard, seeds):
     """Return the first seed with which a seeded bug breaks a rule, and that rule. Return None if there is none."""
     bug = SEEDED_BUGS[guard]
+    scenario = replace(attack_scenario(Attack(bug.attack), bug.replicas), liveness_phase_ms=8000)
     for seed in seeds:
-        result = validate_run(seed, scenario_of("pbft", bug), bug.make_core, bug.make_client)
+        result = validate_run(seed, scenario, bug.make_core, bug.make_client)
         if result.verdict is not Verdict.CONFORMS:
             return seed, result.waivable
     return None

@@ -1,4 +1,4 @@
-"""Tests that PBFT runs under attack conform to PBFT.tla, and that the seeded bugs are detected."""
+"""Tests that PBFT runs under attack conform to PBFT.tla."""
 
 from __future__ import annotations
 
@@ -10,9 +10,7 @@ from comitia.impl.simulator.pbft import simulate
 from comitia.impl.simulator.pbft.scenarios import SCENARIOS
 from comitia.model.diagnostics import TraceError
 
-from ..impl.pbft.seeded import SEEDED_BUGS
-from ..tools.kill_table import published
-from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose, split_seeds
+from .attacks import assert_all_conform, assert_changes_are_refused, split_seeds
 from .runs import unexpected_warnings
 from .support import pbft_validator, replay
 
@@ -46,18 +44,6 @@ def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
         assert not unexpected_warnings(Counter(event.action for event in run.recorder.events), result)
         actions |= {event.action for event in run.recorder.events}
     assert actions == ACTIONS
-
-
-def test_the_published_table_has_every_seeded_bug() -> None:
-    found = published("pbft")
-    assert list(found) == list(SEEDED_BUGS)
-    assert len(found) >= 15
-
-
-@pytest.mark.full
-@pytest.mark.parametrize("guard", SEEDED_BUGS)
-def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
-    assert_published_seeds_expose("pbft", guard)
 
 
 @pytest.mark.slow

@@ -1,12 +1,12 @@
-"""Builds the table of seeded bugs for PBFT, Tendermint or HotStuff.
+"""Builds the table of seeded bugs for Tendermint or HotStuff.
 
 Each bug removes one guard from the implementation. The buggy implementation is simulated with Byzantine replicas, one
 random seed after another. The table gives the first seed with which one of the simulator's own checks (an oracle)
 fails, and the first with which trace validation fails. An oracle's failure counts only if the correct implementation
 passes with the same seed.
 
-    python -m tests.tools.kill_table pbft            prints the table
-    python -m tests.tools.kill_table pbft --write    also records it for the tests
+    python -m tests.tools.kill_table hotstuff            prints the table
+    python -m tests.tools.kill_table hotstuff --write    also records it for the tests
 """
 
 from __future__ import annotations
@@ -20,37 +20,18 @@ from typing import Any
 from comitia.checker.conformance.result import Verdict
 from comitia.checker.conformance.validation import Validator
 from comitia.impl.hotstuff import BasicHotStuffCore
-from comitia.impl.simulator import OracleViolation, hotstuff, pbft, tendermint
+from comitia.impl.simulator import OracleViolation, hotstuff, tendermint
 from comitia.impl.simulator.agreement import AgreementScenario, Attack, attack_scenario
-from comitia.impl.simulator.pbft.scenarios import attack_scenario as pbft_attack
 
 from ..impl.hotstuff.seeded import SEEDED_BUGS as HOTSTUFF_BUGS
-from ..impl.pbft.seeded import SEEDED_BUGS as PBFT_BUGS
-from ..impl.pbft.seeded import SeededBug as PbftBug
-from ..impl.seeded import SeededBug as AgreementBug
+from ..impl.seeded import SeededBug
 from ..impl.tendermint.seeded import SEEDED_BUGS as TENDERMINT_BUGS
-from ..protocols.support import hotstuff_validator, pbft_validator, replay, tendermint_validator
-
-SeededBug = PbftBug | AgreementBug
-AnyScenario = pbft.PbftScenario | AgreementScenario
+from ..protocols.support import hotstuff_validator, replay, tendermint_validator
 
 RECORDED = Path(__file__).parents[1] / "testdata" / "seeds"
 HEADINGS = ("guard", "without it, a replica or client", "attack", "oracle: first seed", "trace validation: first seed")
 MAX_SEEDS = 30
 NONE = "–"
-STORM: dict[str, Any] = {
-    "safety_phase_ms": 1200,
-    "commands": 12,
-    "partition_interval_ms": (15, 50),
-    "partition_ms": (40, 140),
-}
-ROUNDS: dict[str, Any] = {
-    "has_round_faults": True,
-    "safety_phase_ms": 700,
-    "partition_interval_ms": None,
-    "request_timeout_ticks": 4,
-    "clients": 3,
-}
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +45,6 @@ class Protocol:
 
 
 PROTOCOLS: dict[str, Protocol] = {
-    "pbft": Protocol(PBFT_BUGS, pbft_validator, pbft.simulate, pbft.PbftScenario),
     "tendermint": Protocol(TENDERMINT_BUGS, tendermint_validator, tendermint.simulate, tendermint.TendermintScenario),
     "hotstuff": Protocol(HOTSTUFF_BUGS, hotstuff_validator, hotstuff.simulate, hotstuff.HotStuffScenario),
 }
@@ -89,34 +69,27 @@ class Row:
         return (f"`{self.guard}`", self.bug, self.attack, self.by_oracle, self.by_trace)
 
 
-def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
+def scenario_of(protocol: str, bug: SeededBug) -> AgreementScenario:
     """Return the simulation settings, with Byzantine replicas, that expose `bug`.
 
     A simulation ends with a phase in which the cluster must make progress. These settings make that phase far longer
     than a correct cluster needs.
     """
-    if isinstance(bug, AgreementBug):
-        kind = PROTOCOLS[protocol].scenario
-        attack = replace(attack_scenario(kind, Attack(bug.attack)), liveness_phase_ms=3000)
-        if issubclass(bug.make_core, BasicHotStuffCore):
-            attack = replace(attack, is_basic=True)
-        return replace(attack, safety_phase_ms=1500, has_round_faults=True) if bug.has_round_faults else attack
-    scenario = replace(pbft_attack(pbft.Attack(bug.attack), bug.replicas), liveness_phase_ms=8000)
-    return replace(scenario, **{"usual": {}, "storm": STORM, "rounds": ROUNDS}[bug.network])
+    kind = PROTOCOLS[protocol].scenario
+    attack = replace(attack_scenario(kind, Attack(bug.attack)), liveness_phase_ms=3000)
+    if issubclass(bug.make_core, BasicHotStuffCore):
+        attack = replace(attack, is_basic=True)
+    return replace(attack, safety_phase_ms=1500, has_round_faults=True) if bug.has_round_faults else attack
 
 
-def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, judge: bool = True) -> Any:
+def simulate(seed: int, scenario: AgreementScenario, bug: SeededBug | None = None, *, judge: bool = True) -> Any:
     """Simulate one run with the injected `bug`, or with the correct implementation if `bug` is None."""
-    cores: dict[str, Any] = {}
-    if bug is not None:
-        cores["make_core"] = bug.make_core
-        if isinstance(bug, PbftBug):
-            cores["make_client"] = bug.make_client
+    cores = {} if bug is None else {"make_core": bug.make_core}
     run = next(protocol.simulate for protocol in PROTOCOLS.values() if protocol.scenario is type(scenario))
     return run(seed, scenario, judge=judge, **cores)
 
 
-def failed_oracle(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> str | None:
+def failed_oracle(bug: SeededBug | None, scenario: AgreementScenario, seed: int) -> str | None:
     """Return the name of the simulator check (oracle) that fails in this run, or None if all pass."""
     try:
         simulate(seed, scenario, bug)
@@ -125,7 +98,7 @@ def failed_oracle(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> st
     return None
 
 
-def refused_action(validator: Validator, bug: SeededBug, scenario: AnyScenario, seed: int) -> str | None:
+def refused_action(validator: Validator, bug: SeededBug, scenario: AgreementScenario, seed: int) -> str | None:
     """Return the action at which trace validation refuses the buggy run, or None if it conforms."""
     run = simulate(seed, scenario, bug, judge=False)
     result = replay(validator, run.trace_lines)
@@ -135,7 +108,7 @@ def refused_action(validator: Validator, bug: SeededBug, scenario: AnyScenario, 
     return run.recorder.events[min(result.explained, len(run.recorder.events) - 1)].action
 
 
-def correct_core_passes(scenario: AnyScenario, seed: int) -> bool:
+def correct_core_passes(scenario: AgreementScenario, seed: int) -> bool:
     """Return True if the implementation without an injected bug passes all of the simulator's checks with this seed."""
     return failed_oracle(None, scenario, seed) is None
 

@@ -150,9 +150,9 @@ def test_a_wrong_core_is_refused(target, core, problem):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", ["pbft-new-view-does-not-propose-again", "pbft-waits-for-an-executed-request"])
-def test_the_stages_notice_a_needless_view_change(bug):
+def test_the_simulator_notices_a_needless_view_change(bug):
     with seeded(bug), pytest.raises(OracleViolation, match="progress violated"):
-        for seed in range(stage_sizes("pbft").seeds_per_mix):
+        for seed in range(4):
             simulate_pbft(seed, "rotation")
 
 

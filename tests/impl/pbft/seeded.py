@@ -1,7 +1,7 @@
 """Variants of the PBFT cores that each lack one guard, to check that a missing guard is detected.
 
-A variant has the name of its guard in `CoreGuards` of specs/pbft/PBFTCore.tla, if there is one. Each is paired with a
-simulator attack that exposes it within a few seeds.
+A variant has the name of its guard in `CoreGuards` of specs/pbft/PBFTCore.tla, if there is one. `comitia verify pbft`
+must find each. The campaign `pbft_logs` runs each under one attack of the simulator.
 """
 
 from __future__ import annotations
@@ -233,22 +233,13 @@ class WithoutQuorumOfAll(PbftCore):
 
 @dataclass(frozen=True, slots=True)
 class SeededBug:
-    """A guard's name, the core that lacks it, and the attack and cluster size that expose the bug."""
+    """A guard's name, the core that lacks it, and the attack and cluster size that suit the bug."""
 
     guard: str
     attack: str
     make_core: type[PbftCore] = PbftCore
     make_client: type[ClientCore] = ClientCore
     replicas: int = 4
-    # "storm" and "rounds" are worse than "usual": views change while requests are only partly agreed.
-    network: str = "usual"
-
-    @property
-    def text(self) -> str:
-        """The description of the bug, from the variant's docstring."""
-        made = self.make_core if self.make_client is ClientCore else self.make_client
-        assert made.__doc__ is not None
-        return " ".join(made.__doc__.split()).rstrip(".")
 
 
 _ALL = (
@@ -259,14 +250,14 @@ _ALL = (
     SeededBug("SameDigest", "equivocation", WithoutSameDigest),
     SeededBug("VoteOnce", "twins", WithoutVoteOnce),
     SeededBug("PrimaryProposes", "forgery", WithoutPrimaryProposes),
-    SeededBug("StopInOldView", "replay", WithoutStopInOldView, network="storm"),
-    SeededBug("NewViewQuorum", "bad-new-views", WithoutNewViewQuorum, network="storm"),
+    SeededBug("StopInOldView", "replay", WithoutStopInOldView),
+    SeededBug("NewViewQuorum", "bad-new-views", WithoutNewViewQuorum),
     SeededBug("ReportsProven", "bad-new-views", WithoutReportsProven),
     SeededBug("ReportsCount", "silence", WithoutReportsCount),
-    SeededBug("HighestView", "none", WithoutHighestView, network="rounds"),
+    SeededBug("HighestView", "none", WithoutHighestView),
     SeededBug("NullFill", "mutation", WithoutNullFill),
-    SeededBug("BackupsCheck", "bad-new-views", WithoutBackupsCheck, network="storm"),
-    SeededBug("LowMark", "replay", WithoutLowMark, network="storm"),
+    SeededBug("BackupsCheck", "bad-new-views", WithoutBackupsCheck),
+    SeededBug("LowMark", "replay", WithoutLowMark),
     SeededBug("HighMark", "mutation", WithoutHighMark),
     SeededBug("CheckpointQuorum", "wrong-digests", WithoutCheckpointQuorum),
     SeededBug("CertifiedState", "wrong-digests", WithoutCertifiedState),

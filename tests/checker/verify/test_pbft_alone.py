@@ -1,0 +1,120 @@
+"""Tests that `comitia verify pbft` finds the seeded bugs, and that its first stage accepts safe variants."""
+
+import re
+import shutil
+from dataclasses import replace
+
+import comitia
+import pytest
+from comitia.checker.targets.catalog import specs_folder
+from comitia.checker.targets.protocol_folders import bundled_folder
+from comitia.checker.verify import stages
+from comitia.checker.verify.alone import shrinking
+from comitia.checker.verify.alone.stage import Alone
+from comitia.checker.verify.subclasses import Subclass
+from comitia.impl.pbft import ClientCore, PbftCore
+
+from ...impl.pbft.seeded import SEEDED_BUGS, ClientWithoutWitness, WithoutHighestView
+from ...protocols.bugs import byzantine
+from .reported import REPORTED
+from .safe_pbfts import SAFE_VARIANTS, LargeQuorums
+from .seeded import BUGS, seeded
+
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
+
+NEED_A_CLUSTER = byzantine.AnyExecutionRestartsTimer, byzantine.SendsStateEveryTime
+WRONG_CORES = [
+    bug.make_core
+    for bug in (*SEEDED_BUGS.values(), *byzantine.BUGS.values())
+    if bug.make_core not in (None, PbftCore, *NEED_A_CLUSTER) and issubclass(bug.make_core, PbftCore)
+]
+
+
+@pytest.fixture
+def without_shrinking(monkeypatch):
+    monkeypatch.setattr(shrinking, "MAX_REPEATED_MOVES", 0)
+
+
+def run_alone(core, seeds):
+    alone = Alone(bundled_folder("pbft"), Subclass("pbft", core))
+    alone.run(seeds)
+    return alone
+
+
+def assert_found_by_the_first_stage(result):
+    assert [(stage["name"], stage["outcome"]) for stage in result.stages] == [("pbft/alone", "finding")]
+
+
+def test_the_core_passes_and_exercises_each_action_and_rule():
+    alone = run_alone(PbftCore, range(20))
+    assert alone.plain()
+    assert all(alone.exercised["rules"].values())
+    assert alone.exercised["actions"].keys() == {
+        *("SendPrePrepare", "AcceptPrePrepare", "SendCommit", "Execute", "TakeCheckpoint", "CollectGarbage"),
+        *("TransferState", "SendViewChange", "SendNewView", "AcceptNewView", "Restart"),
+    }
+
+
+def test_the_earliest_of_two_certificates_is_found_shrunk_and_replayed(tmp_path):
+    found = comitia.verify("pbft", core=WithoutHighestView)
+    assert_found_by_the_first_stage(found)
+    assert "broken rule: CarryOverPrepared" in found.report
+    assert len(found.trace) <= 6
+    saved = tmp_path / "run.json"
+    found.save(saved)
+    assert comitia.verify("pbft", core=WithoutHighestView, replay=saved).trace == found.trace
+    assert comitia.verify("pbft", replay=saved)
+
+
+class ExecutesTwiceInOneBatch(PbftCore):
+    def _not_yet_executed(self, batch):
+        new = super()._not_yet_executed(batch)
+        return tuple(request.content for request in batch if request.content in new)
+
+
+@pytest.mark.full(except_for=["ExecutesTwiceInOneBatch", "WithoutCommitQuorum", "LosesCheckpoint"])
+@pytest.mark.parametrize("core", [*WRONG_CORES, ExecutesTwiceInOneBatch])
+def test_a_wrong_core_is_found(core, without_shrinking):
+    assert_found_by_the_first_stage(comitia.verify("pbft", core=core))
+
+
+@pytest.mark.full(except_for=["pbft-certificate-not-saved"])
+@pytest.mark.parametrize("bug", [bug for bug in BUGS | REPORTED if bug.startswith("pbft")])
+def test_a_wrong_edit_is_found(bug, without_shrinking):
+    with seeded(bug):
+        assert_found_by_the_first_stage(comitia.verify("pbft"))
+
+
+@pytest.fixture
+def only_simulations(monkeypatch):
+    sizes = replace(stages.stage_sizes("pbft"), alone_runs=0)
+    monkeypatch.setattr(stages, "stage_sizes", lambda protocol: sizes)
+    monkeypatch.setattr(stages, "MAX_MODEL_STATES", 0)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(("core", "guarantee"), list(zip(NEED_A_CLUSTER, ("progress", "transfer"), strict=True)))
+def test_the_simulations_find_a_wrong_timer(core, guarantee, only_simulations):
+    assert comitia.verify("pbft", core=core).violated == guarantee
+
+
+@pytest.mark.full
+def test_the_simulations_find_a_wrong_client(monkeypatch, only_simulations):
+    monkeypatch.setattr(ClientCore, "_replies_needed", ClientWithoutWitness._replies_needed)
+    assert "WeakReplies" in comitia.verify("pbft").report
+
+
+@pytest.mark.parametrize("runs", [4, pytest.param(40, marks=pytest.mark.full)])
+@pytest.mark.parametrize("core", SAFE_VARIANTS)
+def test_a_safe_variant_passes(core, runs):
+    result = run_alone(core, range(runs)).plain()
+    assert result, result.report
+
+
+def test_a_copy_with_other_quorums_accepts_only_its_own_core(tmp_path, shrink, without_shrinking):
+    folder = shutil.copytree(specs_folder() / "pbft", tmp_path / "mine")
+    module = folder / "PBFTReplicas.tla"
+    module.write_text(re.sub(r"(QuorumSize ==) Quorum", r"\1 N - F", module.read_text()))
+    shrink(alone_runs=6)
+    assert comitia.verify(folder, core=LargeQuorums)
+    assert [stage["outcome"] for stage in comitia.verify(folder).stages] == ["finding"]
