@@ -13,4 +13,6 @@ stage: many runs, and their report.
 raft: Raft's harness. `raft_draws` draws recipes for inputs, which `raft_peers` and `raft_logs` turn into messages.
 `raft_events` reports to the specification, and `raft_reads` and `raft_duties` check what that leaves open. `raft_probe`
 detects a core that needs other peers.
+
+pbft: PBFT's harness.
 """

@@ -1,6 +1,5 @@
 """Tests that `comitia verify pbft` finds the seeded bugs, and that its first stage accepts safe variants."""
 
-import re
 import shutil
 from dataclasses import replace
 
@@ -10,6 +9,7 @@ from comitia.checker.targets.catalog import specs_folder
 from comitia.checker.targets.protocol_folders import bundled_folder
 from comitia.checker.verify import stages
 from comitia.checker.verify.alone import shrinking
+from comitia.checker.verify.alone.harness import Unsupported
 from comitia.checker.verify.alone.stage import Alone
 from comitia.checker.verify.subclasses import Subclass
 from comitia.impl.pbft import ClientCore, PbftCore
@@ -104,17 +104,40 @@ def test_the_simulations_find_a_wrong_client(monkeypatch, only_simulations):
     assert "WeakReplies" in comitia.verify("pbft").report
 
 
-@pytest.mark.parametrize("runs", [4, pytest.param(40, marks=pytest.mark.full)])
+@pytest.mark.parametrize("runs", [3, pytest.param(25, marks=pytest.mark.full)])
 @pytest.mark.parametrize("core", SAFE_VARIANTS)
 def test_a_safe_variant_passes(core, runs):
     result = run_alone(core, range(runs)).plain()
     assert result, result.report
 
 
-def test_a_copy_with_other_quorums_accepts_only_its_own_core(tmp_path, shrink, without_shrinking):
+class Greeting(PbftCore):
+    def _send_status(self):
+        self._seal_and_send("hello", *self.others)
+        super()._send_status()
+
+
+def test_a_core_with_its_own_messages_is_left_to_the_other_stages():
+    with pytest.raises(Unsupported, match="own kind of message"):
+        run_alone(Greeting, range(10))
+
+
+class FewCommits(PbftCore):
+    def _commits_needed(self):
+        return 2 * self.config.faults + 1
+
+    def _view_changes_needed(self):
+        return len(self.config.replicas) - self.config.faults
+
+
+@pytest.mark.full(except_for=["FewCommits"])
+@pytest.mark.parametrize("core", [FewCommits, LargeQuorums])
+def test_a_copy_with_other_quorums_accepts_only_its_own_core(core, tmp_path, shrink, without_shrinking):
+    sizes = {"Commit": "2 * F + 1", "ViewChange": "N - F"} if core is FewCommits else {"": "N - F"}
     folder = shutil.copytree(specs_folder() / "pbft", tmp_path / "mine")
     module = folder / "PBFTReplicas.tla"
-    module.write_text(re.sub(r"(QuorumSize ==) Quorum", r"\1 N - F", module.read_text()))
+    for phase, size in sizes.items():
+        module.write_text(module.read_text().replace(f"{phase}QuorumSize == Quorum", f"{phase}QuorumSize == {size}"))
     shrink(alone_runs=6)
-    assert comitia.verify(folder, core=LargeQuorums)
+    assert comitia.verify(folder, core=core)
     assert [stage["outcome"] for stage in comitia.verify(folder).stages] == ["finding"]

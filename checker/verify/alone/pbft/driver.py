@@ -26,7 +26,7 @@ from .....impl.pbft.messages import (
     fault_of,
 )
 from .....impl.trace import Event, Value
-from ..harness import Harness, MakeCore
+from ..harness import Harness, MakeCore, Unsupported
 from .disks import implied_messages
 from .evidence import Evidence
 from .peers import History, Peers
@@ -130,6 +130,7 @@ class Driver:
         is_empty = not (effects.persist or effects.send or effects.apply) and effects.restore is None
         if is_empty and (effects.refused is not None or isinstance(cause, Tick)):
             return effects
+        _require_known_kinds(effects.send)
         before = self.state
         old_disk = self.disk
         self.state = self.core.snapshot()
@@ -272,6 +273,13 @@ class Driver:
         detail = f"the core has the timestamps {state.timestamps} and waits for {state.waiting}, after {executed}"
         waits_for_later = all(timestamp > executed.get(client, 0) for client, timestamp in state.waiting.items())
         self._require("RememberReplies", state.timestamps == executed and waits_for_later, detail)
+
+
+def _require_known_kinds(sends: Iterable[Send]) -> None:
+    for send in sends:
+        content = send.message.content if isinstance(send.message, Signed) else send.message
+        if content is not None and type(content).__module__ != Prepare.__module__:
+            raise Unsupported(f"the core sends its own kind of message, {type(content).__name__}")
 
 
 def stored_batches(disk: DurableState) -> set[tuple[int, Digest]]:
