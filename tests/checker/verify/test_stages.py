@@ -9,7 +9,6 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
-from comitia.checker.targets.code_models import stage_sizes
 from comitia.checker.verify.subclasses import BASES
 from comitia.impl.pbft import PbftCore
 from comitia.impl.protocols import PROTOCOLS
