@@ -1,19 +1,21 @@
-"""Tests that the traces of real cluster processes conform, even when processes are killed."""
+"""Tests that the traces of real cluster processes conform, even when processes are killed, paused or cut off."""
 
 from __future__ import annotations
 
 import asyncio
-import json
+import sys
 
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.checker.hosts.plan import KINDS
 from comitia.impl.protocols import BYZANTINE, REGISTERED
 from comitia.impl.runtime.cluster import make_cluster
 from comitia.impl.runtime.processes import Processes, free_addresses
 
 from ..impl.runtime.crashes import run_crashes
 from ..impl.runtime.faulty import WithFaulty
+from ..impl.runtime.real_faults import check_service
 
 NAMES = "n1", "n2", "n3", "n4"
 
@@ -28,8 +30,8 @@ def merge_and_validate(processes, spec, faulty=()):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", ["raft", *REGISTERED])
-@pytest.mark.full(except_for=["raft"])
+@pytest.mark.parametrize("protocol", REGISTERED)
+@pytest.mark.full
 def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol):
     cluster = make_cluster(tmp_path, protocol, dict(zip(NAMES[:3], free_addresses(3), strict=True)))
     processes = Processes(tmp_path, cluster, ("--log-megabytes", "0.01"), is_traced=True)
@@ -63,13 +65,22 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         merge_and_validate(processes, protocol, faulty=["n4"])
 
 
-@pytest.mark.full
 @pytest.mark.slow
-def test_pbft_conforms_although_its_members_are_killed(tmp_path, request):
-    cluster = make_cluster(tmp_path, "pbft", dict(zip(NAMES, free_addresses(4), strict=True)))
-    processes = Processes(tmp_path, cluster, ("--log-megabytes", "0.05"), is_traced=True)
-    rounds = max(1, request.config.getoption("--crashes") // 2)
-    assert asyncio.run(run_crashes(processes, rounds, 2, 0.1, leader_share=1)).own
-    merge_and_validate(processes, "pbft")
-    header = json.loads((tmp_path / "run.ndjson").read_text(encoding="utf-8").partition("\n")[0])
-    assert header["constants"]["Byzantine"] == {"#set": []}
+@pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+@pytest.mark.parametrize(
+    ("protocol", "faults"),
+    [("raft", KINDS), ("pbft", ["partition"]), ("pbft", KINDS)],
+    ids=["raft", "pbft-partitions", "pbft"],
+)
+@pytest.mark.full(except_for=["raft", "pbft-partitions"])
+def test_a_service_is_linearizable_and_conforms_under_real_faults(protocol, faults, tmp_path, monkeypatch, request):
+    """Run one seed by default, and twenty with `--crashes 80`."""
+    monkeypatch.chdir(tmp_path)
+    mapping = None
+    if "crash" not in faults:  # Only a restart or a checkpoint shows PBFT's `history`, and this run may have neither.
+        mapping = tmp_path / "short.trace.toml"
+        mapping.write_text('extends = "pbft/PBFT"\nunobserved = ["history"]\n', encoding="utf-8")
+    seeds = max(1, request.config.getoption("--crashes") // 4)
+    for seed in range(1, seeds + 1):
+        report = check_service(protocol, seed, faults=faults, mapping=mapping)
+        assert f"checked: linearizability and {protocol}" in report

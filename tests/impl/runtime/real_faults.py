@@ -23,12 +23,14 @@ def check_service(protocol, seed, **options):
         if not file.exists():
             create_cluster(file, protocol, {member.name: str(member.address) for member in node.cluster})
         places = "--cluster", file, "--listen", node.listen, "--trace", f"../{node.name}.trace"
-        return [*COMMAND, "node", node.name, *places, "--log-megabytes", 0.05 if is_byzantine else 0.01]
+        # Each change of view repeats all recent requests in the trace, so a loaded machine must not cause more.
+        limits = ["--log-megabytes", 0.05, "--election-timeout", 3] if is_byzantine else ["--log-megabytes", 0.01]
+        return [*COMMAND, "node", node.name, *places, *limits]
 
     def call(node, function, key, value):
         # With a connection each, some clients stay at a deposed leader while others have found the new one.
         if not hasattr(client, "store"):
-            store = connect(node.folder.parent / "cluster.json", timeout=10 if is_byzantine else 2)
+            store = connect(node.folder.parent / "cluster.json", timeout=30 if is_byzantine else 2)
             client.store = connections.enter_context(store)
         try:
             if function == "read":
@@ -54,8 +56,8 @@ def check_service(protocol, seed, **options):
         functions=["read", "write", "cas"],
         spec=protocol,
         events=merge_traces,
-        interval=3 if is_byzantine else 0.5,
-        outage=1 if is_byzantine else 0.7,
+        interval=6 if is_byzantine else 0.5,
+        outage=2 if is_byzantine else 0.7,
         patience=180,
         **options,
     )
