@@ -111,7 +111,7 @@ def test_the_time_limit_is_no_pass_and_hides_no_failure(monkeypatch, line, verdi
         return check_or_expire
 
     monkeypatch.setattr(Judge, "__call__", expiring(Judge.__call__))
-    monkeypatch.setattr(HistoryChecker, "check", expiring(HistoryChecker.check))
+    monkeypatch.setattr(HistoryChecker, "read", expiring(HistoryChecker.read))
     report = report_of(line)
     assert (report["verdict"], report["exit_code"]) == (verdict, code)
 
