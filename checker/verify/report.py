@@ -97,10 +97,10 @@ class Report:
     def _warn(self, *warnings: Notice) -> None:
         self.result = replace(self.result, warnings=warning_tuple(*dict.fromkeys((*self.result.warnings, *warnings))))
 
-    def _name_rule(self, refused: validation.Result, *, names_action: bool = False) -> None:
+    def _name_rule(self, refused: validation.Result) -> None:
         """Name the broken rule in the first line and in the last, since the report on a core is long."""
         breach = refused.refusals[0].breach if refused.refusals else None
-        if breach is not None and (names_action or not breach.is_action):
+        if breach is not None and not breach.is_action:
             self._headline = f"{self._headline}; it breaks {breach.name}"
             self._explanation += f"\n\nbroken rule: {breach.name}. {breach.comment or ''}".rstrip()
 

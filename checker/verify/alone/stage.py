@@ -151,7 +151,11 @@ class Alone(Report):
             return
         self._explanation = refusal_text(refused)
         self._answer = trace_answer(refused, links_events=False)
-        self._name_rule(refused, names_action=True)
+        unnamed = self._headline
+        self._name_rule(refused)
+        if self._headline == unnamed and refused.refused is not None:
+            # No single guard is false, so the action as a whole is the rule.
+            self._headline += f"; it differs from {refused.refused.title}"
 
     def _notes(self) -> Iterator[str]:
         if self.result.violated is not None:
