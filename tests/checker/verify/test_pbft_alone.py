@@ -22,7 +22,11 @@ from .seeded import BUGS, seeded
 
 pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
 
-NEED_A_CLUSTER = byzantine.AnyExecutionRestartsTimer, byzantine.SendsStateEveryTime
+NEED_A_CLUSTER = {
+    byzantine.AnyExecutionRestartsTimer: "progress",
+    byzantine.SendsStateEveryTime: "transfer",
+    byzantine.AnswersReplayedStatus: "progress",
+}
 WRONG_CORES = [
     bug.make_core
     for bug in (*SEEDED_BUGS.values(), *byzantine.BUGS.values())
@@ -85,21 +89,18 @@ def test_a_wrong_edit_is_found(bug, without_shrinking):
         assert_found_by_the_first_stage(comitia.verify("pbft"))
 
 
-@pytest.fixture
-def only_simulations(monkeypatch):
-    sizes = replace(stages.stage_sizes("pbft"), alone_runs=0)
+@pytest.mark.full
+@pytest.mark.parametrize(("core", "guarantee"), list(NEED_A_CLUSTER.items()))
+def test_the_simulations_find_a_wrong_timer(core, guarantee, monkeypatch):
+    sizes = replace(stages.stage_sizes("pbft"), alone_runs=0, seeds_per_mix=0)
     monkeypatch.setattr(stages, "stage_sizes", lambda protocol: sizes)
     monkeypatch.setattr(stages, "MAX_MODEL_STATES", 0)
-
-
-@pytest.mark.full
-@pytest.mark.parametrize(("core", "guarantee"), list(zip(NEED_A_CLUSTER, ("progress", "transfer"), strict=True)))
-def test_the_simulations_find_a_wrong_timer(core, guarantee, only_simulations):
     assert comitia.verify("pbft", core=core).violated == guarantee
 
 
 @pytest.mark.full
-def test_the_simulations_find_a_wrong_client(monkeypatch, only_simulations):
+def test_the_simulations_find_a_wrong_client(monkeypatch, shrink):
+    shrink(seeds_per_mix=1)
     monkeypatch.setattr(ClientCore, "_replies_needed", ClientWithoutWitness._replies_needed)
     assert "WeakReplies" in comitia.verify("pbft").report
 

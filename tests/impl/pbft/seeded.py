@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
 
 from comitia.impl.pbft import ClientCore, PbftCore, Refusal, Request, Signed
 from comitia.impl.pbft.encoding import Digest
@@ -220,15 +219,11 @@ class ClientWithoutWitness(ClientCore):
 class WithoutQuorumOfAll(PbftCore):
     """Takes 2f + 1 for a quorum, however many replicas there are."""
 
-    def __init__(self, *args: Any, **settings: Any) -> None:
-        super().__init__(*args, **settings)
-        self.quorum = 2 * self.config.faults + 1
-
     def _prepares_needed(self) -> int:
-        return self.quorum - 1
+        return 2 * self.config.faults
 
     def _commits_needed(self) -> int:
-        return self.quorum
+        return 2 * self.config.faults + 1
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import Any
 
 from .....impl.common.printing import brief
@@ -39,6 +40,7 @@ RULES = {
     "StoreWithinWindow": "A replica has slots only between its water marks.",
     "RememberReplies": "A replica knows each client's last executed request, and waits only for later ones.",
     "ExecuteNextBatch": "The service gets the batches in the order of their sequence numbers.",
+    "LoadCertifiedState": "The service loads only the state of a stable checkpoint.",
     "RefuseMalformed": "A malformed or oversized message changes nothing.",
 }
 ARRIVALS = (
@@ -137,8 +139,7 @@ class Driver:
         self.disk = self.disk.after(effects.persist)
         self.sends += effects.send
         if effects.restore is not None:
-            self.history = self._peers.histories.get(effects.restore, ())
-            self._applied = self.state.executed
+            self._restore(effects.restore)
         self._learn_batches(effects)
 
         sends = [send for send in effects.send if send not in self._checked_sends]
@@ -158,6 +159,12 @@ class Driver:
             self._support_new_view(effects.persist)
         self._check_state()
         return effects
+
+    def _restore(self, service: bytes) -> None:
+        self._applied = self.state.executed
+        certified = self._peers.state_at(self._applied, self.state.view).service
+        self._require("LoadCertifiedState", service == certified, f"the service gets a wrong state for {self._applied}")
+        self.history = self._peers.histories[service]
 
     def _learn_batches(self, effects: Effects) -> None:
         for send in effects.send:
@@ -190,7 +197,7 @@ class Driver:
             final = [message for message in self._arrived if not isinstance(message.content, ViewChange | NewView)]
             self._recorded.update((message.sender, message.content) for message in final)
             self._arrived.clear()
-            self._events += steps
+            self._events += map(_without_history, steps)
         sent = self._records(statement for statement in statements if statement.content not in self._peers.heard)
         if steps or sent or effects.persist is not None:
             service = self.evidence.history_of(self._applied, digest_of(self.history))
@@ -273,6 +280,13 @@ class Driver:
         detail = f"the core has the timestamps {state.timestamps} and waits for {state.waiting}, after {executed}"
         waits_for_later = all(timestamp > executed.get(client, 0) for client, timestamp in state.waiting.items())
         self._require("RememberReplies", state.timestamps == executed and waits_for_later, detail)
+
+
+def _without_history(step: Event) -> Event:
+    """Leave the comparison of the history to `Finish`, where a difference breaks a named rule."""
+    return replace(
+        step, observations={path: value for path, value in step.observations.items() if "history" not in path}
+    )
 
 
 def _require_known_kinds(sends: Iterable[Send]) -> None:
