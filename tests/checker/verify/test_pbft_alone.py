@@ -59,6 +59,10 @@ def test_the_core_passes_and_exercises_each_action_and_rule():
     }
 
 
+def test_the_peers_quote_no_proposal_that_the_starting_disk_has_discarded():
+    assert run_alone(PbftCore, [4145]).plain()
+
+
 def test_the_earliest_of_two_certificates_is_found_shrunk_and_replayed(tmp_path):
     found = comitia.verify("pbft", core=WithoutHighestView)
     assert_found_by_the_first_stage(found)

@@ -84,7 +84,8 @@ def after_leaving(peers: Peers, disk: DurableState) -> DurableState:
     prepared = tuple(slot.prepared for slot in disk.slots if slot.prepared is not None)
     view_change = peers.keys.seal(peers.replica, ViewChange(disk.view + 1, disk.stable, prepared))
     disk = replace(disk, view=disk.view + 1, is_active=False, view_change=view_change)
-    if peers.random("fetch").random() < 0.7:
+    # The peers may quote a primary's proposals, which the specification learns only from the slots on this disk.
+    if peers.config.primary(disk.view - 1) == peers.replica or peers.random("fetch").random() < 0.7:
         return disk
     low = disk.stable.sequence + peers.config.checkpoint_interval
     slots = tuple(slot for slot in disk.slots if slot.sequence > low)
