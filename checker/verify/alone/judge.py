@@ -66,8 +66,8 @@ class Judge:
 
     def followed_actions(self) -> list[str]:
         """Return the exercised actions, without those that only serve the test."""
-        definitions = self._module.definitions
-        own = {name for name, definition in definitions.items() if definition.span.source.path == self._path}
+        spans = {name: definition.span for name, definition in self._module.definitions.items()}
+        own = {name for name, span in spans.items() if span and span.source.path == self._path}
         return sorted(self.actions.keys() - own)
 
     def validate(self, run: Run, *, explained: bool = False) -> validation.Result:
