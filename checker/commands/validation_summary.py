@@ -184,6 +184,8 @@ class Summary:
             self._print(printable(line))
         if self.total > 1:
             parts = [self._describe_count(verdict) for verdict in Verdict if self._verdicts[verdict]]
+            if missing := self.total - self._verdicts.total():
+                parts.append(f"{missing} not finished")
             self._print(f"{self.total} traces: {', '.join(parts)}")
 
     def _print_warnings(self) -> None:

@@ -423,7 +423,7 @@ def judgements(
     if workers < 2:
         yield from (judge(path, announce) for path in paths)
     else:
-        yield from validate_in_pool(judge, paths, workers)
+        yield from validate_in_pool(judge, paths, workers, judge.unfinished)
 
 
 def followed(judge: Judge, paths: Sequence[Path]) -> Iterator[Judgement]:
