@@ -9,7 +9,8 @@ operands: the values that a formula reads.
 relations: the part of a value that breaks a relation.
 predicates: why a formula is TRUE or FALSE in a state or on a step.
 guards, actions: why an action is disabled, or refuses a step.
-dead_ends: why the deepest state of a failed check has no successor.
+dead_ends: why the furthest state of a failed check has no successor.
+log_position: the log of a trace specification, and the entry at which a state is stuck.
 temporal: whether and why a behaviour violates a temporal property.
 fairness: why its loop is fair.
 departures: where a counterexample depends on a guard that a seeded bug drops.

@@ -18,10 +18,10 @@ from ..analysis.actions import entered_definition, with_anonymous_operators
 from ..results.check_result import UNNAMED_ACTION
 from ..results.explanation import ActionStatus, Binding, Reason
 from .evaluator import Evaluator, Scope
-from .guards import Guard, Names, bound_values, false_guards, join_refusals
+from .guards import Guard, Names, bound_values, closest_guard, false_guards, join_refusals
 from .labels import TERMINATING, label_test
 from .operands import binding
-from .predicates import empty_choice, explain
+from .predicates import NOT_ALL_COMPARED, empty_choice, explain
 from .quoting import formula_text, guard_keyword
 
 MAX_GUARDS = 4
@@ -165,7 +165,7 @@ def statuses(evaluator: Evaluator, actions: Iterable[Action], most: int | None =
         yield from _statuses_of_action(evaluator, choices.values(), most)
 
 
-class _Refused(NamedTuple):
+class Refused(NamedTuple):
     """An action with one choice of arguments, and the FALSE guards of all its branches."""
 
     action: Action
@@ -179,51 +179,51 @@ def _statuses_of_action(
     evaluator: Evaluator, choices: Iterable[list[Action]], most: int | None
 ) -> Iterator[ActionStatus]:
     possible: list[list[Action]] = []
-    refused: list[_Refused] = []
+    refused: list[Refused] = []
     for branches in choices:
         guards = join_refusals(_refusal(evaluator, branch) for branch in branches)
         if guards is None:
             possible.append(branches)
         else:
-            refused.append(_Refused(branches[0], guards))
+            refused.append(Refused(branches[0], guards))
 
     for branches in possible:
         action = branches[0]
         yield ActionStatus(action.name, action.span, _bindings(action.names), _is_enabled(evaluator, branches))
 
-    shown = sorted(refused, key=_Refused.progress, reverse=True)[:most] if most else refused
-    for number, (action, guards) in enumerate(shown, 1):
+    shown = _closest_first(evaluator, refused)[:most] if most else refused
+    for number, choice in enumerate(shown, 1):
         # The last entry that is shown says how many were left out.
         others = len(refused) - len(shown) if number == len(shown) else 0
-        reasons = _reasons(evaluator, guards)
-        yield ActionStatus(
-            action.name,
-            action.span,
-            _bindings(action.names),
-            is_enabled=False,
-            reasons=reasons,
-            others=others,
-            waits=action.waits,
-        )
+        yield replace(refused_status(evaluator, choice), others=others)
 
 
-def closest_refusals(
-    evaluator: Evaluator, actions: Iterable[Action], most: int
-) -> tuple[int, tuple[ActionStatus, ...]]:
-    """Return the most conjuncts that a refused action passes, or -1, and the `most` closest actions, closest first."""
-    groups: dict[tuple[str, Span], list[_Refused]] = {}
+def _closest_first(evaluator: Evaluator, choices: Sequence[Refused]) -> list[Refused]:
+    """Sort the choices of one action by the conjuncts that they pass. The closest guard decides the first place."""
+    ranked = sorted(choices, key=Refused.progress, reverse=True)
+    if len(ranked) < 2:
+        return ranked
+    best = closest_guard(evaluator, [guard for choice in ranked for guard in choice.guards])
+    ranked.sort(key=lambda choice: not any(guard.scope is best.scope for guard in choice.guards))
+    if best.is_cut_short:
+        ranked[0] = Refused(ranked[0].action, [best])
+    return ranked
+
+
+def closest_refusals(evaluator: Evaluator, actions: Iterable[Action]) -> list[Refused]:
+    """Return the closest choice of each refused action, closest first."""
+    groups: dict[tuple[str, Span], list[Refused]] = {}
     for action in actions:
         if guards := _refusal(evaluator, action):
-            groups.setdefault((action.name, action.span), []).append(_Refused(action, guards))
-    closest = [max(group, key=_Refused.progress) for group in groups.values()]
-    closest.sort(key=_Refused.progress, reverse=True)
-    shown = tuple(
-        ActionStatus(
-            action.name, action.span, _bindings(action.names), False, _reasons(evaluator, guards), waits=action.waits
-        )
-        for action, guards in closest[:most]
-    )
-    return (closest[0].progress() if closest else -1), shown
+            groups.setdefault((action.name, action.span), []).append(Refused(action, guards))
+    closest = [_closest_first(evaluator, group)[0] for group in groups.values()]
+    return sorted(closest, key=Refused.progress, reverse=True)
+
+
+def refused_status(evaluator: Evaluator, refused: Refused) -> ActionStatus:
+    action = refused.action
+    reasons = _reasons(evaluator, refused.guards)
+    return ActionStatus(action.name, action.span, _bindings(action.names), False, reasons, waits=action.waits)
 
 
 def why_refused(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> tuple[Reason, ...]:
@@ -251,12 +251,13 @@ def _bindings(names: Names) -> tuple[Binding, ...]:
 
 def _reasons(evaluator: Evaluator, guards: Sequence[Guard]) -> tuple[Reason, ...]:
     """Explain the guards that come latest in their branches. A guard that failed repeatedly is explained once."""
-    latest: dict[Span, Guard] = {}
+    latest: dict[Span, list[Guard]] = {}
     for guard in sorted(guards, key=lambda guard: -guard.passed):
-        latest.setdefault(guard.expr.span, guard)
+        latest.setdefault(guard.expr.span, []).append(guard)
 
     explained: list[Reason] = []
-    for guard in list(latest.values())[:MAX_GUARDS]:
+    for failures in list(latest.values())[:MAX_GUARDS]:
+        guard = closest_guard(evaluator, failures)
         expr = guard.expr
         scope = guard.scope
         # A guard without a value reads a next value that is still unassigned. It can only have failed for lack of a
@@ -267,6 +268,8 @@ def _reasons(evaluator: Evaluator, guards: Sequence[Guard]) -> tuple[Reason, ...
             reasons = [Reason(expr.span, formula_text(expr), False, note="the set is empty")]
         else:
             reasons = explain(evaluator, expr, scope, False, GUARD_SIZE)
+        if guard.is_cut_short:
+            reasons = [Reason(expr.span, formula_text(expr), False, because=tuple(reasons), note=NOT_ALL_COMPARED)]
 
         used = evaluator.facts(expr, scope).free
         names = _bindings(tuple((local, value) for local, value in guard.names if local in used))

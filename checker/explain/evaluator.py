@@ -13,6 +13,7 @@ from __future__ import annotations
 import itertools
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from typing import NamedTuple, TypeVar
 
@@ -153,6 +154,19 @@ class Evaluator:
         """Start a new budget."""
         self._evaluations = 0
         self._ends = time.thread_time() + seconds
+
+    @contextmanager
+    def half_budget(self) -> Iterator[None]:
+        """Keep half of the remaining budget for the work after a `with` block."""
+        evaluations = (MAX_EVALUATIONS - self._evaluations) // 2
+        seconds = (self._ends - time.thread_time()) / 2
+        self._evaluations += evaluations
+        self._ends -= seconds
+        try:
+            yield
+        finally:
+            self._evaluations -= evaluations
+            self._ends += seconds
 
     def build(self, kind: Callable[..., ir.Expr], *fields: object) -> ir.Expr:
         """Return the node `kind(*fields)`. Equal calls return the same node, which is thus compiled only once."""

@@ -17,6 +17,7 @@ from ...model.semantics import ir
 from ...model.values import Value
 from ..interpreted.program import State
 from .evaluator import Evaluator, Scope, operands_of
+from .predicates import closest
 
 MAX_CALLS = 30
 
@@ -34,6 +35,8 @@ class Guard(NamedTuple):
     names: Names
     is_empty_choice: bool = False
     """True if the conjunct chooses from an empty set."""
+    is_cut_short: bool = False
+    """True if the guard was chosen before all its rivals were compared."""
 
 
 def false_guards(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> list[Guard] | None:
@@ -51,6 +54,23 @@ def join_refusals(paths: Iterable[list[Guard] | None]) -> list[Guard] | None:
             return None
         all_guards += guards
     return all_guards
+
+
+def latest_guards(guards: Sequence[Guard]) -> list[Guard]:
+    """Return the guards that follow the most conjuncts that hold."""
+    most = max((guard.passed for guard in guards), default=0)
+    return [guard for guard in guards if guard.passed == most]
+
+
+def closest_guard(evaluator: Evaluator, guards: Sequence[Guard]) -> Guard:
+    """Return the one among the latest guards that comes closest to being TRUE. There must be a guard."""
+    latest = latest_guards(guards)
+    if len(latest) == 1:
+        return latest[0]
+    best = closest(evaluator, ((guard.expr, guard.scope) for guard in latest))
+    assert best is not None
+    guard = latest[best.number]
+    return guard._replace(is_cut_short=True) if best.is_cut_short else guard
 
 
 def bound_values(expr: ir.Quantifier, scope: Scope) -> Names:

@@ -15,13 +15,13 @@ Two limits keep the tree small: its size, and its depth. Quantifiers and negatio
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import islice
+from itertools import chain, islice
 from typing import NamedTuple
 
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..results.explanation import ONLY_CONSTANTS, Binding, Reason
-from .evaluator import Evaluator, Scope, operands_of
+from .evaluator import BudgetExhausted, Evaluator, Scope, operands_of
 from .operands import chosen, observed, values_read
 from .quoting import comment_above, formula_text, quantifier_text, source_text
 from .relations import broken_part
@@ -32,9 +32,8 @@ MAX_DEPTH = 10
 MAX_SIBLINGS = 12
 MAX_SUPPORT_DEPTH = 3
 """How many levels are expanded below a TRUE formula, which is usually just the context of a FALSE one."""
-MAX_CANDIDATES = 2_000
-r"""The most instances of a FALSE `\E` that are compared to find the one that comes closest."""
 MAX_CHANGED_VALUES = 6
+NOT_ALL_COMPARED = "there are too many choices to compare, so another may come closer"
 
 
 class Part(NamedTuple):
@@ -65,9 +64,14 @@ class _Explainer:
         parts = self._deciding_parts(expr, scope, holds) if self.room > 0 else None
         if parts and len(parts) <= MAX_SIBLINGS:
             # Explain the last part first. It is the conclusion, and must not be crowded out by its premises.
-            because: list[Reason] = []
-            for part in reversed(parts):
-                because = self.reasons(part.expr, part.scope, part.holds, depth) + because
+            order = list(reversed(range(len(parts))))
+            if isinstance(expr, ir.Junction) and not holds and len(parts) > 1:
+                # Among FALSE disjuncts, the closest one matters most.
+                best = closest(self.evaluator, ((parts[index].expr, scope) for index in order))
+                assert best is not None
+                order.insert(0, order.pop(best.number))
+            explained = {index: self.reasons(*parts[index], depth) for index in order}
+            because = [reason for index in sorted(explained) for reason in explained[index]]
             if not holds and operands_of(expr, "=>"):  # on their own, the two sides would look like two conjuncts
                 return [Reason(expr.span, formula_text(expr), holds, because=tuple(because))]
             return because
@@ -192,15 +196,18 @@ class _Explainer:
                     return self._explain_instance(expr, instance, holds, depth)
             return None
 
-        candidates = list(islice(instances, MAX_CANDIDATES))
+        candidates = list(islice(instances, 2))
         if not candidates:
             return empty_choice(evaluator, expr, scope)
         if holds:
             return None  # No single instance explains a TRUE \A.
-        closest = max(candidates, key=lambda instance: progress(evaluator, expr.body, instance))
+        best = closest(evaluator, ((expr.body, instance) for instance in chain(candidates, instances)))
+        assert best is not None
         note = "FALSE for every choice; this one comes closest:" if len(candidates) > 1 else None
+        if note and best.is_cut_short:
+            note = f"FALSE for every choice; {NOT_ALL_COMPARED} than this one:"
         values = values_read(evaluator, [bound.set for bound in expr.bounds], scope)
-        return replace(self._explain_instance(expr, closest, holds, depth), values=values, note=note)
+        return replace(self._explain_instance(expr, best.scope, holds, depth), values=values, note=note)
 
     def _explain_instance(self, expr: ir.Quantifier, instance: Scope, holds: bool, depth: int) -> Reason:
         because = tuple(self.reasons(expr.body, instance, holds, depth + 1))
@@ -258,12 +265,39 @@ class _Explainer:
             yield from filter(None, (before, after))
 
 
+class Closest(NamedTuple):
+    """The position of a formula among those compared, its scope, and its `progress`."""
+
+    number: int
+    scope: Scope
+    progress: float
+    is_cut_short: bool = False
+    """True if the budget did not suffice to compare all formulas."""
+
+
+def closest(evaluator: Evaluator, formulas: Iterable[tuple[ir.Expr, Scope]]) -> Closest | None:
+    """Find the first of the FALSE formulas that come closest to being TRUE. Return None if there are none."""
+    best = None
+    with evaluator.half_budget():
+        for number, (expr, scope) in enumerate(formulas):
+            best = best or Closest(number, scope, 0.0)
+            try:
+                score = progress(evaluator, expr, scope)
+            except BudgetExhausted:
+                return best._replace(is_cut_short=True)
+            if score > best.progress:
+                best = Closest(number, scope, score)
+    return best
+
+
 def progress(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> float:
-    """Measure how close a FALSE formula is to being TRUE, from 0 to 1.
+    r"""Measure how close a FALSE formula is to being TRUE, from 0 to 1.
 
     A conjunction scores the share of its conjuncts that precede the first FALSE one: 0.5 if that is the third of four.
-    That conjunct's own progress counts as a fraction of one. A disjunction scores as its best operand.
+    That conjunct's own progress counts as a fraction of one. A disjunction scores as its best operand, an `\E` as its
+    best instance, and an implication as its conclusion.
     """
+    evaluator.spend()
     expr, scope = evaluator.unfold(expr, scope)
     if isinstance(expr, ir.Junction) and expr.is_and:
         for index, conjunct in enumerate(expr.items):
@@ -271,6 +305,11 @@ def progress(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> float:
                 return (index + progress(evaluator, conjunct, scope)) / len(expr.items)
     if isinstance(expr, ir.Junction):
         return max((progress(evaluator, operand, scope) for operand in expr.items), default=0.0)
+    if isinstance(expr, ir.Quantifier) and not expr.is_forall:
+        instances = evaluator.instances(expr.bounds, scope) or ()
+        return max((progress(evaluator, expr.body, instance) for instance in instances), default=0.0)
+    if sides := operands_of(expr, "=>"):
+        return progress(evaluator, sides[1], scope)
     return 0.0
 
 

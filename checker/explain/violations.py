@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 
 from ...model.problem import NamedExpr
@@ -22,6 +22,7 @@ from .dead_ends import dead_ends
 from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
 from .fairness import fairness_notes
+from .log_position import Log, find_log, is_about_log
 from .operands import observed
 from .predicates import explain
 from .quoting import comment_above
@@ -77,13 +78,29 @@ def why_disabled(
     return tuple(examined)
 
 
-def why_stuck(program: Program, behaviours: Sequence[Sequence[Step]]) -> DeadEnd | None:
-    """Explain the behaviour that comes closest to a further step, among those that have none."""
-    closest = None
+def is_acceptance_condition(program: Program, name: str, steps: Sequence[Step]) -> bool:
+    """Test whether the property that a behaviour violates is about the log of a trace specification."""
+    definition = program.problem.module.definitions.get(name)
     with _stop_at_limits(_Progress()):
-        for dead_end in dead_ends(Evaluator(program), behaviours):
+        return isinstance(definition, ir.Definition) and is_about_log(Evaluator(program), definition.body, steps)
+    return False
+
+
+def why_stuck(
+    program: Program, deepest: Sequence[Step], furthest: Callable[[Log | None], Iterable[Sequence[Step]]]
+) -> tuple[DeadEnd | None, bool]:
+    """Explain the behaviour that comes closest to a further step. Also return False if a limit was reached.
+
+    `furthest` supplies the behaviours to compare, given the log that the behaviour `deepest` follows.
+    """
+    closest = None
+    progress = _Progress()
+    with _stop_at_limits(progress):
+        evaluator = Evaluator(program)
+        log = find_log(evaluator, deepest)
+        for dead_end in dead_ends(evaluator, furthest(log), log):
             closest = dead_end
-    return closest
+    return closest, progress.is_complete
 
 
 def with_explanations(program: Program, result: CheckResult) -> CheckResult:

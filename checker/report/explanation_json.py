@@ -30,6 +30,7 @@ def dead_end_object(dead_end: DeadEnd) -> dict[str, object]:
         "state": dead_end.state,
         "entry": dead_end.entry and _binding_object(dead_end.entry),
         "actions": list(map(action_object, dead_end.actions)),
+        "complete": dead_end.is_complete,
     }
 
 

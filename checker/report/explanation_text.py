@@ -53,11 +53,16 @@ def dead_end_lines(dead_end: DeadEnd | None) -> Iterator[Text]:
     """Yield the lines that say where a search is stuck; none if it is not."""
     if dead_end is None:
         return
-    yield Text(f"state {dead_end.state + 1} is the deepest, and has no successor:", HEADING)
+    if dead_end.state is None:
+        yield Text("the furthest state is not explained: the search keeps no states, or a limit was reached", DIM)
+        return
+    yield Text(f"the furthest state, at depth {dead_end.state + 1}, has no successor:", HEADING)
     if dead_end.entry is not None:
         yield from _binding_lines([dead_end.entry], 1, "at ")
     yield Text(f"{STEP}the closest actions:")
     yield from action_lines(dead_end.actions)
+    if not dead_end.is_complete:
+        yield Text(f"{STEP}not all states were compared, so another may come closer", DIM)
 
 
 def _fairness_lines(notes: Sequence[FairnessNote]) -> Iterator[Text]:

@@ -351,7 +351,7 @@ class CheckResult(Struct, eq=True):
     is_deadlock_undecided: bool = False
     """True if a symbolic check has given up looking for a deadlock."""
     dead_end: DeadEnd | None = None
-    """If a property or postcondition has failed: why the deepest state has no successor, if it has none."""
+    """If a property or postcondition has failed: why the furthest state has no successor, if it has none."""
 
     @property
     def violates_only_lemmas(self) -> bool:

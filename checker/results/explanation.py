@@ -84,12 +84,15 @@ class ActionStatus(Struct, eq=True):
 
 
 class DeadEnd(Struct, eq=True):
-    """The deepest state of a search, which has no successor, and the actions that come closest to a step from it."""
+    """The furthest state of a search, which has no successor, and the actions that come closest to a step from it."""
 
-    state: int
+    state: int | None
+    """None if a limit was reached before any state was explained."""
     actions: tuple[ActionStatus, ...]
     entry: Binding | None = None
     """The entry of a constant at which the state points, such as `Log[30]` in a trace specification."""
+    is_complete: bool = True
+    """False if a limit left states that were not compared with this one."""
 
 
 class MappedVariable(Struct, eq=True):

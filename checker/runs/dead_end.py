@@ -1,4 +1,4 @@
-"""Finds the deepest states of a check whose property or postcondition has failed, and explains why they end there.
+"""Finds the furthest states of a check whose property or postcondition has failed, and explains why they end there.
 
 A trace specification turns deadlock checking off, since every log ends. It rejects a log by such a failure instead.
 """
@@ -7,30 +7,32 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 
 from ...model.structs import replace
 from ...model.values.steps import deadline
 from ..analysis.reachable import searched
 from ..analysis.repeatable import deciding_uses
 from ..explain.evaluator import FAILURES
-from ..explain.violations import LIMITS, why_stuck
+from ..explain.log_position import Log
+from ..explain.violations import LIMITS, is_acceptance_condition, why_stuck
 from ..interpreted.program import Program
 from ..interpreted.reduction import Identity
 from ..interpreted.search import Search
 from ..operators import Trait
 from ..results.check_result import CheckResult, Step
+from ..results.explanation import DeadEnd
 
-MAX_STATES = 8
-"""The number of deepest states that are compared."""
 REPEATED_STATES = 100_000
 REPEAT_SECONDS = 20.0
 """The limits on repeating a compiled search in the interpreter."""
+NOT_FOUND = DeadEnd(None, (), is_complete=False)
 
 
 def with_dead_end(
     program: Program, result: CheckResult, traversal: object, make_identity: Callable[[], Identity]
 ) -> CheckResult:
-    """Add the explanation of the deepest state to a failed result, if that state has no successor."""
+    """Add the explanation of the furthest state to a failed result, if that state has no successor."""
     problem = program.problem
     if problem.next is None or program.progress.is_simulation:
         return result
@@ -39,15 +41,20 @@ def with_dead_end(
     if any(Trait.QUERY not in use.row.traits for use in deciding_uses(program, [problem.next])):
         return result  # Next has effects that must not be repeated.
 
-    behaviours: list[Sequence[Step]] = []
     with program.registers.aside():
-        if result.counterexample is None:
-            search = traversal if isinstance(traversal, Search) else _repeat_search(program, result, make_identity)
-            if search is not None:
-                behaviours += _deepest_behaviours(search, result.stats.depth)
-        elif len(result.counterexample.steps) >= result.stats.depth:
-            behaviours.append(result.counterexample.steps)
-        return replace(result, dead_end=why_stuck(program, behaviours)) if behaviours else result
+        violating = result.counterexample
+        if violating is not None and not is_acceptance_condition(program, result.violated or "", violating.steps):
+            return result
+        search = traversal if isinstance(traversal, Search) else _repeat_search(program, result, make_identity)
+        if search is None:
+            return replace(result, dead_end=NOT_FOUND)
+        if not search.states:
+            return result
+        deepest = search.path(len(search.states) - 1, None, None).steps
+        dead_end, is_complete = why_stuck(program, deepest, partial(_furthest_behaviours, search))
+    if dead_end is None:
+        return result if is_complete else replace(result, dead_end=NOT_FOUND)
+    return replace(result, dead_end=replace(dead_end, is_complete=is_complete and not result.stats.queue))
 
 
 def _repeat_search(program: Program, result: CheckResult, make_identity: Callable[[], Identity]) -> Search | None:
@@ -64,8 +71,15 @@ def _repeat_search(program: Program, result: CheckResult, make_identity: Callabl
     return None
 
 
-def _deepest_behaviours(search: Search, depth: int) -> Iterator[Sequence[Step]]:
-    for number in range(len(search.states))[-MAX_STATES:]:
-        steps = search.path(number, None, None).steps
-        if len(steps) == depth:
-            yield steps
+def _furthest_behaviours(search: Search, log: Log | None) -> Iterator[Sequence[Step]]:
+    """Yield a behaviour for each state at the greatest position in the log, or else at the greatest depth."""
+    positions: list[int] = []
+    if log is not None and log.cursors:
+        positions += map(log.position, search.states)
+    else:
+        for parent in search.parents:
+            positions.append(positions[parent] + 1 if parent >= 0 else 1)
+    furthest = max(positions)
+    for number in reversed(range(len(positions))):
+        if positions[number] == furthest:
+            yield search.path(number, None, None).steps

@@ -175,8 +175,11 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
 
 
 def _with_dead_end(run: Run, result: CheckResult) -> CheckResult:
-    """Explain the deepest state after a failed property or postcondition. This may repeat the search."""
-    if result.verdict is not Verdict.PROPERTY and not result.is_postcondition:
+    """Explain the furthest state after a failed property or postcondition. This may repeat the search."""
+    # An ASSUME fails with the same code as an Assert in a postcondition, but before there is a state.
+    has_failed_assert = result.error is not None and result.error.exit_code == exit_codes.ASSUMPTION
+    is_rejected = result.verdict is Verdict.PROPERTY or result.is_postcondition or has_failed_assert
+    if not (is_rejected and result.stats.distinct):
         return result
     from ..explain.violations import explained_safely
     from .dead_end import with_dead_end

@@ -10,13 +10,13 @@ A `Scope` has the state, the values of bound names, and the calls that led there
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from itertools import islice
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from ....model.semantics import ir
 from ...explain.evaluator import Called, Evaluator, Scope, operands_of
-from ...explain.predicates import MAX_CANDIDATES, progress
+from ...explain.guards import closest_guard, false_guards
+from ...explain.predicates import closest
 from ...explain.quoting import comment_above
 from ..binding.labels import Labels
 from ..binding.waivers import is_predicate
@@ -36,6 +36,8 @@ class FormulaPath(NamedTuple):
     """The variables that the quantifiers on the path have bound."""
     labelled: Formula | None = None
     """The last formula on the path that has a label."""
+    is_cut_short: bool = False
+    """True if the descent has stopped here because the formula has too many choices to compare."""
 
     def module_calls(self) -> list[Called]:
         """Return the calls of the module's definitions, without those of a LET."""
@@ -67,7 +69,7 @@ class Descent:
         while True:
             if path.expr.span in self._labels:
                 path = path._replace(labelled=(path.expr, path.scope))
-            if len(path.scope.calls) >= MAX_DEPTH:
+            if path.is_cut_short or len(path.scope.calls) >= MAX_DEPTH:
                 return path
             inner = self._descend(path)
             if inner is None:
@@ -87,8 +89,16 @@ class Descent:
                 entered = evaluator.enter(expr, scope)
                 if entered is not None:
                     return path._replace(expr=entered.body, scope=entered.within(scope))
+            case ir.Quantifier(is_forall=True):
+                return self._descend_into_counterexample(path, expr)
             case ir.Quantifier():
-                return self._descend_into_quantifier(path, expr)
+                return self._descend_into_closest(path, expr.bounds, expr.body, scope)
+            case ir.Enabled() if not expr.own:
+                return self._descend_into_action(path, expr.action)
+            case ir.Builtin() if (choices := empty_assignment(evaluator, path)) is not None:
+                form, inner = evaluator.unfold(choices, scope)
+                if isinstance(form, ir.SetFilter):
+                    return self._descend_into_closest(path, [form.bound], form.predicate, inner)
             case ir.Junction() if expr.is_and:
                 part = next((conjunct for conjunct in expr.items if evaluator.truth(conjunct, scope) is False), None)
             case ir.Junction() if path.rule() is None and path.labelled is None:
@@ -114,19 +124,45 @@ class Descent:
                 return inner
         return None
 
-    def _descend_into_quantifier(self, path: FormulaPath, expr: ir.Quantifier) -> FormulaPath | None:
-        r"""Choose the first false instance of `\A`, or the instance of `\E` that comes closest to being true."""
-        evaluator = self._evaluator
-        instances = evaluator.instances(expr.bounds, path.scope) or iter(())
-        if expr.is_forall:
-            chosen = next((scope for scope in instances if evaluator.truth(expr.body, scope) is False), None)
-        else:
-            candidates = islice(instances, MAX_CANDIDATES)
-            chosen = max(candidates, key=lambda scope: progress(evaluator, expr.body, scope), default=None)
-        if chosen is None:
+    def _descend_into_counterexample(self, path: FormulaPath, expr: ir.Quantifier) -> FormulaPath | None:
+        r"""Choose the first false instance of `\A`."""
+        for scope in self._evaluator.instances(expr.bounds, path.scope) or ():
+            if self._evaluator.truth(expr.body, scope) is False:
+                return _instance(path, expr.bounds, expr.body, scope)
+        return None
+
+    def _descend_into_closest(
+        self, path: FormulaPath, bounds: Sequence[ir.Bound], body: ir.Expr, scope: Scope
+    ) -> FormulaPath | None:
+        """Choose the instance of `body` that comes closest to being true. All instances are false."""
+        instances = self._evaluator.instances(bounds, scope) or ()
+        best = closest(self._evaluator, ((body, instance) for instance in instances))
+        if best is None:
             return None
-        variables = (local for bound in expr.bounds for local in bound.locals)
-        return path._replace(expr=expr.body, scope=chosen, bound=(*path.bound, *variables))
+        return path._replace(is_cut_short=True) if best.is_cut_short else _instance(path, bounds, body, best.scope)
+
+    def _descend_into_action(self, path: FormulaPath, action: ir.Expr) -> FormulaPath | None:
+        """Choose the closest guard of the action under a false ENABLED, which has a next state of its own."""
+        guards = false_guards(self._evaluator, action, path.scope._replace(next=None))
+        if not guards:
+            return None
+        guard = closest_guard(self._evaluator, guards)
+        if guard.is_cut_short:
+            return path._replace(is_cut_short=True)
+        return path._replace(expr=guard.expr, scope=guard.scope)
+
+
+def empty_assignment(evaluator: Evaluator, path: FormulaPath) -> ir.Expr | None:
+    r"""Return S if the false formula is `x' \in S`, and S is empty."""
+    sides = operands_of(path.expr, r"\in")
+    if sides and isinstance(sides[0], ir.Prime) and evaluator.elements(sides[1], path.scope) in ([], ()):
+        return sides[1]
+    return None
+
+
+def _instance(path: FormulaPath, bounds: Sequence[ir.Bound], body: ir.Expr, scope: Scope) -> FormulaPath:
+    variables = (local for bound in bounds for local in bound.locals)
+    return path._replace(expr=body, scope=scope, bound=(*path.bound, *variables))
 
 
 def _is_let_bound(call: Called) -> bool:

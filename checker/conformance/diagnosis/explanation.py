@@ -193,7 +193,7 @@ class Explainer:
             return successors, None
         guards = tuple(self._probe.guards)
         if not self._probe.misses:
-            kind = Kind.CHOICE if guards else Kind.GUARD
+            kind = Kind.CHOICE if guards and not self._probe.is_cut_short else Kind.GUARD
             return [], attempt.refusal(kind, (-remaining, -1.0), step, guards=guards)
 
         miss = self._probe.blame(step)
@@ -214,6 +214,7 @@ class Explainer:
             nearest=nearest_member(miss),
             unmatched=unmatched,
             guards=guards,
+            is_cut_short=self._probe.is_cut_short,
         )
 
     def _check_effect(self, event: BoundEvent, attempt: _Attempt) -> Refusal | None:

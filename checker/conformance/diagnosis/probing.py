@@ -33,6 +33,8 @@ class StepProbe:
         """The first FALSE conjunct of each path through the step."""
         self.misses: list[FalseGuard] = []
         """The innermost false formula of each guard, unless that guard only has nothing to choose from."""
+        self.is_cut_short = False
+        """True if a limit has ended the search for the closest guard."""
         self.evaluator = Evaluator(subject.program)
         self.program = self.evaluator.program
         self.formulas = StepFormulas(subject, self.program)
@@ -43,14 +45,17 @@ class StepProbe:
         """Add the guards that disable the step with these arguments."""
         evaluator = self.evaluator
         evaluator.renew(MAX_SECONDS)
-        with suppress(BudgetExhausted, RecursionError):  # Without a guard, the report says that none was found.
+        try:
             for call in self.subject.occurrences(step.action, given):
                 scope = Scope(state, values=dict(zip(call.inputs, values, strict=True)))
                 for guard in false_guards(evaluator, call.expr, scope) or ():
-                    if not guard.is_empty_choice:
-                        path = self._descent.innermost(FormulaPath(guard.expr, guard.scope))
+                    path = self._descent.innermost(FormulaPath(guard.expr, guard.scope))
+                    self.is_cut_short |= path.is_cut_short
+                    if not guard.is_empty_choice or path.expr is not guard.expr:
                         self.misses.append(self._miss(path.expr, path.scope))
                     self.guards.append(guard)
+        except (BudgetExhausted, RecursionError):
+            self.is_cut_short = True
 
     def _miss(self, expr: ir.Expr, scope: Scope) -> FalseGuard:
         sides = expr.args if isinstance(expr, ir.Builtin) else ()
@@ -73,6 +78,7 @@ class StepProbe:
         """
         self.guards = []
         self.misses = []
+        self.is_cut_short = False
         action = step.action
         subject = self.subject
         choice = None if action is None else subject.choice(action, step.given)

@@ -91,6 +91,8 @@ class Refusal:
     """The state in which the step was tried, after the earlier steps of the same event."""
     guards: tuple[Guard, ...] = ()
     """The FALSE conjuncts that disable the step. `breach` describes one of them."""
+    is_cut_short: bool = False
+    """True if a limit has ended the search for the closest guard."""
     breach: Breach | None = None
     """The named definition that is false. None if the step is possible, or if that could not be determined."""
     parts: tuple[Location, ...] | None = None

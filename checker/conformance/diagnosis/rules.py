@@ -24,14 +24,14 @@ from itertools import islice
 from ....model.semantics import ir
 from ....model.values import Bool, is_function
 from ...explain.evaluator import Called, Evaluator, Scope, attempt
-from ...explain.guards import Guard
+from ...explain.guards import Guard, closest_guard, latest_guards
 from ...explain.operands import named_parts
 from ...explain.quoting import comment_above, source_text, value_text
 from ...interpreted.program import State
 from ..binding.labels import Label, Labels
 from ..binding.waivers import is_predicate
 from .breach import UNSHOWN, Breach, Computed, Location, Shown
-from .descent import MAX_DEPTH, Descent, Formula, FormulaPath, comment_of, first_commented
+from .descent import MAX_DEPTH, Descent, Formula, FormulaPath, comment_of, empty_assignment, first_commented
 
 MAX_VALUES = 8
 """Maximum number of values shown with a false formula."""
@@ -161,7 +161,7 @@ class RuleFinder:
             place=place,
             operands=tuple(islice(self._operands(operands, path), MAX_VALUES)),
             relation=relation,
-            is_empty_choice=empty is not None,
+            is_empty_choice=empty is not None or empty_assignment(self._evaluator, path) is not None,
             parts=tuple(dict.fromkeys(parts)),
         )
 
@@ -191,7 +191,10 @@ class RuleFinder:
         if len(guards) > 1:
             guards = [guard for guard in guards if is_nearest(guard.expr)] or guards
 
-        paths = (self._descent.innermost(FormulaPath(guard.expr, guard.scope)) for guard in _latest(guards))
+        closest = closest_guard(self._evaluator, guards)
+        others = [guard for guard in latest_guards(guards) if guard is not closest]
+        latest = [closest, *others][:MAX_VALUES]
+        paths = (self._descent.innermost(FormulaPath(guard.expr, guard.scope)) for guard in latest)
         return max(paths, key=lambda path: (self._label(path) is not None, path.rule() is not None))
 
     # --- values -------------------------------------------------------------------------------------------------------
@@ -262,9 +265,3 @@ class RuleFinder:
             children = children[1:]  # `log[i]` does not read all of `log`.
         for child in children:
             yield from self.parts_read(child, scope, entered)
-
-
-def _latest(guards: Sequence[Guard]) -> list[Guard]:
-    """Return the guards that follow the most conjuncts that hold, and at most a few."""
-    most = max(guard.passed for guard in guards)
-    return [guard for guard in guards if guard.passed == most][:MAX_VALUES]

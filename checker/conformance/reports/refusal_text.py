@@ -101,6 +101,8 @@ def _guard_lines(refusal: Refusal, origins: Origins) -> Iterator[str]:
     yield from formula_lines(refusal.place, refusal.values, origins.note_on)
     if refusal.nearest is not None:
         yield from _nearest_lines(refusal.nearest)
+    if refusal.is_cut_short:
+        yield "The search for the closest choice reached its limit."
 
 
 def formula_lines(

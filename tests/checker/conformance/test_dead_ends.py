@@ -1,6 +1,10 @@
 """Tests the reports on a search that is stuck: while it goes on, and when it ends without a verdict."""
 
 import json
+import os
+import signal
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -9,6 +13,7 @@ from comitia.checker.commands.validate import EventCount
 from comitia.checker.commands.validate import validate as command
 from comitia.checker.conformance.replay import search
 from comitia.checker.control.interrupts import Stopped
+from comitia.checker.explain import evaluator
 
 SPEC = r"""---- MODULE Ping ----
 EXTENDS Naturals, TLC
@@ -92,9 +97,48 @@ def test_the_time_limit_leaves_the_dead_end_in_all_reports(monkeypatch):
         (r"n > 0 => (sent' = sent /\ sent > n)", "sent > n"),
         (r"LET RECURSIVE R(_) R(k) == IF k = 0 THEN sent' = 0 /\ k > n ELSE R(k - 1) IN R(2)", "k > n"),
         (r"sent' = sent /\ RandomElement({1}) = n", "false guard was not found"),
+        (r"sent' = sent /\ \E k \in 1..2100 : k = 2050 /\ sent > n", "| sent > n"),
+        (r"sent' = sent /\ \E j \in 1..3 : \E k \in 1..3 : j + k = 6 /\ sent > n", "| sent > n"),
+        (r"sent' \in {k \in 1..3 : k > n}", "| k > n"),
+        (r"sent' \in net", r"| sent' \in net"),
+        (r"sent' = sent /\ ENABLED (sent' = 1 /\ sent' > n)", "| sent' > n"),
     ],
 )
 def test_the_false_guard_is_found_within_a_formula_that_assigns(action, shown):
     Path("Ping.tla").write_text(SPEC.replace(r"sent = n /\ UNCHANGED <<net, sent>>", rf"net' = net /\ ({action})"))
     result = validate([WRONG])
     assert result.exit_code == 1 and shown in result.stdout, result.output
+
+
+def test_no_conjunct_is_blamed_if_there_are_too_many_choices(monkeypatch):
+    monkeypatch.setattr(evaluator, "MAX_EVALUATIONS", 200)
+    Path("Ping.tla").write_text(SPEC.replace("sent = n", r"(\E k \in 1..300 : k = 290 /\ sent = n)"))
+    result = validate([WRONG])
+    assert r"| \E k" in result.stdout and "reached its limit" in result.stdout, result.output
+
+
+def test_a_rule_is_shown_for_the_closest_choice():
+    count = r"Fits(k, n) == k = 15 /\ sent = n  Count(n) == \E k \in 1..20 : Fits(k, n)"
+    Path("Ping.tla").write_text(SPEC.replace("Count(n) == sent = n", count))
+    assert "| sent = n" in validate([WRONG]).stdout
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("kill", "name", "code"), [("kill", "SIGALRM", 3), pytest.param("killpg", "SIGTERM", 143, marks=pytest.mark.full)]
+)
+def test_stopped_workers_leave_their_dead_ends_in_the_reports(kill, name, code):
+    Path("Ping.tla").write_text(SPEC.replace("sent < 20", "sent < 99"))
+    for log in ("a.log", "b.log", "c.log"):
+        Path(log).write_text("".join(json.dumps(line) + "\n" for line in [*[SEND] * 40, WRONG]))
+    line = "validate ?.log --spec Ping.tla --workers 2 --hint-seconds 0 --stop-after 300 --junit out.xml"
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+    with subprocess.Popen([sys.executable, "-m", "comitia", *line.split()], start_new_session=True, **pipes) as process:
+        for _ in range(2):
+            assert any("stuck at event 41" in message for message in process.stderr)
+        getattr(os, kill)(process.pid, signal.Signals[name])
+        stdout, stderr = process.communicate()
+    assert process.returncode == code, stderr
+    assert "3 traces: 2 inconclusive, 1 not finished" in stdout
+    for report in (stdout, Path("out.xml").read_text()):
+        assert "a.log:41" in report and "b.log:41" in report and "sent = n" in report
