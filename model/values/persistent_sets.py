@@ -90,7 +90,7 @@ class PersistentSet(LazySet):
         family, version = self._next_version()
         family.add_new(element, version)
         derived = PersistentSet(family, version, self._size + 1, self._hash_bits ^ _hash_bits(element))
-        if family.kinds is None:
+        if not family.is_comparable:
             ordered(derived.expand())  # fails if the elements are incomparable
         self._last_change = ([element], True, ref(derived))
         return derived
@@ -125,7 +125,7 @@ class PersistentSet(LazySet):
                 size -= 1
             hash_bits ^= _hash_bits(element)
         derived = PersistentSet(family, version, size, hash_bits)
-        if family.kinds is None and is_growth:
+        if is_growth and not family.is_comparable:
             ordered(derived.expand())  # fails if the elements are incomparable
         self._last_change = (elements, is_growth, ref(derived))
         return derived

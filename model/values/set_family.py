@@ -13,13 +13,15 @@ When `members` is full, `evict` moves old elements to an `archive` on disk. A lo
 from __future__ import annotations
 
 import itertools
-from bisect import bisect_right
+from bisect import bisect_right, insort
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from ..diagnostics import EvaluationError
 from .base import Value
 from .groups import Group, Key, Path, Test
 from .kinds import Kinds
+from .order import sort_key
 
 if TYPE_CHECKING:
     from .set_archive import Archive, Records
@@ -55,6 +57,20 @@ class Reads:
 def _toggles(history: int | tuple[int, ...]) -> tuple[int, ...]:
     """Return an entry of `Family.members` as a tuple of versions: (added, removed, added, …)."""
     return (history,) if isinstance(history, int) else history
+
+
+def _with_sort_keys(keys: list[Any], elements: Iterable[Value]) -> list[Any] | None:
+    """Insert the keys of `elements` into a sorted list, and return it. Return None if a comparison fails.
+
+    A field may have another kind in each type of message. Such messages are comparable, since they differ in an earlier
+    field. As in any sort, it is enough to compare an element with its neighbours.
+    """
+    try:
+        for element in elements:
+            insort(keys, sort_key(element))
+    except (TypeError, EvaluationError):
+        return None
+    return keys
 
 
 class _Index:
@@ -95,6 +111,8 @@ class Family:
         self.kinds: Kinds | None = kinds or Kinds()
         """The common structure of the elements, which proves them comparable. None if they must be compared one by one.
         """
+        self._sort_keys: list[Any] | None = None
+        """The sorted keys of all elements, once `kinds` has failed. None if they cannot be compared either."""
         self.groups: Group | None = None
         """An index that finds elements by the values of their record fields. It is built on demand."""
         self.reads: Reads | None = None
@@ -112,10 +130,19 @@ class Family:
         """Add an element that no version has had."""
         self.members[element] = version
         self.added.append(element)
-        if self.kinds is not None and not self.kinds.admit(element):
+        if self._sort_keys is not None:
+            self._sort_keys = _with_sort_keys(self._sort_keys, [element])
+        elif self.kinds is not None and not self.kinds.admit(element):
             self.kinds = None
+            if self.archive is None:
+                self._sort_keys = _with_sort_keys([], self.members)
         if self.groups is not None:
             self.groups.add(element)
+
+    @property
+    def is_comparable(self) -> bool:
+        """True if the elements of all versions are certainly comparable with each other."""
+        return self.kinds is not None or self._sort_keys is not None
 
     def remove(self, element: Value, version: int) -> None:
         self._toggle(element, version)

@@ -114,6 +114,18 @@ def test_operators_treat_it_as_an_expanded_set() -> None:
         PersistentSet.of(frozenset(range(40))).with_element("a")
 
 
+def test_tagged_values_of_several_kinds_are_added_without_a_sort(monkeypatch) -> None:
+    messages = PersistentSet.of(frozenset(sequence([0, number]) for number in range(40)))
+    with monkeypatch.context() as patch:
+        patch.delattr("comitia.model.values.persistent_sets.ordered")
+        for text in "abc":
+            messages = messages.with_element(sequence([1, text]))
+    assert messages.size() == 43
+    for incomparable in sequence([1, 7]), sequence([0, "a"]):
+        with pytest.raises(EvaluationError):
+            messages.with_element(incomparable)
+
+
 def test_values_that_are_admitted_together_are_comparable() -> None:
     atoms = [1, "a", *map(model_value, ("n", "A_x", "A_y", "B_x"))]
     values = [*atoms, *(sequence([one]) for one in atoms), *(function({one: 1}) for one in atoms)]
