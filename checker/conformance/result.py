@@ -23,6 +23,7 @@ from .diagnosis.causes import Causes
 from .diagnosis.refusal import Refusal
 from .mapping import Mapping
 from .protocols.raft_states import MISTAKES
+from .protocols.unlogged import optional_events
 from .replay.findings import Findings, SilentStep, Violation
 from .replay.search import Search
 from .replay.situations import SituationCounter
@@ -235,5 +236,7 @@ def run_result(result: Result, subject: Subject, account: Account, absent: Seque
 def absent_events(mapping: Mapping, names: Iterable[tuple[str, ...] | None]) -> list[str]:
     """Return the events of the mapping that are not among `names`, the `actions` of some events."""
     present = {name for actions in names for name in actions or ()}
-    unwanted = MISTAKES if mapping.log and mapping.log.states else ()
+    unwanted = optional_events(mapping)
+    if mapping.log and mapping.log.states:
+        unwanted.update(MISTAKES)
     return [name for name in mapping.events if name not in present and name not in unwanted]

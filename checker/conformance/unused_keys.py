@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 from ...model.warning_kinds import Notice, WarningKind
+from .logs.folders import matches_files
 from .logs.table import FILE, FOLDER
 from .mapping import Mapping
 
@@ -14,12 +16,15 @@ TRACE_KEYS = ("unobserved", "unwaivable", "legacy")
 """The keys that a mapping for histories may have, but that only trace validation uses."""
 
 
-def unused_for_traces(mapping: Mapping) -> Iterator[Notice]:
+def unused_for_traces(mapping: Mapping, file: Path | None = None) -> Iterator[Notice]:
+    """Yield the warnings for a run. `file` is its only file, if it has one."""
     yield from _unused_anywhere(mapping)
     yield from _warn(mapping, "history", "only `comitia linearize` reads it")
     log = mapping.log
     if log is None:
         return
+    if file is not None and not log.is_folder and not matches_files(file, log):
+        yield from _warn(mapping, "log.files", "a file that is named directly is read, although it does not match")
     if log.format == "trace":
         for key in LINE_KEYS:
             yield from _warn(mapping, f"log.{key}", "the format is `trace`")
@@ -31,6 +36,15 @@ def unused_for_traces(mapping: Mapping) -> Iterator[Notice]:
         yield from _warn(mapping, "log.skew", "[log] names no `time`")
     elif log.order != "time" and (log.order or log.clock):
         yield from _warn(mapping, "log.skew", "events are not ordered by time")
+
+
+def unused_in_line_order(mapping: Mapping, node_count: int) -> Iterator[Notice]:
+    """Yield the warnings for a run that is taken in the order of its lines."""
+    log = mapping.log
+    # A mapping for a file for each node also serves a cluster of one.
+    if log is not None and log.time is not None and log.order is None and not (log.is_folder and node_count == 1):
+        reason = 'a single log is taken in the order of its lines; set `order = "time"` to order it by time'
+        yield from _warn(mapping, "log.skew", reason)
 
 
 def unused_for_histories(mapping: Mapping) -> Iterator[Notice]:

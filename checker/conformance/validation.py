@@ -35,6 +35,7 @@ from .logs.runs import read_run
 from .mapping import STUTTER, SUFFIX, Mapping, mapping_beside, read_mapping
 from .protocols.copied_mapping import migrate_copied_mapping
 from .protocols.raft_states import MISTAKES
+from .protocols.unlogged import optional_events
 from .replay.candidates import Taken
 from .replay.coverage_recorder import Recorder
 from .replay.invariants import Invariants
@@ -367,6 +368,9 @@ def _updated_copy(copy: Mapping, bundled: Mapping, module: ResolvedModule) -> Ma
     if copy.log and copy.log.states:
         derived = {name: rule for name, rule in bundled.events.items() if name in MISTAKES}
         copy = replace(copy, events=derived | copy.events, situations=copy.situations or bundled.situations)
+    if copy.log and (copy.log.states or copy.log.protocol) and copy.node_is == bundled.node_is:
+        unlogged = {name: bundled.events[name] for name in sorted(optional_events(bundled))}
+        copy = replace(copy, events=unlogged | copy.events)
     return copy
 
 

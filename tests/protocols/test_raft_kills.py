@@ -1,10 +1,10 @@
 """Tests Raft nodes that are killed after they have saved a state, and before they have logged it."""
 
-import json
-
 import pytest
 from comitia.checker.conformance.batch import Judge
+from comitia.checker.conformance.result import Verdict
 
+from .node_files import splitting_judge
 from .raft_states import COMMITTED, ELECTED, RESTART, TWO, X, Y, record_states
 
 KILLED = {**RESTART, "role": "follower"}
@@ -34,6 +34,13 @@ NEEDS_MAJORITY = {
 CONFORMING = {
     "a campaign": ([], "a", {"term": 1, "vote": "a"}),
     "an election and a later term": (ELECTED[:2], "a", {"term": 2, "vote": None, "log": [X]}),
+    "an election": (ELECTED[:2], "a", {"log": [X]}),
+    "a rival's entry": ([("c", {"term": 1, "vote": "c", "role": "candidate"}), *ELECTED], "c", {"log": [X]}),
+    "the entry of a rival whose file comes later": (
+        [("a", {"term": 2, "vote": "a", "role": "candidate"}), *SUCCESSOR, ("b", {"role": "leader", "log": [NO_OP]})],
+        "a",
+        {"log": [NO_OP]},
+    ),
     "a follower's entries and commit": (TWO, "c", {"log": [X, Y], "commit": 2, "applied": 2, "durable_machine": True}),
     "an installed snapshot": (TWO, "c", {"snapshot": (2, 1), "log": []}),
     "the start of joint consensus": (ELECTED, "a", {"log": [X, JOINT]}),
@@ -99,12 +106,20 @@ def test_a_kill_excuses_no_broken_rule(rule, judge):
 
 
 @pytest.mark.slow
-def test_a_saved_commit_conforms_with_a_file_for_each_node(tmp_path):
-    path = record_states([*ELECTED, COPY, ("a", KILLED | {"commit": 1})], tmp_path / "all.ndjson")
-    (tmp_path / "run").mkdir()
-    for line in path.read_text().splitlines(keepends=True):
-        with (tmp_path / "run" / f"{json.loads(line)['node']}.log").open("a") as file:
-            file.write(line)
-    (tmp_path / "nodes.toml").write_text('extends = "raft/RaftGeneral"\n[log]\nrun = "folder"')
-    result = Judge("raft", tmp_path / "nodes.toml")(tmp_path / "run")
-    assert result.exit_code == 0, result.text
+@pytest.mark.parametrize("skew", [0, 2])
+def test_a_file_for_each_node_gives_the_same_verdicts(skew, tmp_path):
+    judge_parts = splitting_judge("raft/RaftGeneral", tmp_path, skew)
+
+    def check(verdict, run, node, disk):
+        result = judge_parts(record_states([*run, (node, KILLED | disk)], tmp_path / "all.ndjson"))
+        assert result.verdict is verdict, result.text
+        assert not [warning for warning in result.warnings if "nothing" in warning]
+
+    steps_down = (ELECTED, COPY, {"commit": 1, "term": 2, "vote": None, "restarted": False})
+    for run, copy, disk in (*NEEDS_MAJORITY.values(), steps_down):
+        check(Verdict.CONFORMS, [*run, copy], "a", disk)
+        check(Verdict.DOES_NOT_CONFORM, run, "a", disk)
+    for case in CONFORMING.values():
+        check(Verdict.CONFORMS, *case)
+    for case in REFUSED.values():
+        check(Verdict.DOES_NOT_CONFORM, *case)

@@ -229,7 +229,8 @@ def test_the_reference_lists_every_event_and_its_example_conforms(judge, tmp_pat
         .partition("## Events")[2]
     )
     events = tomllib.loads((SPECS / "raft" / "RaftGeneral.trace.toml").read_text(encoding="utf-8"))["events"]
-    assert set(re.findall(r"(?m)^\| `(\w+)` \| [a-z]", page.partition("## Limits")[0])) == set(events)
+    listed = set(re.findall(r"(?m)^\| `(\w+)` \| [a-z]", page.partition("## Limits")[0]))
+    assert listed == {name.removeprefix("unlogged_") for name in events}
     (tmp_path / "run.ndjson").write_text("".join(re.findall(r"(?m)^\{.*\n", page)))
     result = judge(tmp_path / "run.ndjson")
     assert (result.exit_code, result.warnings) == (0, ()), result.text

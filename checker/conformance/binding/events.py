@@ -16,6 +16,7 @@ from ....model.values import Value
 from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..mapping import Budget
+from ..protocols.unlogged import optional_events
 from ..trace import Event, Trace
 from ..unused_keys import unused_for_traces
 from .actions import check_mapping, mapped_action
@@ -96,8 +97,12 @@ class Binder:
                 self.messages.check(event)
         bound = self._bind_all(self.trace.events)
         self._event_count += len(bound)
+        unlogged = optional_events(self.subject.mapping)
         for event in bound:
-            if not (event.before or event.after) and not event.is_determined:
+            if event.before or event.after or event.is_determined:
+                continue
+            # The line of an unlogged step has other events, which check it.
+            if unlogged.isdisjoint(event.event.actions or ()):
                 tally = self._checking_nothing if event.checks_nothing else self._observing_nothing
                 tally.add(event.event)
         return bound
@@ -119,7 +124,8 @@ class Binder:
 
         subject = self.subject
         unfollowed = (subject.unfollowed(action.name) for action in self._usage.actions)
-        account.remarks += filter(None, (*subject.warnings, *unused_for_traces(subject.mapping), *unfollowed))
+        unused = unused_for_traces(subject.mapping, self.trace.source.path)
+        account.remarks += filter(None, (*subject.warnings, *unused, *unfollowed))
         enter_nodes(account, subject, self.trace)
         enter_variables(account, subject, self._observations.observed)
         enter_properties(account, subject)

@@ -147,6 +147,12 @@ def is_ignored(path: Path, log: Log) -> bool:
     return any(_matches(path.parts, (ANY_FOLDERS, *Path(pattern).parts)) for pattern in log.ignore_files)
 
 
+def matches_files(path: Path, log: Log) -> bool:
+    """Test whether `files` matches the end of the path, with or without the extension of its compression."""
+    pattern = (ANY_FOLDERS, *Path(log.files).parts)
+    return any(_matches(name.absolute().parts, pattern) for name in (path, uncompressed(path)))
+
+
 def _is_selected(path: Path, folder: Path, log: Log, *prefix: str) -> bool:
     """Test whether `files` matches a path, the name that it had before compression, or the log that it is a part of.
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -18,7 +18,9 @@ from ..protocols.pbft_crashes import UnloggedExecutions
 from ..protocols.pbft_lines import PbftLines
 from ..protocols.raft_lines import STATE, misspelt
 from ..protocols.raft_states import MISTAKES, RaftStates
+from ..protocols.unlogged import UNLOGGED
 from ..trace import Event, Header, Trace
+from ..unused_keys import unused_in_line_order
 from .defaults import Defaults
 from .docker import DOCKER
 from .files import Recording, cut_line, uncoloured
@@ -55,11 +57,15 @@ class LogReader:
         self.is_alone = is_alone
         self._recogniser = EventRecogniser(mapping, log)
         self._defaults = Defaults(log)
-        self.ignored = IgnoredLines(log, dict.fromkeys([*mapping.events, *self._recogniser.known_events]), actions)
+        known = self._recogniser.known_events
+        names = dict.fromkeys(name for name in (*mapping.events, *known) if name in known)
+        self.ignored = IgnoredLines(log, names, actions)
         self._states = RaftStates(log.defaults.get("vote"), is_ordered=is_alone and log.is_in_line_order)
         self._pbft: PbftLines | None = None
         self._executions: UnloggedExecutions | None = None
 
+        self.read_ahead: Callable[[], Iterable[Line]] | None = None
+        """Returns all lines of the run. The caller sets it if the logs can be read twice."""
         self.constants: dict[str, Any] = {}
         self.account = Account()
         self.logs: defaultdict[Path, LogState] = defaultdict(LogState)
@@ -123,6 +129,9 @@ class LogReader:
                 if isinstance(node, str):
                     account.use("nodes", node)
         self.placement.enter_times(account, self.logs.values(), self._event_counts.total())
+        # In the order of the lines, `skew` only says how far the times may go back without a warning.
+        if self.placement.order == "file" and not any(state.disorder for state in self.logs.values()):
+            account.remarks += unused_in_line_order(self.mapping, len(account.used("nodes")))
         self._enter_fields(account)
         self._states.enter(account, log.may_be_idle)
         return account
@@ -195,7 +204,7 @@ class LogReader:
             events = [line for line in events if self._check_pbft_line(line)]
         self._line_counts.update([line.name for line in events])
         if self._executions is not None:
-            events = [event for line in events for event in self._executions.events(line)]
+            events = self._without_unmapped(self._executions.events(events))
         if log.states:
             events = [event for line in events for event in self._derive_events(line)]
         self._event_counts.update([line.name for line in events])
@@ -280,8 +289,9 @@ class LogReader:
         if self._pbft is None:
             is_ordered = self.is_alone and self.log.is_in_line_order
             self._pbft = PbftLines(line, is_ordered=is_ordered)
-            if is_ordered and "decided" in self.mapping.events:
-                self._executions = UnloggedExecutions(self._pbft.cluster)
+            if f"{UNLOGGED}decided" in self.mapping.events:
+                first_seq = self._pbft.cluster.first_seq
+                self._executions = UnloggedExecutions(first_seq, self.read_ahead, is_ordered=is_ordered)
             self.constants.update(self._pbft.cluster.constants)
         self._pbft.check(line)
         is_faulty = self._pbft.is_faulty(line)
@@ -293,7 +303,7 @@ class LogReader:
         """Return the events that a `state` line implies. Any other line stays a single event."""
         if line.name != STATE:
             return [self._states.translated(line)]
-        events = self._states.events(line)
+        events = self._without_unmapped(self._states.events(line))
         # A null that took the default of `vote` cannot be told from a missing field.
         logged_keys = (key for key, value in line.fields.items() if value != self.log.defaults.get(key, ABSENT))
         for key, name in misspelt(tuple(logged_keys)):
@@ -313,6 +323,10 @@ class LogReader:
             if remark not in self.account.remarks:
                 self.account.remarks.append(remark)
         return [event for event in events if event.name in self.mapping.events]
+
+    def _without_unmapped(self, events: Iterable[Line]) -> list[Line]:
+        """Drop the optional events that an earlier mapping lacks. That cannot make a run conform."""
+        return [event for event in events if event.name in self.mapping.events or not event.name.startswith(UNLOGGED)]
 
     def no_events(self, path: Path) -> TraceError:
         """Build the error for logs that contain none of the mapping's events."""

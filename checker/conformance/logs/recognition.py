@@ -12,6 +12,7 @@ from ....model.diagnostics import TraceError
 from ....model.source import Source
 from ..mapping import Mapping
 from ..protocols.raft_lines import STATE
+from ..protocols.unlogged import optional_events
 from .files import uncoloured
 from .formats import ABSENT, field_at, groups
 from .ignored import line_place, unanchored
@@ -29,7 +30,7 @@ class EventRecogniser:
         self.log = log
         self.only = {name: value if isinstance(value, list) else [value] for name, value in log.only.items()}
         """The mapping's filter: a field → the values that a line may have in it."""
-        self.known_events = set(mapping.events)
+        self.known_events = set(mapping.events) - optional_events(mapping)
         if log.states:
             self.known_events.add(STATE)
         self.latest_fields: dict[str, dict[str, Any]] = {}

@@ -131,6 +131,8 @@ class _Run:
         self.account = self.reader.account
         self._piped: list[Recording] = []
         """The text of a pipe that has to be read twice."""
+        if all(map(os.path.isfile, files)):
+            self.reader.read_ahead = lambda: self._surveyed_lines(self._lookahead_reader(), needs_all=True)
 
     def batches(self, others: list[Path]) -> Iterator[Trace]:
         """Yield the events. `others` are the files of the run's folder that are not selected as logs."""

@@ -4,6 +4,7 @@ For reading logs:
 
   raft_states.py      derives events from the logged states of nodes, with `raft_elections.py` and `raft_replication.py`
   raft_crashes.py     derives what a killed node has saved but not logged, as does `pbft_crashes.py`
+  unlogged.py         makes such a step optional, so that the search decides whether it has happened
   raft_lines.py       parses one such state, and `raft_node.py` holds what is known about its node
   raft_suspicions.py  notices likely mistakes in the logging itself
   watcher.py          writes the states of a user's Raft nodes

@@ -3,17 +3,22 @@
 Its `restarted` line shows them first. A follower needs nothing of the kind, since the specification lets it load any
 term, vote and entries that keep its promises. But only a leader may create or commit an entry, so these steps must come
 before the restart. The specification judges them like any other.
+
+If the order of the lines is unknown, another leader may be the source of an entry or a commit. The steps are then
+optional (see `unlogged.py`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ..logs.merging import Line
 from .raft_elections import Elections
 from .raft_lines import CANDIDATE, LEADER, Entry, Fields, Name, State
 from .raft_node import Node
 from .raft_replication import Replication
+from .unlogged import optional
 
 
 class Crashes:
@@ -29,17 +34,23 @@ class Crashes:
     def unlogged_events(self, node: Node, disk: State, fields: Fields) -> Iterator[Line]:
         """Yield the election, entries and commits between the node's last line and the state on its `disk`."""
         added = _added_entries(node, disk)
-        if added and self._has_won(node, disk, added[0].term):
-            old = node.state
-            node.state = old._replace(term=added[0].term, role=LEADER)
-            yield from self._elections.events(node, old)
-        if node.state.role != LEADER:
-            return
+        if added and self._may_have_won(node, disk, added[0].term):
+            if self._is_ordered:
+                yield from _win(self._elections, node, added[0].term)
+            else:
+                # The node may have lost, so this must leave no mark on it or on the run's elections.
+                winner = replace(node, log=list(node.log))
+                yield from optional(_win(Elections({}, is_ordered=False), winner, added[0].term))
+                yield from optional(self._lead(winner, disk, added, fields))
+        if node.state.role == LEADER:
+            yield from self._lead(node, disk, added, fields)
 
+    def _lead(self, node: Node, disk: State, added: list[Entry], fields: Fields) -> Iterator[Line]:
+        """Let a leader append the `added` entries, and commit what its disk shows."""
         for entry in added:
             if entry.term != node.state.term:
                 break
-            yield from self._commit(node, disk, self._commit_needed_for(node, entry))
+            yield from self._commit(node, disk, self._commit_needed_for(node, entry), entry.term)
             old = node.state
             node.state = old._replace(first=node.last_index + 1, entries=[entry])
             yield from self._replication.events(node, old, fields)
@@ -50,11 +61,13 @@ class Crashes:
             commit = max(commit, disk.applied or 0)
         # In a later term, the node may have learnt of the commit as a follower.
         if disk.term == node.state.term or self._replication.is_first_commit(commit, disk.term):
-            yield from self._commit(node, disk, commit)
+            yield from self._commit(node, disk, commit, disk.term)
+        elif not self._is_ordered:
+            yield from optional(self._commit(replace(node), disk, commit, disk.term))
 
-    def _has_won(self, node: Node, disk: State, term: int) -> bool:
-        """Test whether the node has voted for itself in a term that has entries, but no logged leader."""
-        if not self._is_ordered or term in self._elections.leader_logs or term < node.state.term:
+    def _may_have_won(self, node: Node, disk: State, term: int) -> bool:
+        """Test whether the node has voted for itself in a term that has entries, but no known leader."""
+        if term in self._elections.winners or term < node.state.term:
             return False
         return _has_own_vote(node, disk, term) or (node.state.role, node.state.term) == (CANDIDATE, term)
 
@@ -78,8 +91,11 @@ class Crashes:
         first_of_term = next((index for index, earlier in log if earlier.term == entry.term), 0)
         return max(last_change, first_of_term)
 
-    def _commit(self, node: Node, disk: State, index: int) -> Iterator[Line]:
-        """Let the leader commit up to `index`, if that is new and its disk has these entries."""
+    def _commit(self, node: Node, disk: State, index: int, latest_term: int) -> Iterator[Line]:
+        """Let the leader commit up to `index`, if that is new and its disk has these entries.
+
+        The node may instead have learnt of the commit from a later leader, up to `latest_term`.
+        """
         if index <= node.state.commit:
             return
         saved_index = _last_saved_index(node, disk)
@@ -94,7 +110,13 @@ class Crashes:
 
         node.state = node.state._replace(commit=index)
         self._replication.note_commit(node.state)
-        yield node.event("committed", index=index)
+        yield node.event("committed", index=index, latest_term=latest_term)
+
+
+def _win(elections: Elections, node: Node, term: int) -> Iterator[Line]:
+    old = node.state
+    node.state = old._replace(term=term, role=LEADER)
+    yield from elections.events(node, old)
 
 
 def _has_own_vote(node: Node, disk: State, term: int) -> bool:

@@ -29,6 +29,7 @@ from .raft_lines import FOLLOWER, KINDS, LEADER, NO_SNAPSHOT, Entry, Fields, Sta
 from .raft_node import Node
 from .raft_replication import Replication, log_change
 from .raft_suspicions import SHIFTED, ConstantValueDetector, NodeHistory, ShiftDetector
+from .unlogged import optional
 
 MISTAKES = ("vote_erased", "applied_fell", "entries_kept")
 """The events that only a faulty node has, so that no test is expected to reach them."""
@@ -42,6 +43,7 @@ class RaftStates:
 
     def __init__(self, no_vote: object, *, is_ordered: bool) -> None:
         self._no_vote = no_vote
+        self._is_ordered = is_ordered
         self._nodes: dict[str, Node] = {}
         self._initial_entries: list[Entry] | None = None
         """The entries of the first founder."""
@@ -195,6 +197,8 @@ class RaftStates:
         if self._replication.is_first_commit(new.commit, new.term):
             node.state = old._replace(commit=new.commit)
             yield node.event("committed", index=new.commit)
+        elif not self._is_ordered:
+            yield from optional([node.event("committed", index=new.commit, latest_term=new.term)])
 
     def _restart(self, node: Node, new: State, fields: Fields) -> Iterator[Line]:
         """Reset the node to what it has read from disk, as a follower that has committed nothing, and report that."""

@@ -184,6 +184,23 @@ def test_a_key_without_effect_gets_a_warning_that_strict_allows(text: str, key: 
     assert result.exit_code == 0 and warning not in result.gaps
 
 
+@pytest.mark.parametrize(
+    ("settings", "keys"),
+    [
+        ("skew = 0.5", ["skew"]),
+        ('skew = 0.5\norder = "time"', []),
+        ('files = "*.log"', ["files"]),
+        ('files = "*.ndjson"', []),
+    ],
+)
+def test_a_key_that_a_single_file_does_not_use_gets_a_warning(settings: str, keys: list[str], tmp_path) -> None:
+    (tmp_path / "run.ndjson").write_text('{"event": "started", "node": "a", "replicas": ["a"], "ts": 1}\n')
+    (tmp_path / "short.toml").write_text(f'extends = "pbft/PBFTGeneral"\n[log]\ntime = "ts"\n{settings}')
+    result = Judge("pbft/PBFTGeneral", tmp_path / "short.toml")(tmp_path / "run.ndjson")
+    assert result.exit_code == 0
+    assert [warning.subject for warning in result.warnings if "has no effect" in warning] == keys
+
+
 def test_bundled_mappings_use_all_their_keys() -> None:
     for path in bundled_mappings().values():
         assert not list(unused_for_traces(read_mapping(path)))

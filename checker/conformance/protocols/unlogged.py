@@ -1,0 +1,28 @@
+"""Marks the steps that a node may have taken without logging them.
+
+Whether such a step is needed can depend on the order of the run, which only the search knows. So the mapping makes
+each `unlogged_` event optional, and allows it only in states that need it. The specification judges it like any other.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from ..logs.merging import Line
+from ..mapping import Mapping
+
+UNLOGGED = "unlogged_"
+
+
+def optional_events(mapping: Mapping) -> set[str]:
+    """Return the names of the mapping's optional events. No program logs them, and no test has to reach them."""
+    log = mapping.log
+    if log is None or not (log.states or log.protocol):
+        return set()
+    return {name for name in mapping.events if name.startswith(UNLOGGED)}
+
+
+def optional(events: Iterable[Line]) -> list[Line]:
+    """Turn events into their optional forms, unless they have that form already."""
+    return [replace(event, name=UNLOGGED + event.name.removeprefix(UNLOGGED)) for event in events]
