@@ -44,7 +44,7 @@ def unused_in_line_order(mapping: Mapping, node_count: int) -> Iterator[Notice]:
     # A mapping for a file for each node also serves a cluster of one.
     if log is not None and log.time is not None and log.order is None and not (log.is_folder and node_count == 1):
         reason = 'a single log is taken in the order of its lines; set `order = "time"` to order it by time'
-        yield from _warn(mapping, "log.skew", reason)
+        yield from _warn(mapping, "log.skew", reason, "effect on the order")
 
 
 def unused_for_histories(mapping: Mapping) -> Iterator[Notice]:
@@ -60,14 +60,14 @@ def _unused_anywhere(mapping: Mapping) -> Iterator[Notice]:
             yield _notice(mapping, "from_spec", "its step has no `where`", event)
 
 
-def _warn(mapping: Mapping, path: str, reason: str) -> Iterator[Notice]:
+def _warn(mapping: Mapping, path: str, reason: str, effect: str = "effect") -> Iterator[Notice]:
     """Yield a warning if the mapping's own file has the key at `path`."""
     if path in mapping.written_keys:
         key = path.removeprefix("log.")
-        yield _notice(mapping, key, reason, key)
+        yield _notice(mapping, key, reason, key, effect)
 
 
-def _notice(mapping: Mapping, key: str, reason: str, entry: str) -> Notice:
+def _notice(mapping: Mapping, key: str, reason: str, entry: str, effect: str = "effect") -> Notice:
     span = mapping.place(key, entry)
     where = "" if span is None else f" ({span.place})"
-    return Notice(WarningKind.UNUSED_KEY, f"the mapping's `{key}`{where} has no effect: {reason}", key)
+    return Notice(WarningKind.UNUSED_KEY, f"the mapping's `{key}`{where} has no {effect}: {reason}", key)

@@ -129,8 +129,7 @@ class LogReader:
                 if isinstance(node, str):
                     account.use("nodes", node)
         self.placement.enter_times(account, self.logs.values(), self._event_counts.total())
-        # In the order of the lines, `skew` only says how far the times may go back without a warning.
-        if self.placement.order == "file" and not any(state.disorder for state in self.logs.values()):
+        if self.placement.order == "file":
             account.remarks += unused_in_line_order(self.mapping, len(account.used("nodes")))
         self._enter_fields(account)
         self._states.enter(account, log.may_be_idle)
