@@ -1,6 +1,5 @@
 """Tests docs/reference/pbft-logs.md: each freedom passes, each rule refuses, and bad lines are malformed."""
 
-import json
 import re
 import shutil
 from dataclasses import replace
@@ -19,41 +18,18 @@ from comitia.impl.pbft.recording import Recorder
 from comitia.impl.simulator.pbft.scenarios import CALM
 
 from ..campaigns.pbft_logs import RecordedSimulation, check_seed, first_refusal, validate_run
+from .pbft_events import SPEC, UNEXECUTED, line, log, restart, written
 
-SPEC = "pbft/PBFTGeneral"
-EVENTS = {"pp": "pre_prepare", "p": "prepare", "c": "commit", "x": "executed", "v": "view_change", "r": "round_change"}
 FIRST = "pp a 0 x, p bc 0 x, c abc 0 x, x a 0 x"
 SECOND = "pp b 1 y, p cd 1 y, c bcd 1 y, x b 1 y"
-UNEXECUTED = "pp a 0 x, p bc 0 x, c abc 0 x"
 LONE_COMMIT = "pp a 0 x, p bc 0 x, c a 0 x"
 BALLOT = {"view": 0, "seq": 1, "digest": "x"}
-
-
-def line(event, node="b", **fields):
-    return {"event": event, "node": node, **fields}
-
-
-def log(script, *more, seq=1, **cluster):
-    """Return the lines of a script. Each of its steps is an event, its senders, a view and a digest."""
-    lines = [line("started", **{"replicas": list("abcd"), **cluster})]
-    for kind, nodes, view, digest in map(str.split, script.split(",")):
-        lines += [line(EVENTS[kind], node, view=int(view), seq=seq, digest=digest) for node in nodes]
-    return [*lines, *more]
-
-
-def written(path, lines):
-    path.write_text("".join(json.dumps(fields) + "\n" for fields in lines))
-    return path
 
 
 @pytest.fixture(scope="module")
 def judge(tmp_path_factory):
     path, judge_file = tmp_path_factory.mktemp("pbft") / "run.ndjson", Judge(SPEC, hint_seconds=0)
     return lambda lines: judge_file(written(path, lines))
-
-
-def restart(node, seq):
-    return line("started", node, replicas=list("abcd")), line("loaded", node, seq=seq)
 
 
 FORKS = {

@@ -6,7 +6,7 @@ from comitia.checker.conformance.logs import files
 from comitia.checker.conformance.spec_lookup import SPECS
 
 from .node_files import splitting_judge
-from .test_other_pbfts import SPEC, UNEXECUTED, line, log, restart, written
+from .pbft_events import SPEC, UNEXECUTED, line, log, restart, written
 
 pytestmark = pytest.mark.slow
 
