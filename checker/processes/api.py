@@ -6,7 +6,6 @@ import inspect
 import math
 import os
 import sys
-import tempfile
 import warnings
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import ExitStack
@@ -100,8 +99,7 @@ class Processes:
         results: list[RunResult] = []
         for seed in seeds:
             with ExitStack() as resources:
-                folder = resources.enter_context(tempfile.TemporaryDirectory(prefix="comitia-"))
-                run = Run(self, seed, Path(folder).resolve(), resources)
+                run = Run(self, seed, resources)
                 run.play(draw_schedule(seed, node_names(self.count), self.faults, self.outage))
                 result = judge_run(self, run, judge)
                 if result.findings:

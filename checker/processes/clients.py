@@ -10,9 +10,11 @@ import itertools
 import random
 import threading
 import time
+import traceback
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
-from typing import Any
+from pathlib import Path
+from typing import Any, NamedTuple
 
 from ...model.diagnostics import ConfigError
 from ..histories.recorder import Recorder
@@ -36,12 +38,24 @@ class Refused(Exception):
     __module__ = "comitia"
 
 
+class CallError(NamedTuple):
+    """An exception of the user's function, other than `Refused`."""
+
+    node: str
+    function: str
+    kind: str
+    text: str
+
+
 class Clients:
     """Makes calls from `start` until `stop`."""
 
     def __init__(self, call: ClientFunction, functions: Collection[str], interval: float, history: Recorder) -> None:
         self.outcomes = Counter[tuple[str, str]]()
         """The number of calls, by function and outcome."""
+        self.errors: list[CallError] = []
+        self.answered: set[tuple[str, str]] = set()
+        """The node and the function of each call that has returned or was refused."""
         self.latest_errors: dict[tuple[str, str], str] = {}
         """The error of each node's latest call of each function, if that call has raised one."""
         self.mistake: BaseException | None = None
@@ -139,9 +153,14 @@ class Clients:
             raise
         except Exception as error:
             outcome = "fail" if function == READ or isinstance(error, Refused) else "info"
-            error_text = f"{type(error).__name__}: {error!s:.200}".strip().removesuffix(":")
+            error_text = _describe(error)
+            if isinstance(error, Refused):
+                self.answered.add((node.name, function))
+            else:
+                self.errors.append(CallError(node.name, function, type(error).__name__, error_text))
         else:
             _require_valid_result(function, result)
+            self.answered.add((node.name, function))
             outcome = "fail" if result is False else "ok"
         self._history.complete(call, outcome, result if function == READ else value, error=error_text)
 
@@ -152,6 +171,16 @@ class Clients:
             else:
                 self.latest_errors[node.name, function] = error_text
         return outcome, result
+
+
+def _describe(error: Exception) -> str:
+    """Word an exception that `_invoke` has caught. Add the line of the user's function, if that may have a bug."""
+    text = f"{type(error).__name__}: {error!s:.200}".strip().removesuffix(":")
+    _, *user_frames = traceback.walk_tb(error.__traceback__)
+    if isinstance(error, OSError | Refused) or not user_frames:
+        return text
+    frame, line = user_frames[0]
+    return f"{text} ({Path(frame.f_code.co_filename).name}:{line})"
 
 
 def _require_valid_result(function: str, result: object) -> None:

@@ -21,6 +21,7 @@ from .sockets import Address, reserve, sockets_of
 
 OUTPUT_LINES = 15
 OUTPUT_BYTES = 2**14
+ERROR_WORDS = re.compile("error|exception|panic|fatal", re.IGNORECASE)
 
 CommandLine = str | Sequence[str | int | float | os.PathLike[str]]
 
@@ -78,9 +79,10 @@ def create_nodes(count: int, folder: Path, stack: ExitStack) -> list[Node]:
 class NodeProcess:
     """Starts, pauses and kills the processes of one node."""
 
-    def __init__(self, node: Node, command: Callable[[Node], CommandLine]) -> None:
+    def __init__(self, node: Node, command: Callable[[Node], CommandLine], workspace_descriptor: int) -> None:
         self.node = node
         self._command = command
+        self._workspace_descriptor = workspace_descriptor
         self._output = node.folder.with_suffix(".txt")
         self._output_start = 0
         self._words: list[str] = []
@@ -104,7 +106,8 @@ class NodeProcess:
             self._keeper = subprocess.Popen(
                 [sys.executable, "-I", "-S", keeper.__file__, str(os.getpid()), *self._words],
                 cwd=self.node.folder,
-                env=os.environ | variables,
+                env={"PYTHONUNBUFFERED": "1", **os.environ, **variables},  # A kill would lose buffered output.
+                pass_fds=[self._workspace_descriptor],
                 stdin=subprocess.PIPE,  # Some programs quit at the end of their input.
                 stdout=output,
                 stderr=output,
@@ -147,7 +150,8 @@ class NodeProcess:
         with self._output.open("rb") as output:
             output.seek(max(self._output_start, self._output.stat().st_size - OUTPUT_BYTES))
             tail = output.read(OUTPUT_BYTES).decode(errors="replace").splitlines()[-OUTPUT_LINES:]
-        lines = [f"  command: {shlex.join(self._words)}", "  its output ends with:" if tail else "  it has no output"]
+        heading = "its output ends with:" if tail else "it has no output, or has not flushed it"
+        lines = [f"  command: {shlex.join(self._words)}", f"  {heading}"]
         lines += [f"    {line.expandtabs():.300}" for line in tail]
         for word in self._words[1:]:
             if os.path.isfile(word) and not os.path.exists(self.node.folder / word):
@@ -155,6 +159,15 @@ class NodeProcess:
         if any("already in use" in line for line in tail):
             lines.append("hint: bind only `node.listen` and `node.client`, with the socket option SO_REUSEADDR")
         return list(map(printable, lines))
+
+    def last_error_line(self) -> str | None:
+        """Return the last line of output that mentions an error, with its place. Routine lines often bury it."""
+        last = None
+        with self._output.open(encoding="utf-8", errors="replace", newline="\n") as output:
+            for number, line in enumerate(output, 1):
+                if ERROR_WORDS.search(line):
+                    last = f"{self._output.name}:{number}: {line.strip().expandtabs():.300}"
+        return last
 
 
 def _parse(line: object) -> tuple[dict[str, str], list[str]]:

@@ -77,6 +77,9 @@ class Relay:
         """Return a node that is connected to a peer without the relay, and that peer."""
         listeners = {process.node.listen.port: process.node.name for process in self._processes}
         callees = {inode: listeners[port] for inode, port in remote_ports().items() if port in listeners}
+        # A search for processes is slow. Usually each socket is closed (0), or belongs to the relay or to a client.
+        if callees.keys() <= {0, *sockets_of(os.getpid())}:
+            return None
         for process in self._processes:
             process.find_processes()
             for inode in callees.keys() & process.sockets():

@@ -18,6 +18,7 @@ from ..hosts.plan import CRASH, KINDS
 from ..hosts.runs import PAGE
 from ..page.document import report_page
 from ..page.options import DiagramOptions
+from ..results.escaping import printable
 from ..results.exercised import Exercised
 from .clients import FUNCTIONS, READ
 from .run import Run, Strike
@@ -70,9 +71,24 @@ def _schedule_line(strike: Strike) -> str:
 
 def warning_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator[str]:
     yield from dict.fromkeys(f"warning: {text}" for result in results for text in result.warnings)
+    last_errors = {(error.node, error.function): error.text for result in results for error in result.errors}
+    for (node, function), text in sorted(last_errors.items()):
+        if not any((node, function) in result.answered for result in results):
+            yield printable(f"warning: {node} has never answered a {function}; the last one has raised {text}")
     if all(any(strike.has_stalled for strike in result.strikes) for result in results):
         yield "warning: in each run, a fault of a minority has stopped all writes, so a stale leader may go unnoticed"
         yield f"hint: if it takes more than {settings.outage:g} s to replace a leader, raise `outage`"
+
+
+def _error_lines(results: Sequence[RunResult]) -> Iterator[str]:
+    """List the exceptions of `call` by type, each with one example."""
+    errors = [error for result in results for error in result.errors]
+    if errors:
+        yield "exceptions of `call`, with the last of each type:"
+    for kind, count in Counter(error.kind for error in errors).most_common():
+        alike = [error for error in errors if error.kind == kind]
+        nodes = ", ".join(sorted({error.node for error in alike}))
+        yield printable(f"  {count:,} at {nodes}: {alike[-1].text}")
 
 
 def success_lines(settings: Processes, results: Sequence[RunResult], exercised: Exercised) -> Iterator[str]:
@@ -90,6 +106,7 @@ def success_lines(settings: Processes, results: Sequence[RunResult], exercised: 
         counts = {word: outcomes[function, outcome] for outcome, word in OUTCOMES.items()}
         if function in settings.functions:
             yield f"  {function}: " + ", ".join(f"{count:,} {word}" for word, count in counts.items())
+    yield from _error_lines(results)
     yield from exercised.lines()
     yield from warning_lines(settings, results)
 

@@ -6,10 +6,9 @@ Each step waits for its effect, such as a successful write. So a slow machine st
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Generator, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ..histories.recorder import Recorder
@@ -21,6 +20,7 @@ from .nodes import NodeProcess, create_nodes
 from .relay import Relay
 from .schedule import Fault
 from .sockets import is_listening
+from .workspace import create_workspace
 
 if TYPE_CHECKING:
     from .api import Processes
@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 NO_PROGRESS = "no progress"
 NODE_FAILED = "node failed"
 POLL_SECONDS = 0.05
+BYPASS_POLL_SECONDS = 0.15
 MAX_OUTAGES = 5
 """A fault of a minority waits for a successful write for this many times `outage`."""
 RELAY_HINT = "hint: nodes must reach their peers over TCP, at `node.addresses` or at each peer's `address`"
@@ -54,9 +55,10 @@ class Strike:
 
 
 class Run:
-    """One run in `folder`. `resources` holds its ports and its open files."""
+    """One run. `resources` holds its folder, its ports and its open files."""
 
-    def __init__(self, settings: Processes, seed: int, folder: Path, resources: ExitStack) -> None:
+    def __init__(self, settings: Processes, seed: int, resources: ExitStack) -> None:
+        folder, workspace_descriptor = create_workspace(resources)
         self.seed = seed
         self.folder = folder
         self.strikes: list[Strike] = []
@@ -70,8 +72,9 @@ class Run:
         self.clients = Clients(settings.call, settings.functions, settings.interval, self._history)
         self._settings = settings
         self._nodes = create_nodes(settings.count, folder, resources)
-        self._processes = [NodeProcess(node, settings.command) for node in self._nodes]
+        self._processes = [NodeProcess(node, settings.command, workspace_descriptor) for node in self._nodes]
         self._relay = Relay(self._processes)
+        self._next_bypass_poll: float | None = None
 
     def play(self, schedule: Sequence[Fault]) -> None:
         """Follow the schedule as far as possible. No process of a node is left afterwards."""
@@ -103,47 +106,76 @@ class Run:
             self._sleep(self._settings.outage)
         self._read_all_keys()
         self.clients.stop(self._settings.outage)
+        if PARTITION in self._settings.faults and PAUSE not in self._settings.faults:
+            self._probe_for_bypass()
         self._require_running()
 
     # --- faults -------------------------------------------------------------------------------------------------------
 
     def _strike(self, fault: Fault) -> None:
         victims = [process for process in self._processes if process.node.name in fault.nodes]
+        if fault.kind == PARTITION:
+            self._partition(fault)
+        elif fault.kind == PAUSE:
+            with self._paused(victims), self._recorded(fault) as strike:
+                self._hold(strike)
+        elif fault.kind == CRASH:
+            _kill(victims)
+            with self._recorded(fault) as strike:
+                self._hold(strike)
+            self._start(victims)
+
+    @contextmanager
+    def _recorded(self, fault: Fault) -> Generator[Strike]:
+        """Record a fault, which must be in force throughout. Otherwise a node would seem to act while it is down."""
+        self._note_log_size()
         strike = Strike(fault, self._now())
         self.strikes.append(strike)
         self._history.start_fault(fault.kind, fault.nodes)
         try:
-            if fault.kind == PARTITION:
-                self._partition(strike)
-            elif fault.kind == PAUSE:
-                for victim in victims:
-                    victim.pause()
-                self._hold(strike)
-                for victim in victims:
-                    victim.resume()
-            elif fault.kind == CRASH:
-                _kill(victims)
-                self._hold(strike)
-                self._start(victims)
+            yield strike
         finally:
             self._note_log_size()
             strike.ended = self._now()
             self._history.stop_fault(fault.kind, fault.nodes)
 
-    def _partition(self, strike: Strike) -> None:
+    def _partition(self, fault: Fault) -> None:
         relay = self._relay
         held_before = relay.held
-        relay.set_partition(strike.fault)
-        self._hold(strike)
-        if bypass := relay.find_bypass():
+        relay.set_partition(fault)
+        with self._recorded(fault) as strike:
+            self._hold(strike)
+            self._require_no_bypass()
+            # In a burst, the nodes may have good reason to be silent.
+            if not fault.is_in_burst and not self._wait(lambda: relay.held > held_before, self._settings.patience):
+                hints = [RELAY_HINT, CLOSED_HINT] if relay.has_unknown_callers else [RELAY_HINT]
+                raise _Abandoned(TOO_LITTLE, f"the {fault} has held nothing back", *hints)
+        relay.set_partition(None)
+
+    @contextmanager
+    def _paused(self, victims: Sequence[NodeProcess]) -> Generator[None]:
+        """Pause nodes, and look for a bypass meanwhile: even a short connection stays open while it gets no answer."""
+        for victim in victims:
+            victim.pause()
+        if PARTITION in self._settings.faults:
+            self._next_bypass_poll = self._now() + POLL_SECONDS
+        yield
+        self._next_bypass_poll = None
+        for victim in victims:
+            victim.resume()
+
+    def _probe_for_bypass(self) -> None:
+        """Pause each node in turn. The user has excluded that fault, so it must not affect the history."""
+        self._history.close()
+        for process in self._processes:
+            with self._paused([process]):
+                self._sleep(self._settings.outage)
+
+    def _require_no_bypass(self) -> None:
+        if bypass := self._relay.find_bypass():
             caller, callee = bypass
             problem = f"{caller} is connected to the `listen` address of {callee}, where no partition can cut it off"
             raise _Abandoned(TOO_LITTLE, problem, RELAY_HINT)
-        # In a burst, the nodes may have good reason to be silent.
-        if not strike.fault.is_in_burst and not self._wait(lambda: relay.held > held_before, self._settings.patience):
-            hints = [RELAY_HINT, CLOSED_HINT] if relay.has_unknown_callers else [RELAY_HINT]
-            raise _Abandoned(TOO_LITTLE, f"the {strike.fault} has held nothing back", *hints)
-        relay.set_partition(None)
 
     def _hold(self, strike: Strike) -> None:
         """Let a fault last for its time, and until the readers have had a chance to miss a new write."""
@@ -167,8 +199,11 @@ class Run:
         patience = self._settings.patience
         if not self._wait(lambda: is_listening(node.listen), patience):
             problem = f"{node.name} does not listen at {node.listen} after {patience:g} s"
-            hint = "hint: a node must accept TCP connections at `node.listen`; the relay cannot carry UDP"
-            raise _Abandoned(NODE_FAILED, problem, *process.describe(), hint)
+            hints = (
+                "hint: if the node is slow to start, or the machine is busy, raise `patience`",
+                "hint: a node must accept TCP connections at `node.listen`; the relay cannot carry UDP",
+            )
+            raise _Abandoned(NODE_FAILED, problem, *process.describe(), *hints)
 
     def _await_write(self) -> None:
         if not self._wait_for_write(self._settings.patience):
@@ -184,12 +219,20 @@ class Run:
     def _no_progress(self, function: str) -> _Abandoned:
         cause = self.strikes[-1].fault if self.strikes else "start"
         errors = sorted(self.clients.latest_errors.copy().items())
-        return _Abandoned(
-            NO_PROGRESS,
-            f"{NO_PROGRESS}: no {function} has succeeded for {self._settings.patience:g} s after the {cause}",
-            *(printable(f"  the last {called} at {node}: {text}") for (node, called), text in errors),
-            "hint: on a slow machine, raise `patience`, `interval` and the timeout in `call`",
-        )
+        lines = [f"{NO_PROGRESS}: no {function} has succeeded for {self._settings.patience:g} s after the {cause}"]
+        lines += [f"  the last {called} at {node}: {text}" for (node, called), text in errors]
+        for strike in self.strikes:
+            if strike.has_stalled:
+                lines.append(f"  writes had already stalled during the {strike.fault}, from {strike.began:.2f} s")
+        for process in self._processes:
+            if error_line := process.last_error_line():
+                lines.append(f"  the last mention of an error by {process.node.name}: {error_line}")
+        if self.clients.outcomes[function, "ok"]:
+            lines.append(f"hint: earlier {function}s have succeeded, so the nodes may be stuck; read their output")
+        else:
+            lines.append(f"hint: no {function} has ever succeeded, so look for a mistake in `call` or `command`")
+        lines.append("hint: on a slow machine, raise `patience`, `interval` and the timeout in `call`")
+        return _Abandoned(NO_PROGRESS, *map(printable, lines))
 
     def _wait_for_write(self, seconds: float) -> bool:
         since = time.monotonic()
@@ -204,6 +247,9 @@ class Run:
         while True:
             self._note_log_size()
             self._require_running()
+            if self._next_bypass_poll is not None and self._now() >= self._next_bypass_poll:
+                self._require_no_bypass()
+                self._next_bypass_poll = self._now() + BYPASS_POLL_SECONDS
             if condition():
                 return True
             if time.monotonic() >= deadline:

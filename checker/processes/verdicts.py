@@ -18,7 +18,7 @@ from ..histories.checking import NOT_LINEARIZABLE
 from ..hosts.failures import HISTORY, TOO_LITTLE, Finding, history_finding, moment_text
 from ..hosts.plan import TRACE
 from ..results.exercised import Exercised
-from .clients import READ
+from .clients import READ, CallError
 from .run import Run, Strike
 
 if TYPE_CHECKING:
@@ -33,6 +33,8 @@ class RunResult:
 
     strikes: list[Strike]
     outcomes: Counter[tuple[str, str]]
+    errors: list[CallError]
+    answered: set[tuple[str, str]]
     violations: list[Finding] = field(default_factory=list)
     gaps: list[Finding] = field(default_factory=list)
     exercised: Exercised = field(default_factory=Exercised)
@@ -47,7 +49,7 @@ class RunResult:
 
 def judge_run(settings: Processes, run: Run, judge: Judge | None) -> RunResult:
     """Judge even an incomplete run, since a violation may be the reason why it has stopped."""
-    result = RunResult(run.strikes, run.clients.outcomes)
+    result = RunResult(run.strikes, run.clients.outcomes, run.clients.errors, run.clients.answered)
     if run.finding is not None:
         result.gaps.append(run.finding)
     if not result.outcomes:  # A node has not started.

@@ -48,6 +48,13 @@ def send_heartbeats(addresses):
                 connect(address).close()
 
 
+def poll(address):
+    while True:
+        time.sleep(0.1)
+        with suppress(OSError):
+            ask(address, "read k0")
+
+
 def main(variant, index, *addresses):
     lock = threading.Lock()
 
@@ -68,6 +75,8 @@ def main(variant, index, *addresses):
             file.unlink()
     if variant == "heartbeats":
         threading.Thread(target=send_heartbeats, args=[addresses], daemon=True).start()
+    if variant == "polling":
+        threading.Thread(target=poll, args=[addresses[-1]], daemon=True).start()
     if variant == "daemon":
         if os.fork():
             return

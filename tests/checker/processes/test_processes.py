@@ -1,10 +1,12 @@
 """Tests `comitia.Processes` on a small store, and on nodes and clients that misbehave."""
 
 import os
+import re
 import shlex
 import signal
 import subprocess
 import sys
+import threading
 import time
 from dataclasses import replace
 from functools import partial
@@ -12,9 +14,13 @@ from pathlib import Path
 
 import pytest
 from comitia import Processes, Refused, RunFailed, SpecError
+from comitia.checker.histories.recorder import Recorder
+from comitia.checker.processes import api
 from comitia.checker.processes.keeper import descendants
+from comitia.checker.processes.nodes import NodeProcess
+from comitia.checker.processes.relay import Relay
 from comitia.checker.processes.run import Run
-from comitia.checker.processes.schedule import draw_schedule
+from comitia.checker.processes.schedule import Fault, draw_schedule
 
 from . import store
 
@@ -113,6 +119,86 @@ def test_one_connection_beside_the_relay_fails():
     assert "n1 is connected to the `listen` address of n0" in str(failure)
 
 
+@pytest.fixture
+def set_schedule(monkeypatch):
+    return lambda *faults: monkeypatch.setattr(api, "draw_schedule", lambda *_: faults)
+
+
+@pytest.mark.parametrize("fault", [Fault("pause", ("n0",), 120), Fault("partition", ("n0",), 0, is_in_burst=True)])
+def test_short_connections_beside_the_relay_fail(fault, set_schedule):
+    def polling(node):
+        return [*command(node, "polling"), node.cluster[0].listen]
+
+    set_schedule(fault)
+    failure = failure_of(command=polling, faults={"partition", fault.kind}, outage=120)
+    assert "n1 is connected to the `listen` address of n0" in str(failure)
+
+
+def test_a_test_without_partitions_needs_no_relay(set_schedule):
+    set_schedule(Fault("pause", ("n0",), 0.4))
+    assert "pause 1" in replace(STORE, command=partial(command, field="listen"), faults=["pause"]).check(1)
+
+
+@pytest.mark.parametrize(
+    ("kind", "owner", "begin", "end"),
+    [
+        ("pause", NodeProcess, "pause", "resume"),
+        ("crash", NodeProcess, "kill", "start"),
+        ("partition", Relay, "set_partition", "set_partition"),
+    ],
+)
+def test_a_fault_is_recorded_only_while_in_force(kind, owner, begin, end, set_schedule, monkeypatch):
+    steps = []
+
+    def watch(cls, name):
+        original = getattr(cls, name)
+
+        def watched(*arguments):
+            steps.append(name)
+            original(*arguments)
+
+        monkeypatch.setattr(cls, name, watched)
+
+    for method in {(owner, begin), (owner, end), (Recorder, "start_fault"), (Recorder, "stop_fault")}:
+        watch(*method)
+    set_schedule(Fault(kind, ("n1",), 0, is_in_burst=True))
+    STORE.check(1)
+    assert f"{begin} start_fault stop_fault {end}" in " ".join(steps)
+
+
+def test_a_pass_shows_the_exceptions_of_calls():
+    failed_reads = []
+    is_recorded = threading.Event()
+
+    def fail_reads_at_second_node(node, function, *request):
+        if node.index and function == "read":
+            if failed_reads:
+                is_recorded.set()
+            failed_reads.append(request)
+            raise KeyError("value")
+        is_recorded.wait(120)
+        return call(node, function, *request)
+
+    with pytest.warns(UserWarning, match="n1 has never answered a read"):
+        report = replace(STORE, call=fail_reads_at_second_node, faults=[]).check(1)
+    assert re.search(r"\d at n1: KeyError: 'value' \(test_processes.py:\d+\)", report)
+
+
+def test_a_lack_of_progress_shows_stalls_and_errors_of_nodes(short_waits, set_schedule):
+    def noisy(node):
+        return ["sh", "-c", 'echo KeyError: term; seq 100; exec "$@"', "sh", *command(node)]
+
+    def only_write(node, function, *request):
+        return node.port if function == "read" else call(node, function, *request)
+
+    set_schedule(Fault("pause", ("n0",), 0.1))
+    short_waits("_read_all_keys")
+    report = str(failure_of(command=noisy, call=only_write, count=3))
+    assert "already stalled during the pause of n0" in report
+    assert "n2.txt:1: KeyError: term" in report
+    assert "no read has ever succeeded, so look for a mistake in `call`" in report
+
+
 def test_a_lack_of_progress_is_no_violation(short_waits):
     def refuse_reads(node, function, key, value):
         if function == "read":
@@ -129,11 +215,13 @@ def test_a_lack_of_progress_is_no_violation(short_waits):
     ("line", "texts"),
     [
         ("WORD=broken sh -c 'echo is $WORD; exit 3'", ["exit code 3", "is broken"]),
+        ([sys.executable, "-Sc", "import os; print(6 * 7); os._exit(1)"], ["\n    42"]),
         ("./absent", ["cannot run /", "No such file"]),
         ("sh script.sh", ["give script.sh as an absolute path"]),
     ],
 )
-def test_a_node_that_does_not_start_is_shown_with_its_output(line, texts):
+def test_a_node_that_does_not_start_is_shown_with_its_output(line, texts, monkeypatch):
+    monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
     Path("script.sh").touch()
     failure = failure_of(command=lambda node: line)
     assert failure.rule == "node failed"
@@ -141,7 +229,9 @@ def test_a_node_that_does_not_start_is_shown_with_its_output(line, texts):
 
 
 def test_a_node_must_listen_on_tcp():
-    assert "cannot carry UDP" in str(failure_of(command=lambda node: "sleep 600", patience=0.1))
+    report = str(failure_of(command=lambda node: "sleep 600", patience=0.1))
+    assert "raise `patience`" in report
+    assert "cannot carry UDP" in report
 
 
 def logging_command(node):
@@ -196,7 +286,7 @@ def test_other_systems_are_refused(monkeypatch):
 
 
 @pytest.mark.parametrize("signal_name", ["SIGKILL", "SIGINT"])
-def test_a_paused_daemon_ends_with_the_test(signal_name, tmp_path):
+def test_a_paused_daemon_and_its_folder_end_with_the_test(signal_name, tmp_path):
     pipe = tmp_path / "pid"
     os.mkfifo(pipe)
     line = ["setsid", "--fork", "sh", "-c", f"echo $$ > {shlex.quote(str(pipe))}; kill -STOP $$"]
@@ -208,11 +298,13 @@ comitia.Processes(lambda node: {line}, lambda *_: None, count=1, faults=[], pati
     with subprocess.Popen([sys.executable, "-c", script], env=os.environ | {"TMPDIR": str(tmp_path)}) as test:
         daemon = Path("/proc", pipe.read_text().strip())
         assert daemon.exists()
+        [folder] = tmp_path.glob("comitia-*")
         test.send_signal(getattr(signal, signal_name))
     deadline = time.monotonic() + 120
-    while daemon.exists() and time.monotonic() < deadline:
+    while (daemon.exists() or folder.exists()) and time.monotonic() < deadline:
         time.sleep(0.05)
     assert not daemon.exists()
+    assert not folder.exists()
 
 
 def test_a_seed_decides_a_schedule_that_strikes_each_node_in_each_way():
