@@ -216,7 +216,9 @@ def statistics_line(stats: Stats, engine: str, seed: int | None = None) -> str:
     generated = f"{quantity(stats.generated, 'state')} generated"
     if stats.behaviours is not None:
         behaviours = quantity(stats.behaviours, "behaviour")
-        counts = f"{behaviours} of up to {quantity(stats.depth, 'state')}, {generated}, seed {seed}"
+        counts = f"{behaviours} of up to {quantity(stats.depth, 'state')}, {generated}"
+        if seed is not None:
+            counts += f", seed {seed}"
     else:
         counts = f"{generated}, {stats.distinct:,} distinct, depth {stats.depth}, {stats.queue:,} on queue"
     return f"{counts}; {stats.seconds:.1f} s, {rate}{engine}"

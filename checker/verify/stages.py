@@ -184,7 +184,7 @@ class Stages(Report):
         yield from self._exercised_notes()
         yield from super()._notes()
         if replaced := [model.name.partition("/")[2] for model in self._models if self._is_replaced(model)]:
-            yield f"left out, since the first stage covers them: {', '.join(replaced)}"
+            yield f"left out, since they found no further seeded bug: {', '.join(replaced)}"
         for model in self._models:
             if model.distinct > MAX_MODEL_STATES:
                 yield f"left out: {self._folder.model_name(model.name)}, with {model.distinct:,} states"

@@ -17,8 +17,9 @@ from ....impl.replication import Compaction
 from ....impl.simulator.raft.contract import Contract
 from ....impl.trace import Header
 from ....model.diagnostics import quantity
+from ..cores.raft import require_given_pre_vote
 from ..display import text_of
-from .harness import Harness, Json, MakeCore
+from .harness import Harness, Json, MakeCore, Unsupported
 from .raft_draws import draw_move, draw_start
 from .raft_duties import Duties, may_ignore
 from .raft_events import SERVERS, AloneTracer
@@ -34,8 +35,10 @@ PATIENCE_TICKS = 9
 """The time for which a core may put off a duty. An election timeout would end most duties, so this is shorter."""
 MAX_REPETITIONS = 3
 """An ignored message is repeated at this many ticks. They must end before the core's loyalty to a leader does."""
-MAX_SILENT_TICKS = 20 * TIMEOUT_TICKS
-"""The time after which any timer must have expired."""
+SILENT_TICKS = 20 * TIMEOUT_TICKS
+"""The time after which any timer must have expired, unless the core has lengthened its election timeout."""
+MAX_TIMEOUT_TICKS = 1_000 * TIMEOUT_TICKS
+"""A longer election timeout counts as one that never expires."""
 MAX_EMPTY_BATCHES = 1_000
 
 
@@ -104,6 +107,9 @@ class RaftHarness(Harness):
         nonce = None if is_founder else self._starts
         peers = sorted(members.voters - {OWN})
         core: RaftCore = self._make_core(OWN, peers, self._config, lambda: TIMEOUT_TICKS, self._disk, members, nonce)
+        require_given_pre_vote(core, self._config)
+        if core.config.membership_changes != self._config.membership_changes:
+            raise Unsupported("the core overrides `membership_changes`, which it must share with its peers")
         self._core = core
         self._applied = self._disk.snapshot.index if self._disk.snapshot else 0
         self._contract = Contract(core)
@@ -206,6 +212,11 @@ class RaftHarness(Harness):
             duties.append("finish the work that `has_more` announces")
         return duties
 
+    def _silence_limit(self) -> int:
+        """Return the ticks within which the core must act. A core that backs off gets two of its own timeouts."""
+        timeout = self._core._timeout_ticks
+        return max(SILENT_TICKS, int(2 * timeout)) if timeout <= MAX_TIMEOUT_TICKS else SILENT_TICKS
+
     def _await_campaign(self, noise: str | None) -> None:
         """Let time pass until the core campaigns. Stale messages of the kind `noise` must not stop it."""
         core = self._core
@@ -213,7 +224,8 @@ class RaftHarness(Harness):
         if not core._may_campaign():
             self._give([Tick()] * TIMEOUT_TICKS)
             return
-        for _ in range(0, MAX_SILENT_TICKS, ELECTION_TICKS):
+        limit = self._silence_limit()
+        for _ in range(0, limit, ELECTION_TICKS):
             self._give([Tick()] * ELECTION_TICKS)
             if self._duties.campaigns > campaigns or core.role is Role.LEADER:
                 break
@@ -221,17 +233,18 @@ class RaftHarness(Harness):
                 if isinstance(cause, Delivery) and cause.message.term < core.current_term:
                     self._give([cause])
         has_acted = self._duties.campaigns > campaigns or core.role is Role.LEADER
-        self.require("ActOnSilence", has_acted or not core._may_campaign(), "the core never campaigns.")
+        self.require("ActOnSilence", has_acted or not core._may_campaign(), _silence_text("campaigns", limit))
 
     def _isolate_leader(self) -> None:
         omission = None
         sent_before = len(self._sent)
-        for _ in range(0, MAX_SILENT_TICKS, ELECTION_TICKS):
+        limit = self._silence_limit()
+        for _ in range(0, limit, ELECTION_TICKS):
             self._give([Tick()] * ELECTION_TICKS)
             omission = self._omission_in_isolation(self._sent[sent_before:])
             if omission is None:
                 break
-        self.require("ActOnSilence", omission is None, f"the core never {omission}.")
+        self.require("ActOnSilence", omission is None, _silence_text(omission or "", limit))
 
     def _omission_in_isolation(self, sent: list[Message]) -> str | None:
         core = self._core
@@ -394,6 +407,13 @@ class RaftHarness(Harness):
             "members": _members_text(core.membership),
             "admitted_at": core.admitted_at,
         }
+
+
+def _silence_text(omission: str, limit: int) -> str:
+    return (
+        f"the core never {omission}, although {limit:,} ticks pass. "
+        f"This limit grows with the core's `_timeout_ticks`, if that is at most {MAX_TIMEOUT_TICKS:,}."
+    )
 
 
 def _with_fewer_keys(options: Json, kept: set[str]) -> Iterator[Json]:

@@ -10,12 +10,12 @@ from typing import Any
 
 from ....model.diagnostics import TraceError
 from ....model.gc_pause import gc_paused
-from ....model.structs import replace
+from ....model.structs import replace, values_of
 from ...conformance.reports.answer import trace_answer
 from ...page.answer import Answer
 from ...page.run import ShownRun
 from ...report.page import step_frames
-from ...results.check_result import Counterexample, Stats, Step, Verdict
+from ...results.check_result import Counterexample, Fingerprints, Stats, Step, Verdict
 from ...targets.code_models import ALONE
 from ...targets.protocol_folders import ProtocolFolder
 from ..display import snapshot, value_of
@@ -35,6 +35,8 @@ MADE_UP = (
     "The starting state and the inputs were made up; no cluster has run. See docs/reference/core-alone.md.",
     "`--save FILE` keeps this run for `--replay FILE`.",
 )
+EMPTY_TABLE = Fingerprints(bits=64, table_bytes=0, calculated=0.0, observed=None)
+"""This stage stores no states. Its JSON has `fingerprints` all the same, for programs that expect a model's finding."""
 
 
 class Alone(Report):
@@ -47,6 +49,8 @@ class Alone(Report):
         self._make_core = subclass.make_core if subclass else None
         self._judge = Judge(folder, self._harness_class.MODULE)
         self._answer: Answer | None = None
+        bound = f"one core among made-up peers; steps in a run: {self._harness_class.MOVES}"
+        self.result = replace(self.result, bounds=(bound,))
         if self._make_core is not None:
             self._harness_class.probe(self._make_core)
 
@@ -54,7 +58,7 @@ class Alone(Report):
         """Take one run for each seed, until the first finding."""
         started = time.perf_counter()
         stats = Stats(behaviours=0)
-        self.result = replace(self.result, stats=stats, seed=0)
+        self.result = replace(self.result, stats=stats)
         checks = Counter[str]()
         for count, seed in enumerate(seeds, 1):
             with gc_paused():
@@ -63,7 +67,6 @@ class Alone(Report):
             if finding is not None:
                 shrinker = Shrinker(self._judge, self._make_core, run, finding)
                 shrinker.shrink()
-                self.result = replace(self.result, seed=seed)
                 if not self._report(shrinker.start, shrinker.moves):
                     raise CodeError("the core is not deterministic: a failing run passes when it is repeated")
             checks += run.harness.exercised
@@ -156,6 +159,9 @@ class Alone(Report):
         if self._headline == unnamed and refused.refused is not None:
             # No single guard is false, so the action as a whole is the rule.
             self._headline += f"; it differs from {refused.refused.title}"
+
+    def json(self) -> dict[str, object]:
+        return super().json() | {"fingerprints": values_of(EMPTY_TABLE)}
 
     def _notes(self) -> Iterator[str]:
         if self.result.violated is not None:

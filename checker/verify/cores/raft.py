@@ -26,6 +26,7 @@ from ....impl.raft.inputs import Change, CompactionAt, Input, Proposal, Read, Tr
 from ....impl.raft.tracing import Tracer, make_extended_header
 from ....impl.simulator.adapters import RaftAdapter
 from ....impl.trace import Header
+from ..errors import CodeError, function_span
 from ..handlers import Context
 from .node import NEVER, CoreNode, SealedMachine, never, rewound, trace, uncounted
 
@@ -78,6 +79,16 @@ def _term_of(entry_text: bytes) -> bytes:
     return entry_text.split()[0]
 
 
+def require_given_pre_vote(core: RaftCore, given: Config) -> None:
+    """Refuse a Raft core that overrides `pre_vote`. The specification's constants and the models' prefixes need it."""
+    if core.config.pre_vote != given.pre_vote:
+        raise CodeError(
+            f"{type(core).__name__} sets `pre_vote` to {core.config.pre_vote}, but was given {given.pre_vote}",
+            function_span(type(core).__init__),
+            hint="`verify` tests both values; pass the given Config on, and choose yours where you create the core",
+        )
+
+
 class RaftNode(CoreNode[RaftCore]):
     """A server. `log` has the text of all entries, even of compacted ones. `led_term` is 0 unless it leads."""
 
@@ -124,7 +135,10 @@ class RaftNode(CoreNode[RaftCore]):
         settings = {"overlap_persist": True, "retained_entries": 0, **self.model.settings}
         peers = sorted(members.members - {ctx.name})
         nonce = None if is_founder else wipes
-        self.core = self.CORE(ctx.name, peers, Config(**settings), never, durable, members, nonce)
+        config = Config(**settings)
+        self.core = self.CORE(ctx.name, peers, config, never, durable, members, nonce)
+        if self.model.has_spec:
+            require_given_pre_vote(self.core, config)
 
         self.machine = SealedMachine()
         self.machine.load(b"" if durable.snapshot is None else durable.snapshot.data)
@@ -143,7 +157,7 @@ class RaftNode(CoreNode[RaftCore]):
         running_timer = "heartbeat" if self.core.role is Role.LEADER else "timeout"
         if timer != running_timer:
             ctx.postpone()
-        self.core._elapsed_ticks = NEVER
+        self.core._elapsed_ticks = max(NEVER, self.core._timeout_ticks)
 
     def _give(self, ctx: Context, *inputs: Input) -> None:
         effects = self.drive(ctx, lambda adapter: adapter.carry_out(self.core.handle(inputs)))

@@ -12,6 +12,14 @@ class OtherTimers(RaftCore):
         super().__init__(node_id, peers, config, lambda: 3 * draw_timeout_ticks(), *rest)
 
 
+class BacksOff(RaftCore):
+    """Waits far longer after a failed election."""
+
+    def _time_out(self):
+        super()._time_out()
+        self._timeout_ticks *= 32
+
+
 class WorksAtTicks(RaftCore):
     """Commits, sends entries and acknowledges only at a tick, and repeats its requests for votes."""
 

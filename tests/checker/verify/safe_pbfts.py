@@ -118,4 +118,21 @@ class TrustsTheLemmas(PbftCore):
         super()._reach(certificate)
 
 
+class FetchesFirst(PbftCore):
+    """Votes only for a batch that it has."""
+
+    def _vote_to_prepare(self, slot):
+        if slot.body is None and slot.digest is not None:
+            self._fetch_batch(slot.sequence, slot.digest)
+        else:
+            super()._vote_to_prepare(slot)
+
+    def _send_status(self):
+        for slot in list(self.log):
+            if self.is_active and slot.digest and self.replica_id not in slot.prepares:
+                self._vote_to_prepare(slot)
+                self._try_to_prepare(slot)
+        super()._send_status()
+
+
 SAFE_VARIANTS = OtherSettings, Delaying, LargeQuorums, Suspicious, Rotating, TrustsTheLemmas

@@ -10,6 +10,8 @@ from comitia.checker.targets.protocol_folders import bundled_folder
 from comitia.checker.verify import stages
 from comitia.checker.verify.alone import shrinking
 from comitia.checker.verify.alone.harness import Unsupported
+from comitia.checker.verify.alone.pbft.harness import PbftHarness
+from comitia.checker.verify.alone.runs import draw_run, repeat_run
 from comitia.checker.verify.alone.stage import Alone
 from comitia.checker.verify.subclasses import Subclass
 from comitia.impl.pbft import ClientCore, PbftCore
@@ -17,7 +19,7 @@ from comitia.impl.pbft import ClientCore, PbftCore
 from ...impl.pbft.seeded import SEEDED_BUGS, ClientWithoutWitness, WithoutHighestView
 from ...protocols.bugs import byzantine
 from .reported import REPORTED
-from .safe_pbfts import SAFE_VARIANTS, LargeQuorums
+from .safe_pbfts import SAFE_VARIANTS, FetchesFirst, LargeQuorums
 from .seeded import BUGS, seeded
 
 pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
@@ -114,6 +116,19 @@ def test_the_simulations_find_a_wrong_client(monkeypatch, shrink):
 def test_a_safe_variant_passes(core, runs):
     result = run_alone(core, range(runs)).plain()
     assert result, result.report
+
+
+def test_a_core_gets_the_batch_that_it_fetches_before_it_votes():
+    result = run_alone(FetchesFirst, [16]).plain()
+    assert result, result.report
+
+
+def test_a_report_accumulates_the_messages_and_ticks():
+    run = draw_run(PbftHarness, None, 0)
+    early = repeat_run(PbftHarness, None, run.start, run.moves[:20]).harness.state()
+    late = run.harness.state()
+    assert early["sent"] and late["sent"][: len(early["sent"])] == early["sent"]
+    assert late["ticks"] > early["ticks"]
 
 
 class Greeting(PbftCore):

@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
@@ -14,13 +15,14 @@ from comitia.checker.targets.protocol_folders import bundled_folder
 from comitia.checker.verify.alone import raft_peers, shrinking, stage
 from comitia.checker.verify.alone.judge import Judge
 from comitia.checker.verify.alone.raft import RaftHarness
+from comitia.checker.verify.alone.runs import repeat_run
 from comitia.checker.verify.subclasses import Subclass
 from comitia.impl.raft import RaftCore
 
 from ...impl.raft.seeded import SEEDED_BUGS, WithoutUpToDateLog
 from ...impl.raft.seeded_service import SERVICE_BUGS, WithoutLeaseLimit
 from .held_out import HELD_OUT
-from .raft_variants import Cautious, Compressing, OtherTimers, WorksAtTicks, Wrapping
+from .raft_variants import BacksOff, Cautious, Compressing, OtherTimers, WorksAtTicks, Wrapping
 from .reported import REPORTED
 from .seeded import BUGS, seeded
 
@@ -101,8 +103,12 @@ def test_a_method_that_does_nothing_is_found(method, headline, unshrunk):
 def test_a_finding_is_shrunk_named_drawn_and_replayed(tmp_path):
     core = f"--core={WithoutUpToDateLog.__module__}:WithoutUpToDateLog"
     saved = tmp_path / "bug.json"
-    first = command("raft", core, "--save", saved, "--html", tmp_path / "bug.html")
+    first = command("raft", core, "--save", saved, "--html", tmp_path / "bug.html", "--json", tmp_path / "result.json")
     assert first.exit_code == 13
+    assert ", seed" not in first.stdout
+    result = json.loads((tmp_path / "result.json").read_text())
+    assert result["bounds"]
+    assert result["fingerprints"].keys() == {"bits", "table_bytes", "calculated", "observed"}
     assert "were made up" in first.stdout and "broken rule: " in first.stdout
     assert (tmp_path / "bug.html").stat().st_size
     run = json.loads(saved.read_text())
@@ -123,7 +129,33 @@ def test_a_pass_says_what_it_exercised_and_replaced(shrink):
     assert [ended["name"] for ended in report["stages"] if ended["name"].startswith("raft/")] == ["raft/alone"]
     assert report["exercised"]["rules"].keys() == RaftHarness.RULES.keys()
     assert "Save" in report["exercised"]["actions"] and "StartFromDisk" not in report["exercised"]["actions"]
-    assert any(note.startswith("left out") and "lost-change" in note for note in report["notes"])
+    assert any("no further seeded bug" in note and "lost-change" in note for note in report["notes"])
+
+
+class NeverRetries(RaftCore):
+    def _time_out(self):
+        super()._time_out()
+        self._timeout_ticks = 10**9
+
+
+def test_silence_outlasts_a_back_off_up_to_a_named_limit():
+    start = {"theme": "transfers", "settings": {}}
+    moves = [[{"kind": "silence"}]] * 2
+    assert not repeat_run(RaftHarness, BacksOff, start, moves).has_ended
+    assert "although 220 ticks pass" in repeat_run(RaftHarness, NeverRetries, start, moves).failure.detail
+
+
+def test_the_hunt_lets_a_lengthened_timeout_expire():
+    result = comitia.verify("raft", core=OtherTimers, search="hunt", max_states=300)
+    assert result.violated is None, result.report
+
+
+def overriding(**settings):
+    class Overriding(RaftCore):
+        def __init__(self, node_id, peers, config, *rest):
+            super().__init__(node_id, peers, replace(config, **settings), *rest)
+
+    return Overriding
 
 
 class HalfCommits(RaftCore):
@@ -153,6 +185,9 @@ def test_a_copy_that_cannot_be_extended_gets_the_other_stages(tmp_path, shrink):
         ("raft/alone", {"core": Wrapping}, "its own kind of message, Envelope"),
         ("raft/alone", {"core": Compressing}, "its own encoding"),
         ("raft/alone", {"max_states": 5}, "takes no search"),
+        ("raft/alone", {"core": overriding(membership_changes=False)}, "overrides `membership_changes`"),
+        ("raft", {"core": overriding(pre_vote=True)}, "sets `pre_vote` to True"),
+        ("raft/pre-votes", {"core": overriding(pre_vote=False)}, "sets `pre_vote` to False"),
         ("raft/alon", {}, "raft/alone"),
         ("zab/alone", {}, "no test of one core alone"),
     ],

@@ -63,6 +63,7 @@ class Driver:
         self.evidence = Evidence(peers)
         self.disk = disk
         self.sends: list[Send] = []
+        self.ticks = 0
         self.views_of_peers = dict.fromkeys(peers.names, 0)
         """The highest view in any statement of each peer."""
 
@@ -94,6 +95,7 @@ class Driver:
         self._check_state()
 
     def tick(self) -> None:
+        self.ticks += 1
         self._handle(Tick())
 
     def receive(self, message: Message) -> None:

@@ -168,7 +168,10 @@ class Duties:
         place = state.view, slot.sequence, digest
         recovered = self._recovered.get(place)
         if not core.is_primary and recovered is None:
-            yield Duty("MustPrepare", Prepare(*place) in heard, f"send PREPARE for {slot.sequence}")
+            is_sent = Prepare(*place) in heard
+            # A core may fetch the batch before it votes.
+            bodies = [] if is_sent or slot.has_body else self._answers_to(FetchBatch(slot.sequence, digest))
+            yield Duty("MustPrepare", is_sent, f"send PREPARE for {slot.sequence}", bodies)
         prepares = [vote for vote in self._votes_for(Prepare(*place)) if core._may_prepare(vote.sender)]
         if slot.has_body and len(prepares) + (not core.is_primary) >= core._prepares_needed():
             is_sent = slot.is_prepared and (
@@ -178,6 +181,13 @@ class Duties:
         commits = self._votes_for(Commit(*place))
         if slot.is_prepared and slot.has_body and len(commits) + 1 >= core._commits_needed():
             yield Duty("MustExecute", state.executed >= slot.sequence, f"execute {slot.sequence}", commits)
+
+    def _answers_to(self, fetch: FetchBatch) -> list[BatchBody]:
+        """Return the batch if the core has asked for it, in any move."""
+        messages = (send.message for send in self._driver.sends)
+        has_asked = any(isinstance(message, Signed) and message.content == fetch for message in messages)
+        batch = self._peers.batches.get(fetch.digest)
+        return [BatchBody(fetch.sequence, batch)] if has_asked and batch is not None else []
 
     def _checkpoint_duties(self) -> Iterator[Duty]:
         state = self._driver.state
@@ -313,7 +323,8 @@ class Duties:
             return
         place = state.view, slot.sequence, slot.digest
         if not self._core.is_primary:
-            yield "PREPARE", Prepare(*place) in self._sent(Prepare, peer)
+            if slot.has_body or Prepare(*place) in self._peers.heard:
+                yield "PREPARE", Prepare(*place) in self._sent(Prepare, peer)
         elif PrePrepare(*place) in self._peers.heard and (slot.sequence, slot.digest) in stored_batches(
             self._driver.disk
         ):

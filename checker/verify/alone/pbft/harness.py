@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import partial
-from itertools import chain
+from itertools import chain, pairwise
 from random import Random
 from typing import Any
 
@@ -59,7 +59,8 @@ class PbftHarness(Harness):
             max_timeout_doublings=1,
         )
         self._moves: list[Move] = []
-        self._first_send = 0
+        self._first_sends: list[int] = []
+        """The number of messages that the core had sent before each move."""
 
     @classmethod
     def draw_start(cls, rng: Random) -> Json:
@@ -119,7 +120,7 @@ class PbftHarness(Harness):
     def take(self, move: Json) -> None:
         parsed = _parse(move)
         self._moves.append(parsed)
-        self._first_send = len(self._driver.sends)
+        self._first_sends.append(len(self._driver.sends))
         self._duties.begin_move()
         match parsed.kind:
             case Kind.RESTART:
@@ -233,9 +234,14 @@ class PbftHarness(Harness):
                 return f"{brief(pre_prepare)} with {brief(batch)}"
         return brief(value)
 
+    def _sent_texts(self) -> Iterator[str]:
+        """Describe the messages of the whole run, without the repetitions within a move."""
+        sends = self._driver.sends
+        for first, end in pairwise([*self._first_sends, len(sends)]):
+            yield from dict.fromkeys(self._describe(send.message) for send in sends[first:end])
+
     def state(self) -> dict[str, object]:
         state, disk, config = self._driver.state, self._driver.disk, self._config
-        sent = (self._describe(send.message) for send in self._driver.sends[self._first_send :])
         return {
             "cluster": {"replicas": config.replicas, "interval": config.checkpoint_interval, "window": config.window},
             "view": state.view,
@@ -246,7 +252,8 @@ class PbftHarness(Harness):
             "timestamps": dict(state.timestamps),
             "votes_on_disk": [brief(slot.pre_prepare) for slot in disk.slots if slot.pre_prepare],
             "prepared_on_disk": [self._describe(slot.prepared) for slot in disk.slots if slot.prepared],
-            "sent": list(dict.fromkeys(sent)),
+            "ticks": self._driver.ticks,
+            "sent": list(self._sent_texts()),
         }
 
 
