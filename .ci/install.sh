@@ -5,6 +5,13 @@ trap finish EXIT
 # Hundreds of tests start the command, which would otherwise compile its sources each time.
 unset PYTHONDONTWRITEBYTECODE
 
+# pyenv builds Python without profile-guided optimisation by default, so the distribution's build is faster.
+if [[ -z ${PYTHON:-} && $(python3 -c 'import sys; print(sys.base_prefix)') == */.pyenv/* ]] &&
+    /usr/bin/python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+    PYTHON=/usr/bin/python3
+    echo "== Using $PYTHON instead of pyenv's Python. To choose another, set PYTHON."
+fi
+
 # Run a command, and note its time for `finish`.
 step() {
     local start=$SECONDS status=0 text="$*"
