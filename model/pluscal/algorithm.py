@@ -23,12 +23,13 @@ def _comment_pattern(depth: int) -> str:
     plain_character = rf"(?!{opening}|{closing})[\s\S]"
     inner_comment = _comment_pattern(depth - 1)
     # `*+` repeats without backtracking, so an unclosed comment fails quickly.
-    return f"{opening}(?:{plain_character}|{inner_comment})*+{closing}"
+    # Before Python 3.11.5, a possessive repeat keeps part of a failed repetition. An atomic group does not.
+    return f"{opening}(?>(?:{plain_character}|{inner_comment})*){closing}"
 
 
 COMMENT = _comment_pattern(MAX_NESTING)
 LINE_COMMENT = r"\\\*[^\n]*"
-GAP = rf"(?:\s|{LINE_COMMENT}|{COMMENT})++"
+GAP = rf"(?>(?:\s|{LINE_COMMENT}|{COMMENT})+)"
 """White space and comments, which may be nested MAX_NESTING deep."""
 # These patterns are compiled when they are used, because most modules have no algorithm.
 ALGORITHM = rf"--(?P<fair>fair{GAP})?algorithm{GAP}(?P<name>\w+)"

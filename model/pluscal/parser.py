@@ -24,7 +24,7 @@ from .scanner import STATEMENT_WORDS, TERMINALS, ExpressionToken, Scanner, keywo
 
 GRAMMAR = Path(__file__).with_name("pluscal.lark")
 START = "algorithm"
-MORE_CODE = re.compile(r"(?:[\s;]|\\\*.*\n)*+((?:fair|process|procedure|macro|end)\b|[{}]|.*:=)")
+MORE_CODE = re.compile(r"(?>(?:[\s;]|\\\*.*\n)*)((?:fair|process|procedure|macro|end)\b|[{}]|.*:=)")
 """Matches text that looks like more PlusCal: after any white space, `;` and line comments, a keyword, brace or `:=`."""
 DESCRIPTIONS = {
     **{terminal: f"`{text}`" for text, terminal in sorted(TERMINALS.items(), reverse=True)},
