@@ -30,7 +30,7 @@ Few == retries < 3
 Many == retries < 60
 Partial == <<TRUE, TRUE>>[retries + 1]
 Steps == [][retries' < 3]_retries
-Stays == owner = First
+Stays == owner = CHOOSE p \in DOMAIN turns : TRUE
 Named == ToString(turns) # ""
 Loud == PrintT("checked")
 Shallow == TLCGet("level") < 6
