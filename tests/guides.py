@@ -95,4 +95,7 @@ def follow(page, scratch):
                     file.parent.mkdir(parents=True, exist_ok=True)
                     text = edited(file.read_text("utf-8"), verb, block) if verb in ("Add", "Replace") else block
                     file.write_text(text, encoding="utf-8")
+                    # Python keeps stale bytecode after an edit of equal length within one second.
+                    for bytecode in file.parent.glob(f"__pycache__/{file.stem}.*.pyc"):
+                        bytecode.unlink()
     return count
