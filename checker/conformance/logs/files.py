@@ -28,7 +28,7 @@ HOLE = bytes(4)
 """The start of a log that was truncated under its writer. No encoding begins like this."""
 MAX_UNPACKED = 2**30
 """Maximum number of bytes that are held in memory as one piece."""
-MAX_LINE_BYTES = 2**26
+MAX_LINE_BYTES = MAX_UNPACKED
 BLOCK_BYTES = 1 << 18
 ZEROS = re.compile("\0+")
 DECORATION = re.compile("\x1b\\[[0-9;:?]*[A-Za-z]|\x1b\\(B")
