@@ -12,13 +12,12 @@ branches that assign different variables need different functions.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from .bindings import is_current_word
 from .paths import Continuation
-from .tree import Expr, Name, NextValue, call
+from .tree import Do, Expr, Name, NextValue, Statement, When, call
 
 if TYPE_CHECKING:
     from .walk import Walk
@@ -32,8 +31,24 @@ A single assignment such as `pc' = …` is that small. Copying keeps the branche
 be compiled in parallel.
 """
 
-Assigned = Mapping[int, Expr]
-"""The code for each next-state value that one branch of an action has assigned, by the index of the variable."""
+
+class _Jump(NamedTuple):
+    """The statement with which a branch calls the rest of the action.
+
+    `assigned` has the code for each next-state value at that point, by the index of the variable. `arguments` has the
+    values that can be passed. The call passes all of them until the function's parameters are known.
+    """
+
+    statement: Statement
+    assigned: Mapping[int, Expr]
+    arguments: Mapping[int, Expr]
+
+    def replace_call(self, invocation: Expr) -> None:
+        if isinstance(self.statement, When):
+            self.statement.condition = invocation
+        else:
+            assert isinstance(self.statement, Do)
+            self.statement.effect = invocation
 
 
 def share(walk: Walk, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
@@ -47,74 +62,49 @@ def share(walk: Walk, then: Continuation, arms: int, emit: Callable[[Continuatio
         emit(then)
         return
 
-    # The functions must be declared before the branches, but only writing the branches shows which are needed: one for
-    # each way in which the variables are assigned at a branch's end. So capture the branches, and add them last.
-    names: dict[tuple[tuple[int, Expr], ...], Name] = {}
+    # The functions must be declared before the branches, but only writing the branches shows which are needed. So
+    # capture the branches, and add them last.
+    writer = walk.emitter.writer
+    functions: dict[object, tuple[Name, list[_Jump]]] = {}
 
     def jump() -> None:
-        assignments = tuple(sorted(walk.assigned.items()))
-        name = names.setdefault(assignments, walk.function_name("k"))
-        _call(walk, name, walk.assigned)
+        assigned = dict(sorted(walk.assigned.items()))
+        arguments = {index: walk.argument(index) for index, value in assigned.items() if _is_passable(value)}
+        # Branches can share a function if they differ only in values that can be passed as arguments.
+        key = tuple((index, None if index in arguments else value) for index, value in assigned.items())
+        if key not in functions:
+            functions[key] = (walk.function_name("k"), [])
+        name, jumps = functions[key]
+        walk.call(call(name, *arguments.values()))
+        jumps.append(_Jump(writer.statements[-1], assigned, arguments))
 
-    with walk.emitter.writer.capture() as statements, walk.path():
+    with writer.capture() as statements, walk.path():
         emit(Continuation(jump, 1))
-
-    # Branches can share a function if they differ only in values that can be passed as arguments.
-    groups: dict[object, dict[Name, Assigned]] = {}
-    for assigned, name in names.items():
-        indices = tuple(index for index, _ in assigned)
-        fixed_values = tuple((index, value) for index, value in assigned if not _is_passable(value))
-        functions = groups.setdefault((indices, fixed_values), {})
-        functions[name] = dict(assigned)
-    for functions in groups.values():
-        _write_functions(walk, functions, then)
-    walk.emitter.writer.replay(statements)
+    for name, jumps in functions.values():
+        _write_function(walk, name, jumps, then)
+    writer.replay(statements)
 
 
-def _write_functions(walk: Walk, functions: Mapping[Name, Assigned], then: Continuation) -> None:
+def _write_function(walk: Walk, name: Name, jumps: Sequence[_Jump], then: Continuation) -> None:
     """Write the rest of an action, `then`, as one function for all branches that assign the same state variables.
 
     UNCHANGED counts as an assignment, so a branch with `x' = 1` and one with `UNCHANGED x` share the function.
     Otherwise n such disjunctions in a row would make 2^n copies of `then`.
-
-    `functions` maps each name that the branches have called to their assignments. A value in which they differ becomes
-    a parameter of the common function.
     """
-    (name, first), *others = functions.items()
-    joined = dict(first)
-    for index, value in first.items():
-        if any(other[index] != value for _, other in others):
+    first, *others = jumps
+    joined = dict(first.assigned)
+    for index, value in first.assigned.items():
+        if any(other.assigned[index] != value for other in others):
             joined[index] = walk.fresh_next_value(index)
 
-    common = walk.function_name("k") if others else name
-    with _open_function(walk, common, joined):
-        then.emit()
-    if others:  # each branch has already called its own name, which now only forwards to the common function
-        for name, assigned in functions.items():
-            with _open_function(walk, name, assigned):
-                _call(walk, common, joined)
-
-
-@contextmanager
-def _open_function(walk: Walk, name: Name, assigned: Assigned) -> Iterator[None]:
+    # A variable that is UNCHANGED in every branch is no parameter. The function reads it from the current state.
+    parameters = {index: value for index, value in joined.items() if isinstance(value, NextValue)}
+    for jump in jumps:
+        jump.replace_call(call(name, *(jump.arguments[index] for index in parameters)))
     with walk.path():
-        walk.emitter.next_state = dict(assigned)
-        with walk.open_function(name, list(_parameters(assigned).values())):
-            yield
-
-
-def _call(walk: Walk, name: Name, assigned: Assigned) -> None:
-    arguments = [walk.argument(index) for index in _parameters(assigned)]
-    walk.call(call(name, *arguments))
-
-
-def _parameters(assigned: Assigned) -> dict[int, NextValue]:
-    """Return the next-state values that must be passed to the function for the rest of the action, by variable index.
-
-    These are the values that the generated code holds in locals. The value of an UNCHANGED state variable is not
-    passed, because the function reads it from the current state.
-    """
-    return {index: value for index, value in sorted(assigned.items()) if isinstance(value, NextValue)}
+        walk.emitter.next_state = joined
+        with walk.open_function(name, list(parameters.values())):
+            then.emit()
 
 
 def _is_passable(value: Expr) -> bool:

@@ -44,6 +44,10 @@ def test_optional_updates_in_a_row_take_linear_code(tmp_path):
     assert long < 3 * short
 
 
+def test_the_branches_of_an_optional_update_call_one_function(tmp_path):
+    assert translation(problem(tmp_path, PLAIN, optional_updates(6)), Options()).count("auto k_") == 6
+
+
 def test_optional_updates_give_every_combination(tmp_path, engine):
     stats = engine.check(problem(tmp_path, PLAIN, optional_updates(9))).stats
     assert (stats.generated, stats.distinct) == (1 + 2**9, 1 + 2**9)
