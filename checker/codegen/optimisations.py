@@ -29,12 +29,9 @@ class Optimisations(Struct, eq=True):
     early_guards: bool = True
     packed_states: bool = True
     bit_sets: bool = True
-    dropped_type_tests: bool = True
-    dropped_bounds_checks: bool = True
     memoisation: bool = True
     freeing_rounds: bool = True
     refinement_cache: bool = True
-    application_reuse: bool = True
     merged_except: bool = True
     outlining: bool = True
     parallel_compilation: bool = True
@@ -46,7 +43,6 @@ class Optimisations(Struct, eq=True):
     early_handover: bool = True
     earlier_runs: bool = True
     inference_budget: bool = True
-    unpacked_logs: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True
     incremental_view: bool = True
@@ -69,7 +65,6 @@ class Optimisations(Struct, eq=True):
             "memoisation",
             "freeing_rounds",
             "refinement_cache",
-            "application_reuse",
             "merged_except",
             "fairness_labels",
         )
@@ -83,7 +78,14 @@ class Optimisations(Struct, eq=True):
 
 
 SWITCHES = names_of(Optimisations())
-REMOVED = ("bit_set_prefilter", "subset_pruning")
+REMOVED = (
+    "bit_set_prefilter",
+    "subset_pruning",
+    "dropped_type_tests",
+    "dropped_bounds_checks",
+    "application_reuse",
+    "unpacked_logs",
+)
 """The switches of optimisations that no longer exist. Scripts may still name them."""
 
 

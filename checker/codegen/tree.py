@@ -20,8 +20,6 @@ class Role(Enum):
     """What an identifier of the generated code holds."""
 
     VALUE = "value"
-    NEXT = "next"
-    """The next-state value of a state variable."""
     SLOT = "slot"
     """A variable that caches a lazy value. It starts empty, and the first code that needs the value fills it."""
     THUNK = "thunk"
@@ -79,7 +77,7 @@ class NextValue(Name):
     __slots__ = ("variable",)
 
     def __init__(self, variable: int, number: int | None = None, type: str = "") -> None:
-        super().__init__(f"N{variable}" if number is None else f"N{variable}_{number}", type, Role.NEXT)
+        super().__init__(f"N{variable}" if number is None else f"N{variable}_{number}", type)
         self.variable = variable
 
 

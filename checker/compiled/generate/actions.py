@@ -25,7 +25,7 @@ from ....model.semantics import ir
 from ...codegen.context import Binding, Context
 from ...codegen.coverage import Coverage, Point
 from ...codegen.paths import Entry, Instances
-from ...codegen.tree import Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed
+from ...codegen.tree import Expr, Name, NextValue, Return, Statement, StateWord, call, prim, printed
 from ...codegen.walk import Walk
 from ..mode import Feature
 from ..optimise.fair_actions import NO_CONDITIONS, Conditions
@@ -39,7 +39,7 @@ from .field_loops import field_domains, field_loops
 from .memo import allocates, memoised
 from .outlining import outline
 from .packed import component, encoded
-from .printer import CONTINUE, Path
+from .printer import CONTINUE
 
 if TYPE_CHECKING:
     from .cpp_emitter import CppEmitter
@@ -109,8 +109,6 @@ class CppWalk(Walk[Cpp]):
                 emit()
                 title = self._title()
             (path,) = statements
-            assert isinstance(path, Path)
-            self._hoist_applications(path.statements)
             invocation = None if self.is_test else outline(emitter.unit, title, path, is_init=emitter.is_init)
         if invocation is None:
             writer.add(path)
@@ -125,19 +123,6 @@ class CppWalk(Walk[Cpp]):
 
     def write_last_branch(self, emit: Callable[[], None]) -> None:
         self.write_branch(emit)  # the last disjunct needs its own C++ block too, because it declares locals
-
-    def _hoist_applications(self, body: list[Statement]) -> None:
-        """Move function applications such as `pc[self]` from the start of a disjunct to just before it.
-
-        Later disjuncts can then reuse their values.
-        """
-        emitter = self.emitter
-        while body and isinstance(body[0], Let):
-            first = body[0]
-            if first.name not in emitter.shared_names or first.value not in emitter.applications:
-                return
-            emitter.writer.add(body.pop(0))
-            emitter.writer.remember(first.value, first.name)
 
     def _title(self) -> str:
         """Return a name for the disjunct being translated: that of the operator it calls, or else of its action."""

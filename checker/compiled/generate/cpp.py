@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from ...codegen.context import Evaluated
 from ...codegen.tree import Const, Expr, Name, Role, call, join, prim
-from ..optimise.layouts import BitSet, Enumeration, Layout
+from ..optimise.layouts import BitSet, Enumeration, Layout, is_untyped
 from .bits import bit_set_type
 
 Kind = str | Layout | None
@@ -92,8 +92,8 @@ class Cpp(NamedTuple):
     def boxed(self) -> Expr:
         """The value converted to V, the runtime's general value type.
 
-        A value that is stored as an index into a fixed list is converted by a table lookup. That lookup is tagged with
-        `op="enumerated"`, so that later passes can recognise it.
+        A value that is stored as an index into a fixed list is converted by a table lookup. Its `op` lets the cost
+        estimates count that lookup.
         """
         if self.kind == "int":
             # Hundreds of needless overflow checks would slow the compiler.
@@ -135,12 +135,21 @@ def equality(left: Cpp, right: Cpp) -> Expr:
     """Return the test `left = right`. It fails at run time on values that TLC refuses to compare."""
     if isinstance(left.kind, Layout) and left.kind is right.kind and left.kind.is_comparable:
         return prim("({} == {})", left.expr, right.expr)
+    if _is_untyped_model_value(left) or _is_untyped_model_value(right):
+        return prim("({} == {})", left.boxed, right.boxed)
     if {left.kind, right.kind} == {"int", "bool"} or isinstance(left.kind, Layout) or isinstance(right.kind, Layout):
         return call("equal", left.boxed, right.boxed)
     # A Boolean operand may have an integer type in C++, for example a bit taken from a bit set. Cast it to bool, or no
     # overload of `equal` would match.
     operands = [call("bool", side.expr) if side.kind == "bool" else side.expr for side in (left, right)]
     return call("equal", *operands)
+
+
+def _is_untyped_model_value(operand: Cpp) -> bool:
+    """Test whether an operand is known to be comparable with every value, and to equal only its own word."""
+    if isinstance(operand.kind, Enumeration):
+        return all(map(is_untyped, operand.kind.values))
+    return isinstance(operand.expr, Const) and is_untyped(operand.expr.value)
 
 
 def atom(cpp: Cpp) -> Evaluated:

@@ -109,10 +109,6 @@ class CppEmitter(BaseEmitter[Cpp]):
         A subexpression that depends on all of these inputs is not memoised. It is evaluated only after a cache miss for
         the enclosing expression, so its own lookup would be a cache miss too.
         """
-        self.applications: set[Expr] = set()
-        """The function applications `f[x]` whose values are stored on first use and then reused."""
-        self.shared_names: set[Expr] = set()
-        """The C++ variables that the method `shared` has declared to hold reusable values."""
         self.span: Span | None = None
         """The place in the specification that is being translated."""
         self._kinds: dict[Expr, Kind] = {}
@@ -327,10 +323,7 @@ class CppEmitter(BaseEmitter[Cpp]):
         # empty, or a variable that has the value. In each case, the rest of this block can then use a plain variable.
         holder = self.writer.find(key)
         if holder is None:
-            evaluated = emit()
-            cpp = self.keep(evaluated, "v")
-            if not evaluated.simple:
-                self.shared_names.add(cpp.expr)
+            cpp = self.keep(emit(), "v")
         elif has_role(holder, Role.THUNK):
             cpp = self._from_thunk(with_role(holder, Role.VALUE))
         elif has_role(holder, Role.SLOT):
@@ -658,7 +651,6 @@ class CppEmitter(BaseEmitter[Cpp]):
             low, high = domain
             if isinstance(low, Integer) and isinstance(high, Integer):
                 name = BoundedCounter(self.unit.fresh(hint), "i64")
-                self.unit.ranges[name] = range(low.value, high.value + 1)
             else:
                 name = self.name(hint, "i64")
             with self.writer.loop(prim("i64 {0} = {1}; {0} <= {2}; {0}++", name, low, high), name):

@@ -119,26 +119,17 @@ def converted(emitter: CppEmitter, operand: Cpp, layout: Layout) -> Expr | None:
 
 
 def unchecked_position(emitter: CppEmitter, layout: Array, key: Cpp) -> Expr | None:
-    """Return the code for the position of `key` in the domain of a packed function, without a bounds check.
+    """Return the code for the position of a packed key in the domain of a packed function.
 
-    Return None unless the key is known to be in the domain.
+    Return None unless the key belongs to an enumeration whose values are all in the domain.
 
     A packed function (`Array`) stores its entries side by side, at positions from 0. Its domain is either the
     consecutive integers from `layout.low`, or the enumeration `layout.keys`.
     """
     key_kind = key.kind
-    if not emitter.optimisations.dropped_bounds_checks:
-        return None
-
     # The key is an index into the domain itself, so it already is the position.
     if layout.keys is not None and key_kind is layout.keys:
         return key.expr
-
-    # The key is a loop counter with constant bounds. For `i \in 2..3` and the domain 1..3, the position is i - 1.
-    if layout.low is not None and key_kind == "int" and key.expr in emitter.unit.ranges:
-        key_range = emitter.unit.ranges[key.expr]
-        is_inside = layout.low <= key_range.start and key_range.stop <= layout.low + len(layout.parts)
-        return call("u64", prim("{} - {}", key.expr, layout.low)) if is_inside else None
 
     # The key belongs to another enumeration. A table gives its position, provided that all its values have one.
     if not isinstance(key_kind, Enumeration):

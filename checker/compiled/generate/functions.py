@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 from ....model.semantics import ir
 from ...codegen.context import Binding, Closure, Context
 from ...codegen.single_entry import closure, factors_of, single_entry
-from ...codegen.tree import Const, Expr, Name, Prim, Role, StateWord, call, prim
+from ...codegen.tree import Expr, Name, call, prim
 from ..optimise.expression_layouts import known_value, layout_of
 from ..optimise.layouts import Array, Enumeration
-from .cpp import CURRENT_STATE, Cpp, atom
+from .cpp import Cpp, atom
 from .enumerations import apply_constant_function, apply_enumerated_function
 from .memo_keys import MAX_SITE_WORDS
 from .packed import apply_packed_function
@@ -192,27 +192,4 @@ def function_application(emitter: CppEmitter, node: ir.FunctionApplication, cont
     function = emitter.keep(function)
     argument = emitter.value(node.arg, context)
     key_code = argument.expr if argument.kind == "int" else argument.boxed
-    return _apply_boxed(emitter, function.boxed, key_code)
-
-
-def _apply_boxed(emitter: CppEmitter, function: Expr, argument: Expr) -> Cpp:
-    """Emit `function[argument]`. If neither operand can change, the result is stored, and reused where this recurs."""
-    application = call("apply", function, argument)
-    if not (emitter.optimisations.application_reuse and _is_stable(function) and _is_stable(argument)):
-        return Cpp(application)
-    emitter.applications.add(application)
-    return emitter.shared(application, lambda: Cpp(application))
-
-
-def _is_stable(operand: Expr) -> bool:
-    """Return True if an operand has the same value wherever it occurs in one C++ function.
-
-    This holds for constants, for reads of the current state, and for C++ locals, whose names are never reused. The
-    exception is a local that holds the next-state value of a TLA+ variable: its name may be declared again.
-    """
-    # Look through the check that a variable is assigned, or the boxing of an index. Both depend only on their operand.
-    if isinstance(operand, Prim) and operand.op in ("given", "enumerated"):
-        operand = operand.operands[-1]
-    if isinstance(operand, StateWord):
-        return operand.state == CURRENT_STATE
-    return isinstance(operand, Const) or (isinstance(operand, Name) and operand.role is not Role.NEXT)
+    return Cpp(call("apply", function.boxed, key_code))

@@ -18,14 +18,14 @@ from ...codegen.membership import member_by_parts
 from ...codegen.tree import Expr, call, join, prim
 from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets
-from ..optimise.layout_facts import is_comparable_with, is_within, members_of
+from ..optimise.layout_facts import is_comparable_with, members_of
 from ..optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Layout
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_constant, has_bit, is_empty, word_literal
 from .cpp import FALSE, TRUE, Cpp, layout_name
 from .elements import try_index_of
 from .enumerations import converted
-from .packed import encoded, field_at, packed_constant, source_word
+from .packed import encoded, field_at, packed_constant
 
 if TYPE_CHECKING:
     from .cpp_emitter import CppEmitter
@@ -117,11 +117,6 @@ def _unboxed_member(emitter: CppEmitter, candidate: Cpp, node: ir.Expr, context:
     layout = candidate.kind
     values = known_value(emitter, node, context)
     if values is not None:
-        # A packed value that is read from a state was range-checked when it was stored, and reading it cannot fail. So
-        # the membership test is TRUE if the set contains every value that this packed layout can represent.
-        is_checked = emitter.optimisations.dropped_type_tests and source_word(candidate.expr) is not None
-        if is_checked and isinstance(layout, Layout) and is_within(layout, values):
-            return TRUE
         return _in_constant(emitter.keep(candidate), values)
 
     if isinstance(layout, Enumeration) and layout.is_comparable and isinstance(node, ir.SetEnumeration):

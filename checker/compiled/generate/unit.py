@@ -114,8 +114,6 @@ class Unit(Interface):
         self.folding = Folding(program, leaves_large=mode.allows(Feature.SKIPPING))
         self.label_conditions: list[Conditions] = []
         """For each entry of `labels`, the fairness conditions WF_v(A) or SF_v(A) for which its steps are A steps."""
-        self.ranges: dict[Expr, range] = {}
-        """The range of each loop counter whose bounds are constant."""
         self.with_complete_facts: set[object] = set()
         """The IR nodes for which `memo_keys.has_complete_facts` is already known to be True."""
         self._label_numbers: dict[tuple[Label, Conditions], int] = {}

@@ -6,11 +6,11 @@ values never fails, so the generator may use one only where TLC would not fail e
 
 from __future__ import annotations
 
-from ....model.values.base import BOOLEANS, Value
+from ....model.values.base import Value
 from ....model.values.core import as_frozenset
-from ....model.values.sets import FunctionSet, Infinite, Interval, RecordSet, Subset, is_member
+from ....model.values.sets import is_member
 from ...interpreted.runtime import EVALUATION_FAILURES
-from .layouts import MAX_BITS, Array, BitSet, Booleans, Enumeration, Integers, Layout, is_enumerable, is_untyped
+from .layouts import MAX_BITS, Enumeration, Integers, Layout, is_enumerable, is_untyped
 
 NO_INDEX = 255
 """The byte that means "no such value" in a table of one-byte indices into a fixed list of values.
@@ -57,28 +57,6 @@ def members_of(layout: Layout, values: Value) -> int | None:
     if None in members:
         return None
     return sum(1 << index for index, is_in in enumerate(members) if is_in)
-
-
-def is_within(layout: Layout, values: Value) -> bool:
-    """Return True if the structure of a layout proves that all its values are in the constant set `values`."""
-    match layout, values:
-        case Enumeration(), _:
-            return all(_is_member(value, values) for value in layout.values)
-        case Booleans(), frozenset():
-            return values >= BOOLEANS
-        case Integers(), Interval():
-            return values.low <= layout.low and layout.high <= values.high
-        case Integers(), Infinite():
-            return values.name == "Int" or (values.name == "Nat" and layout.low >= 0)
-        case BitSet(), Subset():
-            return is_within(layout.element, values.base)
-        case Array(), FunctionSet():
-            return layout.is_over(values.domain) and all(is_within(part, values.range) for part in set(layout.parts))
-        case Array(), RecordSet():
-            parts = zip(layout.parts, values.sets, strict=False)
-            return values.domain is layout.domain and all(is_within(part, of_field) for part, of_field in parts)
-        case _:
-            return False
 
 
 def _is_member(value: Value, values: Value) -> bool | None:

@@ -7,7 +7,7 @@ from hashlib import blake2b
 from pathlib import Path
 from random import Random
 
-from . import actions, definitions, folds, guarded_loops, instances, rare, temporal, values
+from . import actions, definitions, folds, guarded_loops, instances, mixed, rare, temporal, values
 from .core import Generator
 from .kinds import contains, kind_of, size_of
 from .malformed import mutate
@@ -26,6 +26,7 @@ FOCUSES = {
     "malformed": 18,
     "guards": 0,
     "folds": 0,
+    "mixed": 0,
 }
 """The aspects that a generated spec can concentrate on testing, each with its percentage of all specs.
 
@@ -78,6 +79,8 @@ def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> 
         return Spec(guarded_loops.files(random), focus)
     if focus == "folds":
         return Spec(folds.files(random), focus)
+    if focus == "mixed":
+        return Spec(mixed.files(random), focus)
     g = Generator(random, PRODUCTIONS, is_plain=is_plain or focus == "trace")
     # `is_total` forbids expressions whose evaluation may fail. It is always set for specs that test liveness. TLC and
     # Comitia evaluate fairness conditions on different sets of steps, so only one of them might hit such a failure.
