@@ -34,6 +34,7 @@ from ....model.values.core import Domain, as_frozenset
 from ....model.values.order import ordered
 from ....model.values.sets import LazySet
 from ...analysis.problem import AnalysedProblem
+from ...interpreted.interning import InternTable
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ..notation import INTEGER_LIMIT, encode
 
@@ -399,7 +400,7 @@ class Layouts(Struct, frozen=False):
 
     def _of_universe(self, type_: Type) -> Enumeration | None:
         """Return the enumeration of all values of a type (its universe), or None if they cannot be listed."""
-        values = universe(type_, MAX_ENUMERATED)
+        values = _storable_universe(type_, MAX_ENUMERATED)
         return None if not values else self._enumeration(values)
 
     def _enumeration(self, values: Sequence[Value]) -> Enumeration | None:
@@ -426,7 +427,7 @@ class Layouts(Struct, frozen=False):
         """Return the layout that numbers the bits of a set with elements of this type, if there is one."""
         if isinstance(type_, IntType):
             return self._layout_of(type_) if _count_integers(type_) <= MAX_BITS else None
-        values = universe(type_, MAX_BITS)
+        values = _storable_universe(type_, MAX_BITS)
         if not values or FALSE in values or TRUE in values:
             return None
         enumeration = self._enumeration(values)
@@ -469,6 +470,19 @@ def _is_record(domain: Domain) -> bool:
 
 def _count_integers(type_: IntType) -> float:
     return float("inf") if type_.low is None or type_.high is None else type_.high - type_.low + 1
+
+
+def _storable_universe(type_: Type, limit: int) -> Sequence[Value] | None:
+    """List the values of a type. Return None if there are too many, or if a state cannot hold one of them.
+
+    A type has more values than occur. The type of `{1}` and `{"a"}` also has `{1, "a"}`, which TLC cannot normalise.
+    """
+    values = universe(type_, limit)
+    table = InternTable()
+    try:
+        return None if values is None else [table[value] for value in values]
+    except EvaluationError:
+        return None
 
 
 def _is_ordered(values: tuple[Value, ...]) -> bool:

@@ -25,6 +25,17 @@ Inv == (x = Nil) = (n = 0) /\ \A other \in Others : other # x"""
     assert assert_engines_agree(model).verdict is verdict
 
 
+@pytest.mark.parametrize("form", ["{}", "[a |-> {}]", "{{{}}}"])
+def test_a_variable_may_hold_sets_of_different_types_in_turn(tmp_path, form):
+    first, second, third = map(form.format, ["Nil", "{1, 2}", '{"a"}'])
+    body = rf"""CONSTANT Nil
+VARIABLES n, x
+Init == n = 0 /\ x = {first}
+Next == n' = 1 - n /\ x' = IF n = 0 THEN {second} ELSE {third}"""
+    result = assert_engines_agree(make_model(tmp_path, body, "CONSTANT Nil = Nil"))
+    assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 3)
+
+
 @pytest.mark.sampled(20)
 @pytest.mark.parametrize("seed", range(40))
 def test_a_generated_spec(tmp_path, seed):
