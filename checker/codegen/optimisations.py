@@ -43,6 +43,7 @@ class Optimisations(Struct, eq=True):
     early_handover: bool = True
     earlier_runs: bool = True
     inference_budget: bool = True
+    unpacked_logs: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True
     incremental_view: bool = True
@@ -84,7 +85,6 @@ REMOVED = (
     "dropped_type_tests",
     "dropped_bounds_checks",
     "application_reuse",
-    "unpacked_logs",
 )
 """The switches of optimisations that no longer exist. Scripts may still name them."""
 

@@ -39,6 +39,8 @@ if TYPE_CHECKING:
 
 INFERENCE_STEPS = 60_000
 """The budget of type inference, which is about a second. It counts steps, so that equal models get equal code."""
+LOG_BYTES = 50_000
+"""The size of input files from which a model counts as a trace specification."""
 
 
 class Built(Struct):
@@ -191,10 +193,22 @@ class Compilation:
         except EVALUATION_FAILURES as failure:
             raise run.locate(failure) from failure
 
+    def _follows_a_log(self) -> bool:
+        """Test whether the constants come from large files. Packing then costs more than it saves.
+
+        Inferring the types of a log is slow, and the search has few states. A checkpoint may require packing.
+        """
+        run = self._run
+        names = [name for name, digest in run.problem.data_files.items() if digest is not None]
+        if not names or run.checkpointing is not None or not run.program.optimisations.unpacked_logs:
+            return False
+        paths = map(run.program.registers.files.resolve, names)
+        return sum(path.stat().st_size for path in paths if path.is_file()) >= LOG_BYTES
+
     def _layouts(self) -> Layouts | None:
-        """Return how to pack each variable into bits, or None if that has failed before or is switched off."""
+        """Return how to pack each variable into bits, or None if that has failed before or would not pay."""
         program = self._run.program
-        if not (self.plan.packs and program.optimisations.packed_states):
+        if not (self.plan.packs and program.optimisations.packed_states) or self._follows_a_log():
             return None
         from ..compiled.optimise.layouts import model_layouts
 

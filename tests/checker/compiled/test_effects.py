@@ -8,10 +8,10 @@ from itertools import count, repeat
 
 import pytest
 from comitia.checker.compiled.driver.callbacks import HostCallbacks
-from comitia.checker.control.interface import Simulation
+from comitia.checker.control.interface import Options, Simulation
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import constants
-from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine, translation
 from comitia.checker.runs.handover import CompilerHandover
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.values import steps
@@ -166,6 +166,17 @@ def test_the_placeholders_in_a_copy_of_a_module_are_not_compiled(tmp_path, obser
     (tmp_path / "CSV.tla").write_text("---- MODULE CSV ----\nCSVWrite(template, values, file) == TRUE\n====\n")
     model = model_with_effects(tmp_path, r"""Next == x < 2 /\ x' = x + 1 /\ CSVWrite("%s", <<x>>, "rows.csv")""")
     assert observed(CompiledEngine(2), model)[1]["rows.csv"] == ["0", "1"]
+
+
+@pytest.mark.parametrize(
+    ("padding", "disabled", "is_packed"), [(0, "", True), (60_000, "", False), (60_000, "unpacked_logs", True)]
+)
+def test_the_states_of_a_trace_specification_are_not_packed(tmp_path, monkeypatch, padding, disabled, is_packed):
+    monkeypatch.setenv("COMITIA_DISABLE", disabled)
+    (tmp_path / "log.json").write_text("[1, 2, 0]" + " " * padding)
+    model = model_with_effects(tmp_path, 'Log == JsonDeserialize("log.json")\nNext == x\' = Log[x + 1]')
+    assert InterpretedEngine().check(model).stats.distinct == 3
+    assert ("make_numbers" in translation(model, Options())) is is_packed
 
 
 def test_locating_an_error_does_not_append_to_a_file_again(tmp_path, observed):

@@ -78,6 +78,6 @@ def test_a_switch_changes_only_the_code(
 
 
 def test_the_switch_of_a_removed_optimisation_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
-    removed = "dropped_type_tests,dropped_bounds_checks,application_reuse,unpacked_logs"
+    removed = "dropped_type_tests,dropped_bounds_checks,application_reuse"
     monkeypatch.setenv(DISABLE_VARIABLE, f"subset_pruning,memoisation,bit_set_prefilter,{removed}")
     assert configured() == Optimisations().without("memoisation")
