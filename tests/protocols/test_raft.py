@@ -119,6 +119,17 @@ def test_a_missing_guard_is_found(bug: SeededBug) -> None:
 
 
 @pytest.mark.slow
+def test_a_commit_index_that_rises_too_little_is_not_reported_as_falling() -> None:
+    class Lagging(RaftCore):
+        def _index_to_commit(self, request):
+            return max(self.commit_index, super()._index_to_commit(request) - 1)
+
+    run = simulate(0, "lossy", make_core=Lagging, judge=False)
+    report = text_report(replay(raft_validator(), run.trace_lines))
+    assert report.splitlines()[1].startswith("  CommitVerifiedOnly: ")
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
 @pytest.mark.full(except_for=["KeepVoteOnResigning", "OneChange"])
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:

@@ -55,6 +55,8 @@ class _Attempt(NamedTuple):
     after_silent: Taken | None
     before: State
     """The state just before the event, after any silent steps."""
+    previous: State
+    """The state in which the last step of `done` was taken."""
     state: State
     done: tuple[Step, ...]
 
@@ -140,7 +142,7 @@ class Explainer:
 
     def _refusals_in(self, event: BoundEvent, start: State, after_silent: Taken | None) -> Iterator[Refusal]:
         state = start if after_silent is None else after_silent.state
-        attempt = _Attempt(start, after_silent, before=state, state=state, done=())
+        attempt = _Attempt(start, after_silent, before=state, previous=state, state=state, done=())
         differing = [observation for observation in event.before if not observation.holds(state)]
         if differing:
             mismatches = tuple(self._mismatch(observation, state, None) for observation in differing)
@@ -176,7 +178,8 @@ class Explainer:
         if refusal is not None:
             yield refusal
         for after in successors:
-            yield from self._try_steps(event, steps[1:], attempt._replace(state=after, done=(*attempt.done, step)))
+            advanced = attempt._replace(previous=attempt.state, state=after, done=(*attempt.done, step))
+            yield from self._try_steps(event, steps[1:], advanced)
         if step.is_optional:
             yield from self._try_steps(event, steps[1:], attempt)
 
@@ -230,7 +233,7 @@ class Explainer:
             for observation in differing
             if attempt.before[observation.variable] == attempt.state[observation.variable]
         ]
-        return attempt._replace(done=attempt.done[:-1]).refusal(
+        return attempt._replace(state=attempt.previous, done=attempt.done[:-1]).refusal(
             Kind.EFFECT,
             (0, 1.0, agreeing),
             last,
