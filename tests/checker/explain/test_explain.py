@@ -1,6 +1,7 @@
 """Explanations of violations, as `comitia check --full` prints them."""
 
 import json
+import math
 
 import pytest
 from click.testing import CliRunner
@@ -85,6 +86,13 @@ def test_a_left_side_that_is_never_true_is_reported(options, tmp_path, request):
     assert warned == ([*expected, "in Boxed, the left side of `=>`"] if is_checked else [])
 
 
+@pytest.fixture
+def unlimited_probe(monkeypatch):
+    """Lift the time limit of the probe for growth, so that its answer does not depend on the machine's speed."""
+    monkeypatch.setattr("comitia.checker.explain.growth.MAX_SECONDS", math.inf)
+
+
+@pytest.mark.usefixtures("unlimited_probe")
 @pytest.mark.parametrize(
     ("start", "step", "config", "grows"),
     [
@@ -106,6 +114,7 @@ def test_a_variable_that_grows_is_named(start, step, config, grows, tmp_path, mo
     assert [warning.partition(" without")[0] for warning in report["warnings"]] == ["`x` seems to grow"] * grows
 
 
+@pytest.mark.usefixtures("unlimited_probe")
 def test_a_running_search_names_the_variable_once(tmp_path, monkeypatch):
     monkeypatch.setattr(growth, "LONG_SECONDS", 0.0)
     monkeypatch.setattr(search, "REPORT_SECONDS", 0.0)
