@@ -50,7 +50,8 @@ def test_corner(engine, name, tmp_path):
 
 @pytest.mark.skipif("TLA2TOOLS_JAR" not in os.environ, reason="needs a current TLC in $TLA2TOOLS_JAR")
 @pytest.mark.parametrize("name", CORNERS)
-def test_the_recorded_result_matches_tlc(name, tmp_path):
+def test_the_recorded_result_matches_tlc(name, tmp_path, monkeypatch):
+    monkeypatch.setenv("JDK_JAVA_OPTIONS", "-Xss8m", prepend=" ")  # a deep fold can overflow Java's default stack
     corner = CORNERS[name]
     module = corner.write(tmp_path)
     theirs = tlc.run_tlc(module, module.with_suffix(".cfg"))
