@@ -20,8 +20,6 @@ from .imports import (
     syntax_tree,
 )
 
-pytestmark = pytest.mark.slow  # the rules parse the whole source tree
-
 LAYERS = (
     ("specs", "model/platforms"),
     ("model/cache_limit",),

@@ -11,7 +11,6 @@ import sys
 from collections import defaultdict
 from pathlib import Path
 
-import pytest
 from comitia.impl.runtime.processes import free_addresses
 
 EXAMPLES = Path(__file__).parent.parent / "docs" / "examples"
@@ -41,7 +40,6 @@ def is_over(acts: list[str]) -> bool:
     return len(done) == 8 and undone > 0 and undone == [act.startswith("undoes") for act in acts].index(True) - 1
 
 
-@pytest.mark.slow
 def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
     program = (EXAMPLES / "plan.py").read_text(encoding="utf-8")
     for number, address in enumerate(free_addresses(4), 1):
@@ -76,7 +74,6 @@ def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
     assert len(heard) == 8 and not any("money" in answer for answer in heard)
 
 
-@pytest.mark.slow
 def test_the_recipe_for_pysyncobj(tmp_path: Path) -> None:
     """The recipe passes with leader changes, and fails if PySyncObj votes without comparing logs."""
     shutil.copytree(EXAMPLES / "pysyncobj", tmp_path, dirs_exist_ok=True)

@@ -48,7 +48,6 @@ LONG = [
 """The guides that take too long for the gate."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "page",
     [
@@ -64,7 +63,6 @@ def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
     assert follow(text, tmp_path) > 0, "a guide shows commands with their output"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["cli", "engines", "limits", "python-results", "search", "tla"])
 def test_the_commands_print_what_the_checkers_reference_shows(name, tmp_path):
     assert follow((ROOT / "docs/reference" / f"{name}.md").read_text(encoding="utf-8"), tmp_path) > 0

@@ -8,7 +8,6 @@ import tomllib
 from pathlib import Path
 
 import comitia
-import pytest
 
 
 def test_the_version_and_the_py_typed_marker():
@@ -18,7 +17,6 @@ def test_the_version_and_the_py_typed_marker():
     assert (Path(comitia.__file__).parent / "py.typed").exists()
 
 
-@pytest.mark.slow
 def test_the_version_and_the_services_need_no_package_metadata():
     program = (
         "from importlib.metadata import Distribution; Distribution.discover = lambda **_: iter(());"
@@ -27,7 +25,6 @@ def test_the_version_and_the_services_need_no_package_metadata():
     assert subprocess.check_output([sys.executable, "-c", program], text=True).split()[-1] == comitia.__version__
 
 
-@pytest.mark.slow
 def test_a_build_drops_the_files_of_an_earlier_one(tmp_path, monkeypatch):
     from comitia.checker.compiled.toolchain import wheel
     from setuptools import Distribution

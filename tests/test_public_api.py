@@ -12,12 +12,10 @@ def current():
     return public_api.public_interface()
 
 
-@pytest.mark.slow
 def test_all_that_was_released_is_still_there(current):
     assert broken_promises(read_lines(RELEASED), current) == []
 
 
-@pytest.mark.slow
 def test_additions_are_recorded(current, regenerate):
     additions = sorted(set(current) - set(read_lines(RELEASED)))
     if regenerate:

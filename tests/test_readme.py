@@ -8,8 +8,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 ROOT = Path(__file__).parents[1]
 
 
@@ -33,13 +31,11 @@ def test_the_check(tmp_path: Path) -> None:
     assert run.returncode == 0 and "no error found" in run.stdout, run.stderr
 
 
-@pytest.mark.slow
 def test_the_recorded_run(tmp_path: Path) -> None:
     run = paste("comitia validate", tmp_path)
     assert run.returncode == 0 and "raft.ndjson: conforms" in run.stdout, run.stderr
 
 
-@pytest.mark.slow
 def test_the_import(tmp_path: Path) -> None:
     run = paste("import Cluster", tmp_path)
     assert run.returncode == 0, run.stderr

@@ -66,7 +66,6 @@ def test_only_a_set_that_stays_symmetric_is_enlarged(tmp_path):
     assert larger.sets == {"A": ["a", "b"], "B": ["c", "cx4", "d", "e"]}
 
 
-@pytest.mark.slow
 def test_one_command_prints_both_tables(tmp_path, monkeypatch, capsys):
     """The checkers are stand-ins. That for TLC reads the written files, and takes ten seconds for each state."""
     name = candidates(HALVES[0])[0]
@@ -95,7 +94,6 @@ def test_one_command_prints_both_tables(tmp_path, monkeypatch, capsys):
     assert (symmetry["sizes"], symmetry["auto_ratio"], symmetry["same_symmetry_ratio"]) == ("A=3", "40.0", "20.0")
 
 
-@pytest.mark.slow
 def test_a_search_stops_at_the_given_number_of_states(tmp_path):
     model = Model("M", tmp_path / "Counter.tla", tmp_path / "Counter.cfg")
     model.module.write_text(COUNTER)

@@ -11,7 +11,6 @@ from . import services
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_a_short_round(tmp_path):
     options = ["--folder", str(tmp_path), "--clients", "1,8", "--seconds", "0.3", "--repeats", "1", "--alone"]
     outcome = CliRunner().invoke(services.main, [*options, "--json", str(tmp_path / "out.json")])

@@ -74,7 +74,6 @@ def test_the_documented_halves_follow_the_rule(half):
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_both_checkers_run_on_the_tuning_half_only(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("lemmy+BlockingQueue", "lemmy+PageQueue"):

@@ -8,7 +8,6 @@ from .traces import RUNS, main
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_the_table_has_a_row_for_each_trace(capsys: pytest.CaptureFixture[str]) -> None:
     main(lengths=(60,))
     rows = capsys.readouterr().out.splitlines()[2:]

@@ -10,7 +10,6 @@ from ..tools.runner import read_log
 from . import protocols as campaign
 
 
-@pytest.mark.slow
 def test_a_campaign_resumes_and_reports_earlier_failures(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "results.ndjson"
     words = ["zab", "--no-validate", "--out", str(out)]

@@ -58,7 +58,6 @@ def edit_suite(old, new):
     Path("vote/models.toml").write_text(SUITE.replace(old, new))
 
 
-@pytest.mark.slow
 def test_a_pass_says_what_was_searched_and_what_was_sampled(compiler):
     result = run("check", "vote", "--strict", "--dump", "graph.dot", "--reachable", 'Wins("x")')
     assert result.exit_code == 0
@@ -70,7 +69,6 @@ def test_a_pass_says_what_was_searched_and_what_was_sampled(compiler):
     assert " 27 distinct" in result.stdout
 
 
-@pytest.mark.slow
 def test_a_hunt_gives_the_verdict_and_the_search_gives_the_counts(compiler):
     alone, together = (comitia.check("vote", constants={"Margin": 0}, workers=count) for count in (1, 3))
     assert (alone.exit_code, alone.violated, alone.distinct) == (12, "OneWinner", 27)
@@ -81,7 +79,6 @@ def test_a_hunt_gives_the_verdict_and_the_search_gives_the_counts(compiler):
     assert "found by sampling: 4 nodes, ties\n  that is the model with --constant 'Node={a, b, c, d}'" in alone.report
 
 
-@pytest.mark.slow
 def test_a_counterexample_is_replayed_in_its_own_configuration(compiler):
     assert run("check", "vote", *BUG, "--json", "a.json", "--itf", "b.json", "--html", "a.html").exit_code == 12
     assert json.loads(Path("a.json").read_text())["hunted_in"] == "4 nodes, ties"
@@ -93,13 +90,11 @@ def test_a_counterexample_is_replayed_in_its_own_configuration(compiler):
     assert "Node = {a, b, c, d}" in elsewhere.stderr
 
 
-@pytest.mark.slow
 def test_a_constant_applies_to_all_parts(compiler):
     result = comitia.check("vote", constants={"Margin": 0, "Node": "{a}"})
     assert (result.checked.searched, result.checked.sampled) == ("1 node, ties", ("1 node, ties",))
 
 
-@pytest.mark.slow
 def test_a_suite_runs_the_hunts_and_records_the_counts_of_the_search(compiler):
     assert "1 of 1 hunt" in run("test", "vote", "--record").stdout
     assert tomllib.loads(Path("vote/models.toml").read_text())["model"][1]["distinct"] == 27
@@ -125,7 +120,6 @@ def test_the_interpreter_says_what_it_leaves_out():
     assert "  left out: 4 nodes, no ties (the interpreter cannot hunt)" in result.stdout
 
 
-@pytest.mark.slow
 def test_a_strict_check_fails_without_a_compiler(monkeypatch):
     def find_none():
         raise CompilerMissing
@@ -144,7 +138,6 @@ def test_a_false_assumption_fails_unless_the_user_has_changed_a_constant(compile
     assert comitia.check("vote").verdict == "assumption"
 
 
-@pytest.mark.slow
 def test_a_hunt_that_cannot_move_has_sampled_nothing(compiler):
     edit_suite("{a, b, c, d}", "{}")
     checked = comitia.check("vote").checked
@@ -157,7 +150,6 @@ def add_hunts(*nodes):
     Path("vote/models.toml").write_text(SUITE.partition("[[model.hunts]]")[0] + hunts)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("margin", "verdict", "in_this_process"), [(1, "pass", 0), (0, "invariant", 1)])
 def test_hunts_at_the_same_time_give_the_result_of_hunts_in_turn(
     compiler, monkeypatch, margin, verdict, in_this_process
@@ -178,14 +170,12 @@ def test_hunts_at_the_same_time_give_the_result_of_hunts_in_turn(
     assert len(hunted) == in_this_process
 
 
-@pytest.mark.slow
 def test_a_hunt_that_another_process_could_not_run_is_left_out(compiler):
     add_hunts("a, b, c, d, e, f, g, h", "a")
     result = run("check", "vote/wide", "--workers", "2", "--constant", "Margin=1")
     assert "an assumption is false with the given constants" in " ".join(result.output.split())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 def test_an_interrupted_hunt_is_no_pass(compiler, workers):
     add_hunts("a", "a, b")
@@ -245,7 +235,6 @@ def second_specification():
     Path("vote/models.toml").write_text(f'{SUITE}model = "ballots"\n{entry}')
 
 
-@pytest.mark.slow
 def test_a_hunt_in_another_model_gives_a_verdict_that_can_be_replayed(compiler, second_specification):
     result = run("check", "vote", "--json", "a.json", "--html", "a.html", "--reachable", "vote = vote")
     assert result.exit_code == 12
@@ -255,7 +244,6 @@ def test_a_hunt_in_another_model_gives_a_verdict_that_can_be_replayed(compiler, 
     assert "replay it in the model vote/ballots" in run("replay", "vote/tiny", "a.json").stderr
 
 
-@pytest.mark.slow
 def test_a_constant_applies_to_another_model(compiler, second_specification):
     result = run("check", "vote", "--constant", "Node={a}")
     assert "  only sampled, in Ballots: 1 voter\n" in result.stdout

@@ -50,7 +50,6 @@ def test_harm_comes_first(options):
     assert "\n  the lemma Margin is violated too\n" in result.stdout
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("top", [2, 5], ids=["lemma-fails-in-the-hunt", "lemma-fails-in-the-search"])
 def test_the_hunts_go_on_without_lemmas(compiler, top):
     fields = f"deadlock = false\nconstants.Top = {top}\nhunts = [{{ steps = 99, constants.Top = 9 }}]"

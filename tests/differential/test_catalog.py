@@ -69,7 +69,6 @@ def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
 
 
 @pytest.mark.protocol
-@pytest.mark.slow
 @pytest.mark.parametrize("model", [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()])
 def test_a_model_matches_tlc(
     model: CatalogModel, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, request

@@ -13,7 +13,6 @@ RECORDED = Path(__file__).parents[1] / "testdata" / "generated_commands.json"
 CASES = [generate(seed) for seed in range(16)]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_whole_commands_agree_with_tlc_at_any_threshold(tmp_path, request):
     with closing(Bench(tmp_path / "work")) as bench:

@@ -35,14 +35,12 @@ def checked(engine, module, config=None):
     return summary(result.verdict, result.stats)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ROWS)
 def test_recorded_model(engine, name):
     row = ROWS[name]
     assert checked(engine, FOLDER / f"{row['module']}.tla", FOLDER / f"{name}.cfg") == row["result"]
 
 
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize("name", CORNERS)
 def test_corner(engine, name, tmp_path):
     assert checked(engine, CORNERS[name].write(tmp_path)) == CORNERS[name].result
@@ -74,7 +72,6 @@ def test_a_lazy_element_that_cannot_be_expanded_is_a_located_error(engine, place
     assert error.span is not None
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("argument", "message"), [("x + 3", "outside of its domain"), ("x", "zero")])
 def test_a_single_entry_fails_where_it_has_no_value(engine, argument, message, tmp_path):
     body = COUNT + f"F[i \\in 0..2] == 6 \\div (i - x)\nInv == F[{argument}] > 0"
@@ -83,7 +80,6 @@ def test_a_single_entry_fails_where_it_has_no_value(engine, argument, message, t
     assert error.span is not None
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("entry", ["[F EXCEPT ![1] = 0][x + 1]", "[g |-> F].g[x + 1]"])
 def test_a_function_that_is_built_whole_fails_at_the_entry_without_a_value(engine, entry, tmp_path):
     """TLC evaluates only the entry that is used here; see tlc-differences.toml."""
@@ -93,7 +89,6 @@ def test_a_function_that_is_built_whole_fails_at_the_entry_without_a_value(engin
     assert error.span is not None
 
 
-@pytest.mark.slow
 def test_the_guards_of_an_action_share_the_draw_of_a_name(engine, tmp_path):
     body = r"""Drawn(S) == LET k == RandomElement(S) IN [i \in S |-> i = k]
 Init == x = 0 /\ y = 0
@@ -121,7 +116,6 @@ def test_a_guard_protects_a_field_test_along_a_trace():
     assert "conforms: 3 events" in result.output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", ["1", "2", "3"])
 def test_a_quantifier_along_a_trace_does_not_depend_on_the_hash_seed(seed, tmp_path):
     r"""Trace validation must try the elements of an `\E` in TLC's order, not in Python's hash order.

@@ -25,7 +25,6 @@ def old_tlc() -> None:
         pytest.skip("the cases hold the codes of TLC 2.15")
 
 
-@pytest.mark.slow
 @pytest.mark.full(
     except_for=[
         "expressions/set_bar",

@@ -76,13 +76,11 @@ def compare(module: str, workers: int) -> None:
 GATE_MODELS = ["pbft/messages-witness-collection", "raft/open-needs-promised-vote"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("model", one_for_each_module(MODELS, GATE_MODELS))
 def test_a_model_of_the_catalog(model) -> None:
     compare(model.name, workers=1)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 def test_a_spec(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
@@ -91,14 +89,12 @@ def test_a_spec(module: Path) -> None:
 
 
 @pytest.mark.sampled(4)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     spec = generate(seed, ("counts", "invariant", "action")[seed % 3], is_plain=True)
     compare(str(spec.write(tmp_path)), workers=1 + seed % 2)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
@@ -122,7 +118,6 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
     return [(count.span.place, count.span.text, count.true, count.false) for count in evaluated]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "is_wrong"),
     [
@@ -197,7 +192,6 @@ Next == (Below(x) /\ x' \in {{}, x}) \/ Below(x')
 
 
 @pytest.mark.sampled(4)
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each counterexample must be a fair behaviour that violates the property, according to an independent
@@ -255,7 +249,6 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.slow
 @pytest.mark.parametrize("all_of_tlc", [False, True])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
 def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None:
@@ -265,7 +258,6 @@ def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None
 
 
 @pytest.mark.sampled(4)
-@pytest.mark.slow
 @pytest.mark.parametrize("expression", [loop, filter_use])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
 def test_random_loops_and_filters(seed: int, expression: Callable[[Random], str], tmp_path: Path) -> None:
@@ -276,14 +268,12 @@ def test_random_loops_and_filters(seed: int, expression: Callable[[Random], str]
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
-@pytest.mark.slow
 def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
     batch = list(FOUND)
     expected = _values(batch, tmp_path)
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
-@pytest.mark.slow
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
     r"""Both engines agree on `a \in {b}` for all pairs of sample values a and b.
 
@@ -306,7 +296,6 @@ def _require_equal(result: CheckResult, batch: list[str], expected: list[str | N
     assert result.stats.distinct == len(batch)
 
 
-@pytest.mark.slow
 def test_a_difference_would_be_found(tmp_path: Path) -> None:
     assert _checked(["1 + 1", "{2, 1}"], ["2", "{1, 2}"], tmp_path).verdict is Verdict.PASS
     assert _checked(["1 + 1", "{2, 1}"], ["2", "{2, 1}"], tmp_path).verdict is Verdict.INVARIANT

@@ -18,7 +18,6 @@ FOUND_BEFORE = (114, 122, 142, 150, 186)
 """Seeds with IF or fairness in a temporal property, which once had no explanation."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(40), FOUND_BEFORE])
 def test_generated_specs(seeds: range, tmp_path: Path) -> None:
     tally: Counter[str] = Counter()
@@ -33,7 +32,6 @@ GATE_MODELS = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("model", one_for_each_module(SMALL_BUGS, GATE_MODELS))
 def test_seeded_bugs(model) -> None:
     tally: Counter[str] = Counter()
@@ -41,14 +39,12 @@ def test_seeded_bugs(model) -> None:
     assert tally["formulas checked"] + tally["formulas skipped"] > 0
 
 
-@pytest.mark.slow
 def test_a_simulated_bug() -> None:
     tally: Counter[str] = Counter()
     assert audit("paxos/without-one-proposal", tally, Simulation(200, 20, 1)) == []
     assert tally["invariant"] == 1 and tally["formulas checked"] > 1
 
 
-@pytest.mark.slow
 def test_the_audit_notices_a_wrong_binding(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     def first_choice(evaluator, bounds, scope):
         return chosen(evaluator, bounds, next(evaluator.instances(bounds, scope)))

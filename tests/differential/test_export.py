@@ -37,7 +37,6 @@ def compare(target: Target, folder: Path) -> None:
     assert {name: getattr(stats, name) for name in known} == known
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
 def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) -> None:
     case = read_archive(path)
@@ -48,14 +47,12 @@ def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) 
     compare(Target(module.stem, module, config), tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("module", SPECS, ids=lambda path: path.stem)
 @pytest.mark.full(except_for=["BagNetwork", "EqualForms", "FalseAssumption"])
 def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
     compare(find_target(str(module)), tmp_path)
 
 
-@pytest.mark.slow
 def test_raft_exported(tmp_path: Path) -> None:
     """TLC, run on the exported Raft model, gives the state counts that are recorded for that model.
 

@@ -64,7 +64,6 @@ def record(bench: Bench) -> None:
             file.write(json.dumps([seed, spec.digest, known]) + "\n")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("shared_runtime")
 def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request: pytest.FixtureRequest) -> None:
     if regenerate:
@@ -81,7 +80,6 @@ def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request
 
 
 @pytest.mark.full
-@pytest.mark.slow
 @pytest.mark.usefixtures("shared_runtime")
 def test_the_sample_has_the_same_results_with_each_optimisation_off(bench: Bench) -> None:
     found: list[str] = []
@@ -104,7 +102,6 @@ def test_the_shared_jvm_answers_like_a_new_one(bench: Bench) -> None:
         assert replace(shared, message="") == replace(alone, message="")
 
 
-@pytest.mark.slow
 def test_a_spec_depends_only_on_its_seed() -> None:
     script = "from tests.differential.generator.specs import generate; print(*(generate(n).digest for n in range(40)))"
     environment = os.environ | {"PYTHONHASHSEED": "7"}
@@ -159,7 +156,6 @@ def test_shrinking_keeps_the_failure_and_drops_the_rest() -> None:
     assert len(small.files["Main.tla"]) < len(spec.files["Main.tla"]) / 2
 
 
-@pytest.mark.slow
 def test_a_campaign_resumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for count in ("1", "2"):
         campaign.main(["--out", str(tmp_path / "log"), "--count", count, "--runs", "interpreted"])

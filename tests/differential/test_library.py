@@ -25,7 +25,6 @@ ANY_CAUSAL_ORDER = "LET log == {} IN <<Len(log), Range(log), IsCausalOrder(log, 
 
 
 @pytest.mark.full(except_for=["Combinatorics", "Graphs", "UndirectedGraphs"])
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_operators(module: str) -> None:
     try:

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.usefixtures("compiler")
 
 ENGINES = [
     pytest.param(InterpretedEngine, id="interpreted"),
-    pytest.param(lambda: CompiledEngine(2), id="compiled", marks=pytest.mark.slow),
+    pytest.param(lambda: CompiledEngine(2), id="compiled"),
 ]
 
 
@@ -41,7 +41,6 @@ def compare(folder: Path, switch: str, seed: int, engine) -> CheckResult:
     return result
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize(
     ("switch", "seed"),
@@ -51,7 +50,6 @@ def test_a_generated_spec(tmp_path: Path, switch: str, seed: int) -> None:
     compare(tmp_path, switch, seed, InterpretedEngine())
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(15)
 @pytest.mark.parametrize(("switch", "seed"), [(switch, seed) for switch in FAMILIES for seed in range(30)])
 def test_a_generated_spec_compiled(tmp_path: Path, switch: str, seed: int) -> None:
@@ -77,7 +75,6 @@ def test_cycles_that_refinement_cannot_tell_apart(tmp_path: Path, engine) -> Non
     assert engine().check(graphs(tmp_path, 8, 2)).stats.distinct == 46
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("fingerprint", ["64", "128", "exact"])
 def test_all_graphs_on_seven_nodes_across_a_checkpoint(tmp_path: Path, fingerprint) -> None:
     model = graphs(tmp_path, 7, 7)
@@ -88,13 +85,11 @@ def test_all_graphs_on_seven_nodes_across_a_checkpoint(tmp_path: Path, fingerpri
     assert not any("starts again" in warning for warning in result.warnings)
 
 
-@pytest.mark.slow
 def test_a_counterexample_with_too_many_permutations_to_list(tmp_path: Path) -> None:
     result = CompiledEngine(2).check(graphs(tmp_path, 12, 1, "INVARIANT Few"))
     assert (result.verdict, len(behaviour(result) or ())) == (Verdict.INVARIANT, 7)
 
 
-@pytest.mark.slow
 def test_a_checkpoint_keeps_its_fingerprints_of_all_permutations(tmp_path: Path) -> None:
     stored = Path(__file__).parents[1] / "testdata/checkpoints/format-4-five-nodes.checkpoint"
     (tmp_path / FILE).write_bytes(stored.read_bytes())

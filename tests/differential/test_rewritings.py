@@ -72,7 +72,6 @@ def checking(seed: int) -> Check:
     return engine_check("compiled" if seed % COMPILED_ONE_IN == 0 else "interpreted")
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(14)
 def test_a_rewritten_model_gives_the_same_result(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
     random = Random(seed)

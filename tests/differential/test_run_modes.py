@@ -61,7 +61,6 @@ def models() -> list[Path]:
     return [path for path in sorted(SPECS.glob("*.tla")) if path.with_suffix(".cfg").exists()]
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
 @pytest.mark.full(except_for=["ChooseOrder", "Recursion", "Viewed"])
 def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:
@@ -80,7 +79,6 @@ def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:
     assert compared or set(theirs) <= {"Init"}
 
 
-@pytest.mark.slow
 def test_continue_explores_the_same_states_as_tlc(tmp_path: Path) -> None:
     module = tmp_path / "GoingOn.tla"
     module.write_text(GOING_ON)

@@ -17,7 +17,6 @@ TLC_SECONDS = 60
 pytestmark = pytest.mark.usefixtures("tlc_installed")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 @pytest.mark.full(except_for=["Constraints", "Symmetric"])
 def test_a_spec_matches_tlc(module: Path) -> None:

@@ -70,7 +70,6 @@ def has_caught_up(cluster: replicas.Cluster) -> bool:
     return len(ours) >= len(theirs) - 1 and ours[: len(theirs)] == theirs[: len(ours)]
 
 
-@pytest.mark.slow(quick=1)
 def test_memory_and_disk_hold_two_intervals_at_most(protocol: str) -> None:
     cluster = make_cluster(protocol)
     for _ in range(40):
@@ -81,7 +80,6 @@ def test_memory_and_disk_hold_two_intervals_at_most(protocol: str) -> None:
     assert cluster.cores["a"].pruned >= 28
 
 
-@pytest.mark.slow(quick=1)
 def test_a_replica_behind_the_pruning_point_catches_up_and_then_replaces_another(protocol: str) -> None:
     cluster = with_d_behind(protocol)
     for name in "abc":
@@ -97,7 +95,6 @@ def test_a_replica_behind_the_pruning_point_catches_up_and_then_replaces_another
 
 
 @pytest.mark.parametrize("delay", [1, 7])
-@pytest.mark.slow(quick=1)
 def test_a_slow_transfer_finishes_while_the_others_take_more_checkpoints(protocol: str, delay: int) -> None:
     cluster = with_d_behind(protocol, part_bytes=16, history_bytes=10**6)
     under_way: defaultdict[int, list[Any]] = defaultdict(list)
@@ -120,7 +117,6 @@ def test_a_slow_transfer_finishes_while_the_others_take_more_checkpoints(protoco
     assert cluster.cores["a"].snapshot.height > restored[0].height >= first_stable
 
 
-@pytest.mark.slow(quick=1)
 def test_a_transfer_survives_a_server_that_falls_silent(protocol: str) -> None:
     cluster = with_d_behind(protocol, part_bytes=16)
     parts: Counter[str] = Counter()
@@ -183,7 +179,6 @@ def test_an_anchor_must_be_the_certified_block_of_the_checkpoint() -> None:
         assert cluster.give("d", keys("a").sign(replace(real, anchor=wrong, receiver="d"))).refused is Refusal.BAD_PROOF
 
 
-@pytest.mark.slow
 def test_a_faulty_replica_cannot_make_memory_grow(protocol: str) -> None:
     """d signs checkpoints of its own, and keeps requesting one old snapshot."""
     cluster = with_d_behind(protocol, history_bytes=8000)
@@ -200,7 +195,6 @@ def test_a_faulty_replica_cannot_make_memory_grow(protocol: str) -> None:
     assert max(sizes[80:]) < 1.2 * max(sizes[:40])
 
 
-@pytest.mark.slow(quick=1)
 def test_history_is_kept_for_a_replica_without_checkpoints(protocol: str) -> None:
     cluster = make_cluster(protocol, history_bytes=30_000)
     make_core, plain_config = cluster.make_core, PROTOCOLS[protocol][1]

@@ -90,7 +90,6 @@ def damage(data, random):
     return random.choice((replaced, deleted, inserted))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("runs", [1, pytest.param(10, marks=pytest.mark.full)])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_values_survive_the_round_trip_and_damage_raises_only_decode_error(protocol, runs):
@@ -117,7 +116,6 @@ def test_bytes_that_are_no_value_raise_decode_error(protocol):
             decode(protocol, kind, data)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_stored_bytes_are_read_only_as_their_own_kind_and_protocol(protocol):
     values = record_values(protocol, runs=1)
@@ -132,7 +130,6 @@ def test_stored_bytes_are_read_only_as_their_own_kind_and_protocol(protocol):
                 decode(other_protocol, other_kind, data)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_after_takes_any_number_of_changes(protocol):
     values = record_values(protocol, runs=1)

@@ -73,7 +73,6 @@ def test_a_scenario_that_the_protocol_does_not_have_is_told() -> None:
     assert "'equivocation' is not one of default, calm" in result.output
 
 
-@pytest.mark.slow
 def test_a_campaign_tells_what_it_did_and_keeps_the_traces(tmp_path: Path) -> None:
     result = CliRunner().invoke(commands.attack, ["--runs", "3", "--seed", "10", "--traces", str(tmp_path / "traces")])
     assert result.exit_code == 0, result.output
@@ -106,7 +105,6 @@ def test_a_campaign_that_finds_something_says_so(monkeypatch: pytest.MonkeyPatch
     assert "2 runs, 2 violations" in result.output
 
 
-@pytest.mark.slow
 def test_what_a_decision_costs(tmp_path: Path) -> None:
     result = CliRunner().invoke(commands.measure, ["--faults", "1", "--plot", str(tmp_path / "cost.svg")])
     assert result.exit_code == 0, result.output

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 
-import pytest
 from comitia.impl.linearizability import Operation, is_linearizable
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -52,7 +51,6 @@ def histories(draw):
     return operations
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(400), deadline=None)
 @given(histories())
 def test_it_agrees_with_the_definition(operations):
@@ -67,7 +65,6 @@ def test_a_stale_read_is_found_among_many_operations():
     assert not is_linearizable(writes + reads, 0, register)
 
 
-@pytest.mark.slow
 def test_many_overlapping_operations_are_judged_quickly():
     operations = [Operation(("write", number), number, None, number + 6.5) for number in range(1000)]
     operations += [Operation(("read",), number + 7, number, number + 7.2) for number in range(0, 1000, 7)]

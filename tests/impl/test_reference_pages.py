@@ -53,7 +53,6 @@ def test_each_guarantee_that_a_simulation_can_report_is_explained():
     assert set(re.findall(r"`(.+?)`", first_cells)) == reported
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("page", ["classes.md", "cluster.md", "services.md", "simulator.md"])
 def test_the_examples_print_what_the_page_shows(page, tmp_path):
     assert follow(read_page(page), tmp_path)

@@ -34,7 +34,6 @@ def test_the_default_folder_is_the_user_cache(monkeypatch: pytest.MonkeyPatch, t
     assert cache_folder() == tmp_path / "comitia"
 
 
-@pytest.mark.slow
 def test_parser_tables_are_cached(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "new"))
     first = parsed()
@@ -44,7 +43,6 @@ def test_parser_tables_are_cached(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     assert entry.stat().st_mtime_ns == written
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("corrupt", [b"", b"nonsense\n", None])
 def test_corrupt_parser_tables_are_regenerated(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, corrupt: bytes | None

@@ -14,8 +14,6 @@ from comitia.checker.compiled.toolchain import cache_keys, compilers
 from ..imports import ROOT
 from ..support import run
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):

@@ -39,7 +39,6 @@ def imported_helpers(path):
             yield from (file for module in modules if (file := module.with_suffix(".py")).exists())
 
 
-@pytest.mark.slow
 def test_no_job_of_a_protocol_uses_the_services():
     pending = {path for path in python_files("tests") if re.search(r"mark\.protocol\b", path.read_text("utf-8"))}
     assert pending

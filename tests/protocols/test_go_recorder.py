@@ -15,7 +15,7 @@ BUGS = {
     "CommitOnQuorum": ("Entry{rf.term, command})\n", "Entry{rf.term, command})\nrf.commit = rf.last()\n"),
 }
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("go"), reason="needs Go")]
+pytestmark = pytest.mark.skipif(not shutil.which("go"), reason="needs Go")
 
 
 @pytest.fixture(scope="module")

@@ -16,7 +16,6 @@ RUNS, BASIC_RUNS = 78, 22
 ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit", "Restart"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seeds", split_seeds("hotstuff", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
@@ -36,12 +35,10 @@ def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("hotstuff", guard)
 
 
-@pytest.mark.slow
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(hotstuff_validator(), simulate(2, "mixed").trace_lines, 12)
 
 
-@pytest.mark.slow
 def test_requests_for_a_small_snapshot_back_off_on_a_slow_link(monkeypatch):
     assert run_seed("hotstuff", 1464, validate=False).failure is None
     monkeypatch.setattr("comitia.impl.agreement.checkpointing.BYTES_PER_BACKOFF", 2**16)

@@ -31,7 +31,6 @@ def assert_is_found(bug: Bug, simulator: Simulator | None = None) -> None:
     warnings.warn(f"the seed has moved: record {found.seed}, {found.failure!r} to save the search", stacklevel=2)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [pytest.param(name, marks=[pytest.mark.full] * (bug.failure in SLOWDOWNS)) for name, bug in crash.BUGS.items()],
@@ -40,7 +39,6 @@ def test_a_seed_finds_a_bug_of_a_crash_tolerant_core_and_passes_without_it(name:
     assert_is_found(crash.BUGS[name])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", byzantine.BUGS)
 def test_a_seed_finds_a_bug_of_a_byzantine_core_and_passes_without_it(name: str) -> None:
     bug = byzantine.BUGS[name]

@@ -118,7 +118,6 @@ def conforms(validator: Validator, make_protocol, folder, nodes=THREE, ask=begin
     assert served > EVENTS / 50
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", REGISTERED)
 def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     protocol = find_protocol(name)
@@ -126,7 +125,6 @@ def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     conforms(validator, lambda trace: Replicated(protocol, trace), tmp_path)
 
 
-@pytest.mark.slow
 def test_commuting_commands_conform_despite_crashes(tmp_path):
     """Sessions need not exist: the core orders a command by its keys, whatever its result."""
     protocol, rng = find_protocol("epaxos"), random.Random(0)
@@ -140,7 +138,6 @@ def test_commuting_commands_conform_despite_crashes(tmp_path):
     conforms(validator, lambda trace: Replicated(protocol, trace, commuting=True), tmp_path, ask=ask)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "specification"), [("tendermint", TENDERMINT), ("hotstuff", HOTSTUFF)])
 def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specification):
     public_keys = make_keys(tmp_path / "keys", [*FOUR, "c"])
@@ -159,6 +156,5 @@ def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specifi
     conforms(load_validator(specification), make_protocol, tmp_path, FOUR, ask)
 
 
-@pytest.mark.slow
 def test_raft_conforms_despite_crashes(tmp_path):
     conforms(load_validator(EXTENDED_RAFT), lambda trace: Raft(trace=trace), tmp_path)

@@ -60,7 +60,6 @@ SCRIPTS = {
 """Scripted message schedules for those injected bugs that random runs rarely expose."""
 
 
-@pytest.mark.slow
 def test_a_gap_is_filled() -> None:
     script = Script(PROTOCOL, MultiPaxosCore)
     leave_gap(script)

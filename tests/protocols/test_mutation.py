@@ -20,7 +20,6 @@ class Quorum:
 """
 
 
-@pytest.mark.slow
 def test_each_mutant_changes_the_imported_function(tmp_path):
     path = tmp_path / "quorum.py"
     path.write_text(SOURCE)
@@ -32,7 +31,6 @@ def test_each_mutant_changes_the_imported_function(tmp_path):
     assert tables == {"2 * votes >= size": [3, 4, 5, 6], "2 * votes <= size": [0, 1, 2, 3], "3": [3, 4, 5, 6]}
 
 
-@pytest.mark.slow
 def test_a_broken_core_is_killed_and_an_equivalent_one_is_not():
     mutants = drawn_mutants("multipaxos", 10_000, seed=0)
     originals = real_runs("multipaxos", 1)

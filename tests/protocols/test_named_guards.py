@@ -81,7 +81,6 @@ def recorded(protocol, folder):
     return header, [one for one in events if "seq" in one]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "action", "rule"),
     [
@@ -103,7 +102,6 @@ def test_a_repeated_event_is_refused_by_a_named_rule(protocol, action, rule, tmp
     assert result.exit_code == 1 and result.text.splitlines()[1].startswith(f"  {rule}: A"), result.text
 
 
-@pytest.mark.slow
 def test_the_waiver_of_own_checkpoints_keeps_its_released_reach(tmp_path):
     header, _ = recorded("pbft", tmp_path)
     header.pop("observed", None)

@@ -169,7 +169,6 @@ def test_a_situation_is_counted_once(judge, name):
     assert judge(SITUATIONS[name]).exercised.counts[name] == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "lines", [log(FIRST) + log(FIRST, seq=2)[1:], [fields | {"digest": ""} for fields in log(FIRST)]]
 )
@@ -178,7 +177,6 @@ def test_a_constant_digest_checks_too_little(tmp_path, lines):
     assert result.verdict == Verdict.UNCHECKED and "DigestsDiffer" in result.report
 
 
-@pytest.mark.slow
 def test_a_report_groups_the_commits_and_names_further_evidence(judge):
     text = judge(FORKS["CarryOverPrepared"]).text
     assert "from: {a, b, c}" in text and "`round_reported`" in text
@@ -188,7 +186,6 @@ def test_even_delays_reach_no_situation(judge):
     assert judge(log("pp a 0 x, p bcd 0 x, c abcd 0 x, x abcd 0 x")).exercised.never == list(SITUATIONS)
 
 
-@pytest.mark.slow
 def test_separate_files_are_no_evidence_of_a_quorum(tmp_path):
     start, *events = log("pp a 0 x, p b 0 x, c a 0 x, p c 0 x, c bc 0 x, x a 0 x")
     for node in "abcd":
@@ -201,7 +198,6 @@ def test_separate_files_are_no_evidence_of_a_quorum(tmp_path):
     assert result.exit_code == 2 and ": conforms" in result.output and "one file" in result.output, result.output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("rule", FORKS)
 def test_replicas_disagree_without_the_rule(tmp_path, rule):
     result = comitia.validate(written(tmp_path / "run.ndjson", FORKS[rule]), SPEC, waivers={rule: "a test"})
@@ -218,7 +214,6 @@ def prove_without(rules, folder):
     return CliRunner().invoke(main, ["prove", "inductive", str(module.parent / "open-any-size")])
 
 
-@pytest.mark.slow
 def test_the_proof_holds_without_the_other_rules(tmp_path):
     result = prove_without(NOT_FOR_AGREEMENT, tmp_path)
     assert result.exit_code == 0, result.output
@@ -241,13 +236,11 @@ def test_the_reference_says_which_rules_the_proof_needs():
 
 
 @pytest.mark.sampled(3)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_our_core_conforms(seed):
     assert check_seed(seed)[1] == Verdict.CONFORMS
 
 
-@pytest.mark.slow
 def test_a_restarted_recorder_logs_the_votes_that_a_kill_would_lose():
     disks = {}
     compared = set()
@@ -269,13 +262,11 @@ def test_a_restarted_recorder_logs_the_votes_that_a_kill_would_lose():
     assert compared == {"pre_prepare", "prepare", "commit"}
 
 
-@pytest.mark.slow
 def test_a_lone_replica_logs_the_votes_that_it_does_not_send():
     result = validate_run(0, replace(CALM, replicas=1))
     assert result.verdict is Verdict.CONFORMS and not result.gaps
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("guard", "rule"), [("VoteOnce", "VoteOnce"), ("CertifiedState", "SameState")])
 def test_a_seeded_bug_of_our_core_is_named(guard, rule):
     assert first_refusal(guard, range(5))[1] == rule

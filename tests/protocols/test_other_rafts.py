@@ -148,7 +148,6 @@ def test_a_freedom_conforms(name: str, judge: Judge, tmp_path: Path) -> None:
     assert result.exit_code == 0, result.text
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_rule_refuses_the_last_event_and_is_named(name: str, judge: Judge, tmp_path: Path) -> None:
     script, rule = REFUSED[name]
@@ -216,14 +215,12 @@ def test_a_copy_of_the_mapping_need_not_list_later_variables(tmp_path: Path) -> 
     assert (result.exit_code, result.warnings) == (0, ()), result.text
 
 
-@pytest.mark.slow
 def test_coverage_counts_the_actions_although_next_is_infinite(tmp_path: Path) -> None:
     judge = Judge("raft/RaftGeneral", covering=True)
     actions = play(judge, COMMITTED.rstrip(";"), tmp_path).coverage["RaftGeneral"]["actions"]
     assert (actions["PutEntry"], actions["WinElection"], actions["PutSnapshot"]) == (2, 1, 0)
 
 
-@pytest.mark.slow
 def test_a_recorded_run_of_etcd_conforms(judge: Judge) -> None:
     result = judge(RECORDED)
     absent = ["entered_term", "truncated", "snapshot_taken", "snapshot_installed", "machine_lost", "saved", "loaded"]

@@ -42,13 +42,11 @@ def run(validator: Validator, seeds: range) -> None:
         assert (result.verdict, result.warnings) == (Verdict.CONFORMS, ()), (seed, text_report(result))
 
 
-@pytest.mark.slow
 def test_runs_agree_and_conform(validator: Validator) -> None:
     run(validator, range(sample_size(RUNS)))
 
 
 @pytest.mark.full(except_for=["forgets its promise"])
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     def conforms(seed: int) -> bool:
@@ -58,14 +56,12 @@ def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     assert not all(conforms(seed) for seed in range(MAX_SEEDS))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", [bug for bug in SEEDED if bug != "half is enough"])
 @pytest.mark.full(except_for=["ignores votes"])
 def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
     assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("bug", SHOWN_BY_RUNS)
 def test_the_agreement_oracle_detects_the_bug(bug: str) -> None:
     with pytest.raises(OracleViolation, match="agreement"):

@@ -24,7 +24,6 @@ ACTIONS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seeds", split_seeds("pbft", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
@@ -33,7 +32,6 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
     assert counts["refusals"] > len(seeds)
 
 
-@pytest.mark.slow
 def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
     validator = pbft_validator()
     actions: set[str] = set()
@@ -46,7 +44,6 @@ def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
     assert actions == ACTIONS
 
 
-@pytest.mark.slow
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(pbft_validator(), simulate(2, "mixed").trace_lines, 15)
 

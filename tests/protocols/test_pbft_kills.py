@@ -8,8 +8,6 @@ from comitia.checker.conformance.spec_lookup import SPECS
 from .node_files import splitting_judge
 from .pbft_events import SPEC, UNEXECUTED, line, log, restart, written
 
-pytestmark = pytest.mark.slow
-
 TWO_COMMITS = "pp a 0 x, p bc 0 x, c bc 0 x"
 
 

@@ -91,7 +91,6 @@ def test_a_run_conforms(validator: Validator) -> None:
     assert result.exit_code == 0
 
 
-@pytest.mark.slow(quick=6)
 @pytest.mark.parametrize("length", range(1, len(RUN)))
 def test_a_repeated_event_is_refused(validator: Validator, length: int) -> None:
     """A trace that repeats an event is refused. Only SendRequest and Timeout may occur twice in a row."""
@@ -164,7 +163,6 @@ WRONG = {
 }
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("name", WRONG)
 def test_an_invalid_run_is_refused(validator: Validator, name: str) -> None:
     result = replay(validator, numbered(HEADER, WRONG[name]))

@@ -54,7 +54,6 @@ ACTIONS = {
 SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario, ServiceScenario)]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("scenario", [name for name in SCENARIOS if name not in SERVICES])
 @pytest.mark.full(except_for=["hand-over", "lossy"])
 def test_runs_conform(scenario: str) -> None:
@@ -68,7 +67,6 @@ def test_runs_conform(scenario: str) -> None:
         assert sum(result.actions.values()) == len(run.trace_lines) - 1
 
 
-@pytest.mark.slow
 def test_runs_of_services_conform_and_take_every_action() -> None:
     validator = extended_raft_validator()
     actions: Counter[str] = Counter()
@@ -85,7 +83,6 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
     assert set(actions) == (called | {"BecomeLeader", "Wipe"}) - by_name_only
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
 @pytest.mark.full
 def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
@@ -94,13 +91,11 @@ def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
     assert counts["acknowledged"] > len(seeds)
 
 
-@pytest.mark.slow
 def test_a_lease_lasts_while_all_clocks_stand_still() -> None:
     _, actions = assert_all_pass(run_seeds("raft", [1004]))
     assert "ReadByLease" in actions
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 @pytest.mark.full(except_for=["CommitMonotone", "IgnoreStaleRejection", "RefuseStaleLeader", "TermBeforeLength"])
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
@@ -118,7 +113,6 @@ def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     raise AssertionError(f"{MAX_SEEDS} runs without {bug.guard} conform")
 
 
-@pytest.mark.slow
 def test_a_commit_index_that_rises_too_little_is_not_reported_as_falling() -> None:
     class Lagging(RaftCore):
         def _index_to_commit(self, request):
@@ -129,7 +123,6 @@ def test_a_commit_index_that_rises_too_little_is_not_reported_as_falling() -> No
     assert report.splitlines()[1].startswith("  CommitVerifiedOnly: ")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
 @pytest.mark.full(except_for=["KeepVoteOnResigning", "OneChange"])
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:
@@ -154,7 +147,6 @@ Maps the name of each guard to a description of the difference.
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 @pytest.mark.full(except_for=["UpToDateLog"])
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:
@@ -200,7 +192,6 @@ class WithoutNonce(RaftCore):
     nonce = property(lambda _self: None, lambda _self, _value: None)
 
 
-@pytest.mark.slow
 def test_a_server_without_a_nonce_may_join_only_under_an_unused_name() -> None:
     run = simulate(0, "replacement", make_core=WithoutNonce, judge=False)
     result = replay(extended_raft_validator(), run.trace_lines, "trusting")

@@ -99,7 +99,6 @@ def lenient_judge(tmp_path_factory):
     return Judge("raft/RaftGeneral", copy, waivers={rule: "" for _, rule in BUGS.values()})
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_is_refused_at_once_and_can_be_waived(name, judge, lenient_judge, tmp_path):
     changes, rule = BUGS[name]
@@ -117,7 +116,6 @@ def test_a_harmless_state_conforms(name, judge, tmp_path):
     assert result.exit_code == 0, result.text
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("cause", LOGGING)
 def test_a_mistake_in_logging_is_named(cause, judge, tmp_path):
     result = judge(record_states(LOGGING[cause], tmp_path / "run.ndjson"))
@@ -177,7 +175,6 @@ def pair(folder, *, dummy=(), start=0, is_early=False, voters=(0, 1), values=VAL
     return folder / "run.ndjson"
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "convention", [{}, {"index_zero": "dummy", "dummy": [{"term": -1}]}, {"index_zero": "entry", "start": -1}]
 )
@@ -227,7 +224,6 @@ def test_an_omitted_vote_is_told_from_an_erased_one(judge, tmp_path):
     assert "has no `vote`" in judge(path).text
 
 
-@pytest.mark.slow
 def test_a_copied_specification_need_not_know_the_later_events(tmp_path):
     module = shutil.copytree(SPECS / "raft", tmp_path, dirs_exist_ok=True) / "RaftGeneral.tla"
     (tmp_path / "RaftGeneral.trace.toml").write_text(MAPPING[: MAPPING.index("vote_erased")], encoding="utf-8")
@@ -241,7 +237,6 @@ def test_runs_of_the_same_nodes_share_their_compiled_code(tmp_path):
     assert validator.subject_for(validator.read(pair(tmp_path, voters=(1, 0)))) is first
 
 
-@pytest.mark.slow
 def test_a_guessed_order_shows_no_stale_candidate(judge, tmp_path):
     path = record_states([*COMMITTED, ("c", {"term": 2, "vote": "c", "role": "candidate"})], tmp_path / "run.ndjson")
     mapping = tmp_path / "mapping.toml"
@@ -281,7 +276,6 @@ SITUATIONS = {
 }
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("name", tomllib.loads(MAPPING)["situations"])
 def test_a_situation_is_reached_by_the_last_event_only(name, lenient_judge, tmp_path):
     script = SITUATIONS[name].rstrip(";")

@@ -130,7 +130,6 @@ def test_a_correct_run_conforms(name, judge, tmp_path):
     assert result.exit_code == 0, result.text
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_wrong_state_is_refused_at_its_line(name, judge, tmp_path):
     changes, event = REFUSED[name]
@@ -185,7 +184,6 @@ def test_a_snapshot_that_goes_back_leaves_no_gap(judge, tmp_path):
     assert "entries are missing" in continued(judge, tmp_path, TWO, lines[0], lines[1] | {"first": 3}).text
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("loaded", "rules"),
     [((1, None, "ab"), []), ((1, None, "a"), ["LoadEntryExactly"]), ((1, None), ["LoadEntryExactly"])],
@@ -236,7 +234,6 @@ def test_the_reference_lists_every_event_and_its_example_conforms(judge, tmp_pat
     assert (result.exit_code, result.warnings) == (0, ()), result.text
 
 
-@pytest.mark.slow
 def test_following_needs_the_nodes_in_advance(tmp_path, monkeypatch):
     with record_states(COMMITTED, tmp_path / "run.ndjson").open() as file:
         monkeypatch.setattr("sys.stdin", file)
@@ -245,7 +242,6 @@ def test_following_needs_the_nodes_in_advance(tmp_path, monkeypatch):
     assert result.exit_code == 0, result.text
 
 
-@pytest.mark.slow
 def test_each_node_may_write_its_own_file(tmp_path):
     (tmp_path / "run").mkdir()
     for line in record_states(TWO, tmp_path / "all.ndjson").read_text().splitlines(keepends=True):

@@ -11,7 +11,6 @@ from .services import assert_campaign_passes
 
 
 @pytest.mark.full(except_for=["multipaxos"])
-@pytest.mark.slow
 @pytest.mark.parametrize("name", REGISTERED)
 def test_runs_pass_the_oracles_and_conform(name: str, request: pytest.FixtureRequest) -> None:
     runs = 50 if request.config.getoption("--all-cases") else 10

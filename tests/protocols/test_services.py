@@ -29,7 +29,6 @@ def merge_and_validate(processes, spec, faulty=()):
     assert result.exit_code == 0, result.output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", REGISTERED)
 @pytest.mark.full
 def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol):
@@ -40,7 +39,6 @@ def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol
     merge_and_validate(processes, protocol)
 
 
-@pytest.mark.slow
 def test_members_are_killed_while_another_attacks(tmp_path, request):
     """Kill and restart the servers of a real cluster while one server is Byzantine, and validate the trace.
 
@@ -65,7 +63,6 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         merge_and_validate(processes, protocol, faulty=["n4"])
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 @pytest.mark.parametrize(
     ("protocol", "faults"),

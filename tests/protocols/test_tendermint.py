@@ -17,7 +17,6 @@ RUNS = 100
 ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnPolka", "Decide", "Restart"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seeds", split_seeds("tendermint", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
@@ -26,7 +25,6 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
     assert actions == ACTIONS
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 @pytest.mark.full(except_for=["CheckProof", "PrecommitQuorum", "PrevoteQuorum"])
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
@@ -39,12 +37,10 @@ def test_the_trace_of_a_single_replica_has_its_votes() -> None:
     assert outcome.conforms, outcome.detail
 
 
-@pytest.mark.slow
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(tendermint_validator(), simulate(2, "mixed").trace_lines, 12)
 
 
-@pytest.mark.slow
 def test_a_replayed_status_does_not_keep_an_idle_cluster_sending_decisions(monkeypatch):
     assert run_seed("tendermint", 1204, validate=False).failure is None
     monkeypatch.setattr("comitia.impl.tendermint.TendermintCore._answers_old_status", lambda *_: True)

@@ -11,7 +11,6 @@ from .services import find_failure
 pytestmark = pytest.mark.protocol("zab")
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("bug", SEEDED)
 @pytest.mark.full(except_for=["commits what it began with", "less than half is enough"])
 def test_a_missing_rule_is_noticed(bug: str) -> None:

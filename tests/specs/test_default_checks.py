@@ -10,7 +10,7 @@ from comitia.checker.targets.catalog import find_target, specs_folder
 from comitia.checker.targets.loading import load_problem
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
-pytestmark = [pytest.mark.slow, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 
 GUARDS = {
     "raft": (

@@ -8,8 +8,6 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.targets.catalog import specs_folder
 
-pytestmark = pytest.mark.slow
-
 CONFIG = """CONSTANTS Server = {s1} Value = {v1} Nil = Nil NoOp = NoOp Lossy = TRUE DroppedGuards = {}
 CONSTRAINT Small INVARIANTS TypeOK ElectionSafety SPECIFICATION """
 

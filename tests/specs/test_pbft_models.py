@@ -11,7 +11,6 @@ from comitia.checker.results.check_result import Verdict
 from comitia.checker.targets.catalog import Settings, find_target
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("rule", ["c[1] <= b[1]", "o.view <= m.view"], ids=["NEW-VIEW", "VIEW-CHANGE"])
 def test_replicas_disagree_if_the_lowest_view_wins(rule: str, tmp_path: Path) -> None:
     model = find_target("pbft/schedule-three-views")

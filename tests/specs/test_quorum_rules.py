@@ -1,12 +1,9 @@
 """One edit of a quorum rule reaches each module of Raft, and models and mappings can still name `IsQuorum`."""
 
 import comitia
-import pytest
 from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.spec_lookup import SPECS
 from comitia.impl.raft import RaftCore
-
-pytestmark = pytest.mark.slow
 
 PROBE = """---- MODULE Probe ----
 EXTENDS RaftExtended

@@ -6,7 +6,7 @@ import comitia
 import pytest
 from comitia.checker.targets.catalog import specs_folder
 
-pytestmark = [pytest.mark.slow, pytest.mark.protocol("raft")]
+pytestmark = pytest.mark.protocol("raft")
 
 ELECTION = "ElectionQuorumRule(voters, Q, isMajority) == isMajority"
 COMMIT = "CommitQuorumRule(voters, Q, isMajority) == isMajority"

@@ -100,7 +100,6 @@ def test_why_finds_the_guards_of_a_passed_or_subscripted_action(tmp_path, relati
         assert guards(program, action, [(1,)])[0].span.text == "x # n"
 
 
-@pytest.mark.slow(quick=3)
 @pytest.mark.sampled(20)
 @pytest.mark.parametrize("seed", range(200))
 def test_the_actions_of_a_generated_spec_have_the_steps_and_labels_of_next(tmp_path, seed):

@@ -33,7 +33,6 @@ class Sum:
         self.total = int(state)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_write_outlives_its_leader_whatever_the_names(protocol):
     cluster = Cluster(protocol, ["node-1", "2", "log", "f"])
@@ -49,7 +48,6 @@ def test_a_write_outlives_its_leader_whatever_the_names(protocol):
     assert all(len(repr(core)) < 120 and " at 0x" not in repr(core) for core in cluster.cores.values())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize("seed", [0, 5])
 def test_a_random_script_conforms(protocol, seed):
@@ -137,7 +135,6 @@ class Bank:
         return self.balances.get(account, 0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_class_with_commands_is_called_by_its_methods_and_its_states_are_compared(protocol):
     cluster = cluster_of(protocol, Bank)
@@ -182,7 +179,6 @@ def test_single_messages_are_delivered_late_or_twice():
     assert len(cluster.drop(source="b", kind="Prepare")) == 3
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("config", [None, raft.Config.service()])
 def test_raft_grows_from_one_member_with_snapshots_and_reads(config):
     cluster = Cluster("raft", "a", config=config)
@@ -207,7 +203,6 @@ def test_a_deposed_leader_answers_no_read():
         cluster.read(at="a")
 
 
-@pytest.mark.slow
 def test_a_state_machine_that_is_not_deterministic_fails():
     numbers = itertools.count()
 
@@ -224,7 +219,6 @@ def test_a_state_machine_that_is_not_deterministic_fails():
     assert "<b>" not in result.page + result._repr_html_()
 
 
-@pytest.mark.slow
 def test_a_snapshot_that_loses_state_fails():
     class Forgetful(Sum):
         state_digest = Sum.save
@@ -244,7 +238,6 @@ def test_a_snapshot_that_loses_state_fails():
     assert "after command 1, the state digest" in cluster.validate().report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "view"), [("raft", "answer to b''"), ("pbft", "checkpoint")])
 def test_a_load_that_forgets_fails_although_all_results_are_equal(protocol, view):
     class Forgetful(Sum):
@@ -272,7 +265,6 @@ def test_a_load_that_forgets_fails_although_all_results_are_equal(protocol, view
     assert f"the {view} was" in cluster.validate().report
 
 
-@pytest.mark.slow
 def test_a_core_that_skips_a_command_fails_although_its_trace_conforms(tmp_path):
     class Skipping(raft.RaftCore):
         def handle(self, inputs):
@@ -288,7 +280,6 @@ def test_a_core_that_skips_a_command_fails_although_its_trace_conforms(tmp_path)
     assert "as its command 1, but it is the cluster's command 2" in cluster.validate().report
 
 
-@pytest.mark.slow
 def test_a_pbft_core_that_changes_its_state_without_a_step_fails():
     class Jumping(pbft.PbftCore):
         def tick(self):
@@ -302,7 +293,6 @@ def test_a_pbft_core_that_changes_its_state_without_a_step_fails():
     assert result.verdict == "does not conform" and "view[b]" in result.report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "core", "method", "rule", "finding"),
     [
@@ -324,7 +314,6 @@ def test_a_small_quorum_fails_although_the_other_votes_exist(protocol, core, met
     assert finding in result.report
 
 
-@pytest.mark.slow
 def test_a_replica_that_follows_a_single_view_change_fails():
     class Gullible(pbft.PbftCore):
         def _view_changes_to_join(self):
@@ -337,7 +326,6 @@ def test_a_replica_that_follows_a_single_view_change_fails():
     assert "a joined the change to view 1 after 1 of" in cluster.validate().report
 
 
-@pytest.mark.slow
 def test_a_wrong_entry_before_the_last_is_refused_at_its_step():
     class NeverTruncates(raft.RaftCore):
         def _truncation_point(self, request):
@@ -353,7 +341,6 @@ def test_a_wrong_entry_before_the_last_is_refused_at_its_step():
     assert "HandleAppendRequest by a" in report and "deterministic" not in report
 
 
-@pytest.mark.slow
 def test_a_lost_disk_fails_and_so_does_a_run_without_steps():
     cluster = cluster_of("pbft")
     assert not cluster.validate()
@@ -410,7 +397,6 @@ def test_a_broken_contract_is_named_and_changes_nothing():
         cluster_of("hotstuff").cores["a"].applied_decision()
 
 
-@pytest.mark.slow
 def test_it_needs_neither_an_extra_nor_a_posix_module():
     program = """if True:
         import sys

@@ -84,7 +84,6 @@ def verdict_and_counts(result: CheckResult) -> tuple[Verdict, int, int, int]:
     return result.verdict, stats.generated, stats.distinct, stats.depth
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("expression", EXPRESSIONS.values(), ids=list(EXPRESSIONS))
 def test_an_expression_is_interpreted(expression: str, tmp_path: Path) -> None:
     assert verdict_and_counts(check(tmp_path, "interpreted", expression)) == (Verdict.PASS, 4, 4, 4)
@@ -92,20 +91,17 @@ def test_an_expression_is_interpreted(expression: str, tmp_path: Path) -> None:
     assert verdict_and_counts(denied) == (Verdict.INVARIANT, 3, 3, 3)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_expressions_are_compiled(tmp_path: Path) -> None:
     every = "\n".join(f"  /\\ {EXPRESSIONS[name]}" for name in COMPILED)
     assert verdict_and_counts(check(tmp_path, "compiled", f"\n{every}")) == (Verdict.PASS, 4, 4, 4)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("action", ACTIONS.values(), ids=list(ACTIONS))
 def test_an_action_is_interpreted(action: str, tmp_path: Path) -> None:
     assert verdict_and_counts(check(tmp_path, "interpreted", "TRUE", action))[0] is Verdict.PASS
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_actions_are_compiled(tmp_path: Path) -> None:
     every = "\n".join(f"  \\/ {action}" for action in ACTIONS.values())
@@ -122,7 +118,6 @@ def test_a_deeply_nested_error_has_a_location(tmp_path: Path) -> None:
     assert error.span.text == 'a0 + "one"'
 
 
-@pytest.mark.slow
 def test_a_long_chain_of_definitions(tmp_path: Path) -> None:
     def chained(length: int) -> CheckResult:
         chain = "\n".join(f"D{i} == D{i - 1} + 1" for i in range(1, length))

@@ -25,7 +25,6 @@ def count_states(folder: Path, engine, body: str) -> tuple[int, int, int]:
     return result.stats.generated, result.stats.distinct, result.stats.depth
 
 
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("body", "expected"),
     [
@@ -69,7 +68,6 @@ Next == \E d \in 1..2 : LET E == y' > 0 IN
     assert count_states(tmp_path, engine, body) == (18, 11, 3)
 
 
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("guard", "generated"),
     [

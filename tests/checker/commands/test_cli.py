@@ -66,7 +66,7 @@ def test_unencodable_characters_become_json_escapes(folder: Path) -> None:
 # --- check -----------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("engine", ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("engine", ["interpreted", "compiled"])
 def test_the_seed_selects_the_random_values_of_a_search(folder: Path, engine: str) -> None:
     (folder / "Dice.tla").write_text(
         "---- MODULE Dice ----\nEXTENDS Naturals, TLC\nVARIABLE x\n"
@@ -86,7 +86,6 @@ def test_the_seed_selects_the_random_values_of_a_search(folder: Path, engine: st
     assert check("--resume", "saved", "--seed", "1").exit_code == 0
 
 
-@pytest.mark.slow
 def test_the_seed_replaces_that_of_a_bundled_simulation(monkeypatch: pytest.MonkeyPatch) -> None:
     model = next(model for model in catalog() if model.simulate)
     monkeypatch.setitem(model.simulate, "num", 1)
@@ -314,7 +313,6 @@ def test_help_and_version() -> None:
     assert run("--version").stdout.startswith("comitia, version ")
 
 
-@pytest.mark.slow
 def test_the_tlc_command_compares_both_checkers(folder: Path) -> None:
     result = run("tlc", "Counter.tla")
     if "not installed" in result.stderr:

@@ -67,7 +67,6 @@ def test_help_shows_everything_in_sections():
         assert [name for name in options if name not in text] == [], command
 
 
-@pytest.mark.slow
 def test_the_short_help_describes_few_commands_and_names_all():
     text = run("-h").stdout
     assert run("").output == text
@@ -138,7 +137,6 @@ def test_a_nearly_right_command_line_gets_its_correction(line, code, hint):
     assert result.exit_code == code
 
 
-@pytest.mark.slow
 def test_only_a_terminal_gets_a_short_list(monkeypatch):
     complete = run("list").stdout
     monkeypatch.setattr("click.testing._NamedTextIOWrapper.isatty", lambda _: True)

@@ -46,7 +46,6 @@ def said(case: Archive, folder: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     return f"exit code {result.exit_code}\n{text.rstrip()}\n"
 
 
-@pytest.mark.slow(quick=27)
 @every_case
 def test_the_message(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, regenerate: bool) -> None:
     case = read_archive(path)
@@ -85,7 +84,6 @@ def check_readability(path: Path) -> None:
     assert not (terminals | {"IDENT", "DEFEQ", "RPAREN", "INFIX"}) & unquoted
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("check", [check_exit_code, check_readability])
 def test_the_recorded_messages_follow_the_rules(check) -> None:
     for path in CASES:

@@ -44,7 +44,6 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="the memory of a process is told in another way")
 def test_running_out_of_memory_still_reports_statistics(folder: Path) -> None:
     write_model(folder, "INIT Init NEXT Next", MANY)

@@ -186,7 +186,6 @@ def error_of(target: Target) -> SpecError | None:
 
 
 @pytest.mark.sampled(6)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_mutant_gives_a_verdict_or_an_error_message(seed: int, tmp_path: Path, mutants: int) -> None:
     for number in range(mutants):
@@ -220,7 +219,6 @@ EXTREMES = {
 """Expressions of extreme size or depth, each with the error message that it must cause (None accepts any)."""
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("expression", "message"), EXTREMES.values(), ids=list(EXTREMES))
 def test_extremes(expression: str, message: str | None, tmp_path: Path) -> None:
     text = f"EXTENDS Integers\nVARIABLE x\nF[n \\in Nat] == F[n + 1]\nInit == x = 0\nNext == x' = {expression}\n"

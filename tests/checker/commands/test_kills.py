@@ -30,7 +30,6 @@ def small_table(monkeypatch: pytest.MonkeyPatch, *, as_expected: bool) -> None:
     monkeypatch.setitem(TABLES, "specification", table)
 
 
-@pytest.mark.slow
 def test_the_row_of_a_seeded_bug() -> None:
     model = next(model for model in catalog() if model.name == QUICK)
     row = kills.specification_row(model, summary_of(run_check(find_target(QUICK), Request())))

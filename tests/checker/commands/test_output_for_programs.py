@@ -67,7 +67,7 @@ def errors_in(data):
         "replay Shop.tla run.ndjson",
         "export Shop.tla --out copy",
         "validate run.ndjson --spec Shop.tla",
-        pytest.param("prove inductive Shop.tla --invariant Stocked", marks=pytest.mark.slow),
+        "prove inductive Shop.tla --invariant Stocked",
     ],
 )
 def test_the_text_of_an_error_can_be_made_from_its_json(line):

@@ -25,7 +25,6 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.slow
 def test_a_terminated_sweep_reports_its_finished_rows():
     Path("Counter.tla").write_text(COUNTER)
     Path("Counter.cfg").write_text("INIT Init NEXT Next CONSTANT N = 1")

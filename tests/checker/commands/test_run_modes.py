@@ -260,7 +260,6 @@ def test_a_limit_can_be_raised(folder: Path) -> None:
     assert {**whole, "seconds": 0} == {**resumed, "seconds": 0}
 
 
-@pytest.mark.slow
 def test_an_interrupted_check_is_resumed(folder: Path) -> None:
     """The test sends the interrupt once the progress line shows that the search has started."""
     write_model(folder, LARGE_CONFIG, LARGE)

@@ -46,7 +46,6 @@ def run(folder: Path, config: str) -> tlc.TlcResult:
     return tlc.run_tlc(folder / "Counter.tla", folder / "Counter.cfg", timeout_seconds=60)
 
 
-@pytest.mark.slow
 def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     result = run(tmp_path, "CHECK_DEADLOCK FALSE ALIAS Shown POSTCONDITION ReachesDepth")
     assert (result.verdict, result.exit_code, result.message) == (Verdict.PASS, 0, "")
@@ -54,7 +53,6 @@ def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     assert sorted(os.listdir(tmp_path)) == ["Counter.cfg", "Counter.tla"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "verdict", "violated", "states"),
     [
@@ -89,7 +87,6 @@ def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")
 
 
-@pytest.mark.slow
 def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
     result = run(tmp_path, "INVARIANT Small")
     assert result.states == (
@@ -99,7 +96,6 @@ def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.slow
 def test_constant_expressions_fail_one_by_one() -> None:
     printed = tlc_constants.evaluate_constants(
         [
@@ -122,7 +118,6 @@ def test_constant_expressions_fail_one_by_one() -> None:
     ]
 
 
-@pytest.mark.slow
 def test_expressions_that_do_not_parse() -> None:
     with pytest.raises(InputError, match="cannot parse"):
         tlc_constants.evaluate_constants(["1 +"], timeout_seconds=60)

@@ -100,7 +100,7 @@ def reader(tmp_path, monkeypatch):
     monkeypatch.setenv("DATA", "data.json")
 
 
-@pytest.mark.parametrize("engine", ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("engine", ["interpreted", "compiled"])
 def test_a_search_resumes_only_with_the_same_input(engine, reader, tmp_path, monkeypatch):
     check = f"check Reader.tla --engine {engine} --invariant x>=0"
     assert run(f"{check} --invariant x<99 --checkpoint saved --max-states 9").exit_code == 3
@@ -137,7 +137,6 @@ def test_an_output_never_overwrites_the_checkpoint():
     assert "will not overwrite" in run("check A.tla --resume saved --json saved/search.checkpoint").output
 
 
-@pytest.mark.slow
 def test_resuming_warns_of_files_that_only_the_compiled_search_has_read(reader, tmp_path):
     text = READER.replace("JsonDeserialize(IOEnv.DATA).bad", 'IF x = 2 THEN JsonDeserialize("data.json").bad ELSE 99')
     (tmp_path / "Reader.tla").write_text(text)

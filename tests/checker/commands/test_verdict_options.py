@@ -16,7 +16,6 @@ from comitia.model.platforms import ALARM
 
 from ...support import run
 
-pytestmark = pytest.mark.slow
 SCHEMA = json.loads(files("comitia.checker.commands").joinpath("report-schema.json").read_text())
 COUNTER = r"""---- MODULE C ----
 EXTENDS Naturals

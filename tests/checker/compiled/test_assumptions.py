@@ -42,7 +42,6 @@ def outcome(model):
     return result.verdict, result.engine
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [
@@ -55,7 +54,6 @@ def test_assumptions_are_compiled(tmp_path, more, verdict):
     assert outcome(slow_model(tmp_path, more)) == (verdict, "compiled")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("disabled", "programs"), [("", 2), ("compiled_constants", 1)])
 def test_a_constant_of_the_assumptions_and_the_search_is_compiled_once(tmp_path, monkeypatch, disabled, programs):
     module = r"""---- MODULE M ----
@@ -76,7 +74,6 @@ Next == x' \in Table[3]
     assert len(values) == programs and None not in values
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [
@@ -90,14 +87,12 @@ def test_the_interpreter_decides_everything_else(tmp_path, more, verdict):
     assert outcome(slow_model(tmp_path, more)) == (verdict, "interpreted")
 
 
-@pytest.mark.slow
 def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
     monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
     assert outcome(slow_model(tmp_path)) == (Verdict.PASS, "compiled"), "each instance of a quantifier frees its memory"
     assert outcome(slow_model(tmp_path, r"ASSUME {<<a, b>> : a, b \in 1..300} # {}")) == (Verdict.PASS, "interpreted")
 
 
-@pytest.mark.slow
 def test_each_round_of_a_loop_frees_its_memory_if_that_is_short(tmp_path, monkeypatch):
     monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
     monkeypatch.setattr(rounds, "KEPT_BYTES", 0)
@@ -116,7 +111,6 @@ def test_each_round_of_a_loop_frees_its_memory_if_that_is_short(tmp_path, monkey
     assert outcome(model) == (Verdict.PASS, "interpreted")
 
 
-@pytest.mark.slow
 def test_a_large_filter_is_expanded_by_compiled_code(tmp_path, monkeypatch):
     module = r"""---- MODULE M ----
 EXTENDS Integers
@@ -131,19 +125,16 @@ Next == UNCHANGED x
     assert result.stats.distinct == len(values[-1]) == 120 + 1800
 
 
-@pytest.mark.slow
 def test_no_compiler_is_needed(tmp_path, monkeypatch):
     monkeypatch.setattr(compilers, "_version", lambda *_: None)
     assert outcome(slow_model(tmp_path)) == (Verdict.PASS, "interpreted")
 
 
-@pytest.mark.slow
 def test_assumptions_are_compiled_outside_the_main_thread_too(tmp_path):
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(outcome, slow_model(tmp_path)).result() == (Verdict.PASS, "compiled")
 
 
-@pytest.mark.slow
 def test_the_switch_leaves_assumptions_to_the_interpreter(tmp_path, monkeypatch):
     monkeypatch.setenv("COMITIA_DISABLE", "compiled_assumptions,compiled_constants")
     assert outcome(slow_model(tmp_path)) == (Verdict.PASS, "interpreted")

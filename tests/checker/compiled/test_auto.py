@@ -131,7 +131,6 @@ def _broken_program(folder: Path) -> Path:
     return program
 
 
-@pytest.mark.slow
 def test_a_program_that_cannot_run_falls_back_to_the_interpreter(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -172,7 +171,6 @@ def test_coverage_excludes_the_work_before_the_hand_over(tmp_path: Path) -> None
     assert result.coverage == expected.coverage
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "engine"),
     [("", "compiled"), ("INVARIANT Never", "compiled"), ("INVARIANT Huge", "interpreted")],
@@ -241,7 +239,6 @@ def test_compiling_starts_early_for_a_growing_queue_and_late_for_a_long_specific
     assert next(iter(started), None) == expanded
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("more", "engine"), [("", "compiled"), ("INVARIANT Small", "interpreted")])
 @pytest.mark.parametrize("last", ["1500", "RandomElement({1500})"])
 @pytest.mark.parametrize("in_thread", [False, True])

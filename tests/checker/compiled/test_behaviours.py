@@ -63,7 +63,6 @@ def compared(model: Problem, limits: Limits = Limits()) -> CheckResult:  # noqa:
     return result
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("statements", "verdict"),
     [
@@ -83,7 +82,6 @@ def test_a_property(tmp_path: Path, statements: str, verdict: Verdict) -> None:
     assert compared(problem(tmp_path, CONFIG + statements, RING)).verdict is verdict
 
 
-@pytest.mark.slow
 def test_a_part_that_is_not_compiled_is_interpreted(tmp_path: Path) -> None:
     assert compared(problem(tmp_path, CONFIG + "SPECIFICATION Weak PROPERTY Told", RING)).verdict is Verdict.PASS
 
@@ -125,7 +123,6 @@ def _wrong(read):
     return frombuffer
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("elements", ["{1, 2, 3}", '{"a", "b", "c"}', "{<<1, TRUE>>, <<2, FALSE>>, <<3, TRUE>>}"])
 @pytest.mark.parametrize("properties", ["Moves", "Rests Answered"])
 def test_instances_of_a_quantifier_share_compiled_code(tmp_path: Path, elements: str, properties: str) -> None:

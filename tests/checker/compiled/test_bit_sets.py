@@ -115,7 +115,6 @@ FAILING = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 def test_bit_sets_give_the_same_states(size: tuple[str, int], tmp_path: Path) -> None:
     model, limits = model_with(tmp_path, size, *CLAIMS), Limits(max_states=600)
@@ -129,7 +128,6 @@ def test_bit_sets_give_the_same_states(size: tuple[str, int], tmp_path: Path) ->
         assert [one.violated for one in found.violations] == [one.violated for one in expected.violations]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES[:2])
 def test_guards_in_loops_over_bit_sets_give_the_same_warnings(size: tuple[str, int], tmp_path: Path) -> None:
     model, limits = model_with(tmp_path, size, "TRUE"), Limits()
@@ -138,7 +136,6 @@ def test_guards_in_loops_over_bit_sets_give_the_same_warnings(size: tuple[str, i
     assert CompiledEngine().check(model, limits).warnings == expected.warnings
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("claim", "size"), [*zip(FAILING, itertools.cycle(SIZES))])
 def test_a_failing_claim_about_bit_sets(claim: str, size: tuple[str, int], tmp_path: Path) -> None:
     model, limits = model_with(tmp_path, size, claim), Limits(max_depth=5)
@@ -188,7 +185,6 @@ Steady == [](msgs # {} => ENABLED Drop)
 WALKS_CONFIG = "CONSTANTS a = a b = b c = c P = {a, b, c}\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "added",
     [
@@ -215,7 +211,6 @@ def shown(state: Sequence[Value]) -> list[str]:
     return [values.show(value) for value in state]
 
 
-@pytest.mark.slow
 def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> None:
     model = problem(tmp_path, WALKS_CONFIG + "CONSTRAINT Short\nINVARIANT TypeOK", WALKS)
     assert simulation_summary(CompiledEngine(), model, 7, 60) == simulation_summary(InterpretedEngine(), model, 7, 60)
@@ -230,7 +225,6 @@ def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> N
             assert list(found.graph.steps()) == list(expected.graph.steps())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("added", ["INVARIANT Apart\nPROPERTY Kept", "PROPERTY Beyond"])
 def test_state_functions_are_packed(added: str, tmp_path: Path) -> None:
     model = problem(tmp_path, WALKS_CONFIG + added, WALKS)

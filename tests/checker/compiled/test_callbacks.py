@@ -144,7 +144,6 @@ def both(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Both:
 # --- the level of a state --------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both) -> None:
     config = "INIT Init\nNEXT Next\nCONSTRAINT Con\nCHECK_DEADLOCK FALSE\nINVARIANT Inv\nPROPERTY Act"
     model = problem(tmp_path, config, LEVELS)
@@ -157,7 +156,6 @@ def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both)
     assert result.violated in {"Inv", "Act"}
 
 
-@pytest.mark.slow
 def test_a_view_with_the_level_distinguishes_equal_states(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nVIEW Looped\nINVARIANT Tag\nPROPERTY Back"
     result, _ = both.check(problem(tmp_path, config, LEVELS), workers=(1, 2))
@@ -172,7 +170,6 @@ def test_a_view_with_the_level_distinguishes_equal_states(tmp_path: Path, both: 
         assert result.violated == "Gone"
 
 
-@pytest.mark.slow
 def test_violations_are_reported_if_a_temporal_property_fails_to_evaluate(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nCONSTRAINT Con\nCHECK_DEADLOCK FALSE\nINVARIANT Low Lower\nPROPERTY Lost"
     model = problem(tmp_path, config, LEVELS)
@@ -193,7 +190,6 @@ def test_the_interpreter_explains_a_failed_callback(tmp_path: Path, both: Both, 
 # --- registers, files and randomness ---------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 def test_registers_and_files_are_written_in_the_order_of_the_interpreter(tmp_path: Path, both: Both) -> None:
     config = BASE + "INVARIANT Figures Order Rows Exported\nACTION_CONSTRAINT StepRows\nPROPERTY StepOrder"
     model = problem(tmp_path, config, REGISTERS)
@@ -205,7 +201,6 @@ def test_registers_and_files_are_written_in_the_order_of_the_interpreter(tmp_pat
         assert result.verdict is Verdict.INCOMPLETE
 
 
-@pytest.mark.slow
 def test_a_violation_is_reported_without_evaluating_anything_again(tmp_path: Path, both: Both) -> None:
     model = problem(tmp_path, BASE + "INVARIANT Order Few Figures\nPROPERTY StepOrder", REGISTERS)
     for keep_going in (False, True):
@@ -236,7 +231,6 @@ def test_an_error_is_reported_even_if_it_cannot_be_reproduced(
     assert result.error is not None and result.error.span is not None
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "SYMMETRY Symmetry\nPROPERTY Back"])
 def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra: str, fingerprint: str) -> None:
@@ -253,7 +247,6 @@ def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra:
     assert written[2] or "PROPERTY" in extra
 
 
-@pytest.mark.slow
 def test_random_choices_depend_only_on_the_seed(tmp_path: Path, both: Both) -> None:
     config = "INIT RandomInit\nNEXT RandomNext\nCHECK_DEADLOCK FALSE\nCONSTRAINT Small\nINVARIANT Order Behaviours"
     module = REGISTERS.replace('TLCGet("stats").behavior', "x, y")
@@ -265,7 +258,6 @@ def test_random_choices_depend_only_on_the_seed(tmp_path: Path, both: Both) -> N
     assert drawn != others
 
 
-@pytest.mark.slow
 def test_a_simulation_provides_its_statistics(tmp_path: Path, both: Both) -> None:
     module = REGISTERS.replace('TLCGet("distinct") < 15', 'TLCGet("stats").traces < 7')
     model = problem(tmp_path, BASE + "INVARIANT Order Behaviours Exit", module)
@@ -298,7 +290,6 @@ def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
     assert b"verdict" not in ended.stdout
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["", "INVARIANT Order", "INVARIANT First", "PROPERTY Back"])
 @pytest.mark.parametrize("following", ["Next", "Plain"])
 def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, following: str) -> None:

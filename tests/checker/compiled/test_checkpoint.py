@@ -63,7 +63,6 @@ def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tupl
     raise AssertionError
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry\nVIEW View"])
 def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str) -> None:
     model = walk(tmp_path, extra)
@@ -75,7 +74,6 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
         assert resumed > 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
 def test_fingerprint_collisions_do_not_merge_states(
     tmp_path: Path, extra: str, monkeypatch: pytest.MonkeyPatch
@@ -88,7 +86,6 @@ def test_fingerprint_collisions_do_not_merge_states(
         assert summarise(result) == expected
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("extra", ["INVARIANT Few", ""])
 def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra: str) -> None:
     model = walk(tmp_path, extra)
@@ -97,7 +94,6 @@ def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra
         assert summarise(result) == summarise(check(model))
 
 
-@pytest.mark.slow
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     model = problem(
         tmp_path, WALK_CONFIG + "INVARIANTS Few Low Known", WALK.replace("Few ==", "Known == seen # {}\nFew ==")
@@ -110,7 +106,6 @@ def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     assert resumed > 4
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("options", [Options(coverage=True), Options()], ids=str)
 def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> None:
     model = walk(tmp_path, "INVARIANT Bound")
@@ -119,7 +114,6 @@ def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> N
     assert summarise(result) == summarise(expected)
 
 
-@pytest.mark.slow
 def test_temporal_properties(tmp_path: Path) -> None:
     config = WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTIES Full High")
     model = problem(tmp_path, config, WALK)
@@ -131,7 +125,6 @@ def test_temporal_properties(tmp_path: Path) -> None:
     assert resumed > 2
 
 
-@pytest.mark.slow
 def test_a_search_is_saved_before_its_temporal_check(tmp_path: Path) -> None:
     model = problem(tmp_path, WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTY High"), WALK)
     folder = tmp_path / "checkpoint"
@@ -153,7 +146,6 @@ Other == name # "abbab"
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "INVARIANT Other"])
 def test_strings_created_during_the_search_survive_a_resume(tmp_path: Path, extra: str) -> None:
     model = problem(tmp_path, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {extra}", NAMES)
@@ -188,7 +180,6 @@ Post == PrintT(<<TLCGet(1), TLCGet(2)>>)
 DRAWN_CONFIG = "SPECIFICATION Spec CHECK_DEADLOCK FALSE INVARIANTS Order Listed PROPERTY Steps POSTCONDITION Post\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("extra", "options", "size"),
     [
@@ -219,7 +210,6 @@ def test_order_dependent_operators_survive_a_resume(
     assert resumed > 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("value", "why"),
     [
@@ -251,7 +241,6 @@ Next == x # 134217728 /\\ x' = 2 * x
 """
 
 
-@pytest.mark.slow
 def test_a_checkpoint_after_an_encoding_overflow(tmp_path: Path) -> None:
     model = problem(tmp_path, "INIT Init NEXT Next", GROWTH)
     folder = tmp_path / "checkpoint"
@@ -301,7 +290,6 @@ def stopped_within_a_level(model: Problem, folder: Path) -> CheckResult:
     return CompiledEngine().check(model, Limits(), requester, options)
 
 
-@pytest.mark.slow
 def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     model = problem(tmp_path, long_config(1_000_000), LONG)
     folder = tmp_path / "deep" / "checkpoint"
@@ -312,7 +300,6 @@ def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     assert (resumed.stats.generated, resumed.stats.distinct, resumed.stats.depth) == (1501, 1501, 3)
 
 
-@pytest.mark.slow
 def test_registers_are_rolled_back_to_the_last_complete_level(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -327,7 +314,6 @@ def test_registers_are_rolled_back_to_the_last_complete_level(
     assert capsys.readouterr().err.split() == ["1501"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM to the whole job"])
 def test_an_interrupt_of_the_command_stops_within_a_level(tmp_path: Path, number: int) -> None:
     """One breadth-first level of the model takes far too long to finish, so the search must stop in the middle
@@ -360,7 +346,6 @@ def _holds(file: Path, states: int) -> bool:
     return file.exists() and file.stat().st_size > 8 * states
 
 
-@pytest.mark.slow
 def test_checkpoints_are_written_periodically(tmp_path: Path) -> None:
     folder = tmp_path / "checkpoint"
     model = walk(tmp_path)
@@ -414,7 +399,6 @@ def test_a_mismatched_checkpoint_is_refused(tmp_path: Path, folder: Path) -> Non
     assert "cannot read a checkpoint" in refusal(model, tmp_path / "nowhere")
 
 
-@pytest.mark.slow
 def test_a_damaged_file(tmp_path: Path, folder: Path) -> None:
     model, file = walk(tmp_path), folder / FILE
     raw = file.read_bytes()
@@ -463,7 +447,6 @@ def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(handover, "Thread", _Now)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("at_once")
 @pytest.mark.parametrize("options", [PLAIN, Options(coverage=True)], ids=str)
 def test_auto_resumes_a_compiled_checkpoint(tmp_path: Path, options: Options) -> None:

@@ -17,7 +17,7 @@ from ...benchmarks.scale import ISOLATED, mpiexec
 from .ranks import check_on_ranks, run_on_ranks
 from .support import PLAIN, VIOLATED, mail_model
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler", "namespaces")]
+pytestmark = pytest.mark.usefixtures("compiler", "namespaces")
 
 
 @pytest.fixture(scope="module")

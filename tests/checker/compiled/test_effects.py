@@ -66,7 +66,6 @@ def model_with_effects(folder, body, config=""):
     return problem(folder, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}", f"{head}\n{body}\n====\n")
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(75)
 @pytest.mark.parametrize("seed", range(150))
 def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, seed):
@@ -98,7 +97,6 @@ Next == /\ x < 300 /\ x' = x + 1
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("disabled", ["", "compiled_effects"])
 def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, observed, disabled):
     monkeypatch.setenv("COMITIA_DISABLE", disabled)
@@ -112,7 +110,6 @@ def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, obs
     assert (next(calls) > 300) == bool(disabled)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "config", "verdict"),
     [
@@ -161,7 +158,6 @@ def test_explaining_a_violation_does_not_evaluate_a_constant_again(tmp_path, obs
     assert found["printed"] == [f"0  {result.stats.depth - 1}"]
 
 
-@pytest.mark.slow
 def test_the_placeholders_in_a_copy_of_a_module_are_not_compiled(tmp_path, observed):
     (tmp_path / "CSV.tla").write_text("---- MODULE CSV ----\nCSVWrite(template, values, file) == TRUE\n====\n")
     model = model_with_effects(tmp_path, r"""Next == x < 2 /\ x' = x + 1 /\ CSVWrite("%s", <<x>>, "rows.csv")""")
@@ -192,7 +188,6 @@ def test_an_error_is_located_with_the_files_that_its_step_has_written(tmp_path, 
     assert "has no element 2" in str(observed(InterpretedEngine(), model_with_effects(tmp_path, body))[0].error)
 
 
-@pytest.mark.slow
 def test_a_register_keeps_a_growing_value(tmp_path, observed):
     body = r"""ASSUME TLCSet(1, <<>>) /\ TLCSet(2, [all |-> {}]) /\ TLCSet(3, <<>>)
 Next == /\ x < 300 /\ x' = x + 1

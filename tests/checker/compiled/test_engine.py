@@ -39,7 +39,6 @@ Slow == [][\\A p \\in P : at'[p] <= at[p] + 1 \\/ at[p] < 5]_at
 GRID_CONFIG = "CONSTANT P = {p1, p2}\nINIT Init\nNEXT Next\nCONSTRAINT Bound\n"
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("more", ["", "INVARIANT Apart", "PROPERTY Slow", "INVARIANT Apart\nPROPERTY Slow"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30), Limits(max_depth=5)], ids=str)
 def test_the_number_of_workers_changes_nothing(tmp_path: Path, more: str, limits: Limits) -> None:
@@ -60,7 +59,6 @@ Late == at # [p \\in 1..6 |-> IF p = 3 THEN 0 ELSE 3]
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("flags", [None, STRESS_FLAGS])
 def test_a_state_found_by_many_workers_counts_once(
@@ -93,7 +91,6 @@ Odd == v # -2
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "more", ["INVARIANT Fine", "INVARIANT Told", "INVARIANTS Odd Fine", "VIEW View INVARIANT Fine", "PROPERTY First"]
 )
@@ -143,7 +140,6 @@ Well == v \\notin {-1, -2}
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("limit", [2100, 2250, 2400, 5000])
 def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit: int) -> None:
     """Regression test: the search stopped at its state limit while some earlier states were still unexpanded.
@@ -161,7 +157,6 @@ def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit
         assert _facts(CompiledEngine(workers).check(model, limits, None, options)) == expected
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("init", ["Init", "Start"])
 def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
     """Regression test: the parallel search reported a violation too early.
@@ -195,7 +190,6 @@ def test_a_level_may_be_small_between_large_ones(tmp_path: Path, workers: int, m
     assert _facts(CompiledEngine(workers).check(model, Limits(), None, options)) == expected
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("limit", [2, 30, 3000])
 def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
     """The estimated probability of a fingerprint collision is based on the two fingerprints that are closest.
@@ -209,7 +203,6 @@ def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Pa
     assert others == [first, first]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["INVARIANT Apart Early", "INVARIANT Apart Sum Early PROPERTY Slow Never"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30), Limits(max_depth=5)], ids=str)
 def test_a_search_continues_after_violations(tmp_path: Path, more: str, limits: Limits) -> None:
@@ -236,7 +229,6 @@ def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verd
     assert _facts(CompiledEngine().check(model)) == _facts(expected)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("late", [True, False])
 def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path: Path, late: bool) -> None:
     """With `--continue`, an invariant is not evaluated again after its first violation.
@@ -256,7 +248,6 @@ def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path
         assert (_facts(result), str(result.error)) == (_facts(expected), str(expected.error))
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["", "INVARIANT Apart", "SYMMETRY Perms INVARIANT Early", "PROPERTY Slow"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30)], ids=str)
 def test_the_graph_and_the_guard_counts_match_the_interpreter(tmp_path: Path, more: str, limits: Limits) -> None:
@@ -283,7 +274,6 @@ def _violations(result: CheckResult) -> list[tuple[object, ...]]:
     ]
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("view", ["log", "<<at, Len(log)>>", "[p \\in P |-> at[p] + Len(log)]", "{at[p] : p \\in P}"])
 @pytest.mark.parametrize("symmetry", ["", "SYMMETRY Perms\n"])
 def test_the_view_applies_to_the_canonical_state(tmp_path: Path, view: str, symmetry: str) -> None:
@@ -333,7 +323,6 @@ Next == count < 2 /\ count' = count + 1 /\ \E p, q \in 1..3 : Step(p, q, [from |
 """
 
 
-@pytest.mark.slow
 def test_updates_with_a_common_prefix_apply_one_after_the_other(tmp_path: Path) -> None:
     model = problem(tmp_path, "INIT Init NEXT Next CHECK_DEADLOCK FALSE", UPDATES)
     expected, result = (
@@ -366,7 +355,6 @@ Low == <>[](\\E p \\in P : n[p] < 6)
 COUNTED_CONFIG = "CONSTANT P = {p1, p2, p3}\nINIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 @pytest.mark.parametrize("workers", [1, 2, 8])
 def test_wide_and_exact_fingerprints_avoid_collisions(
@@ -422,7 +410,6 @@ def test_fingerprints_are_spread_out_under_symmetry(tmp_path: Path) -> None:
     assert known.observed < 20 * stats.distinct**2 / 2**64, "the least distance of so many random numbers"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 def test_the_behaviour_graph_is_exact_where_fingerprints_are_not(
     tmp_path: Path, more: str, monkeypatch: pytest.MonkeyPatch
@@ -460,7 +447,6 @@ def test_a_full_disk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.full(except_for=["x = 1-3"])
-@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("initial", ["x = 1", "x \\in 1..Limit"])
 def test_too_little_memory_is_an_error(
@@ -487,7 +473,6 @@ def test_an_integer_overflow_is_an_error_that_names_the_limit(tmp_path: Path) ->
     assert len(result.counterexample.steps) == 2
 
 
-@pytest.mark.slow
 def test_endless_recursion_is_an_error_of_the_specification(tmp_path: Path) -> None:
     module = COUNTER.replace("Init ==", "RECURSIVE Loop(_)\nLoop(n) == 1 + Loop(n + 1)\nInit ==").replace(
         "x' = x + 1", "x' = Loop(x)"
@@ -525,7 +510,6 @@ def test_the_generated_code_contains_the_specifications_names(tmp_path: Path) ->
     assert "holds_Small" in text
 
 
-@pytest.mark.slow
 def test_an_unfinished_search_never_reports_an_empty_queue(tmp_path: Path) -> None:
     """Each level has one state, so the search spends much of its time between two levels."""
     text = "---- MODULE M ----\nEXTENDS Integers\nVARIABLE x\nInit == x = 0\nNext == x' = x + 1\n===="

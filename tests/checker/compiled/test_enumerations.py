@@ -74,7 +74,6 @@ CLAIMS = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("claim", CLAIMS)
 def test_lookup_tables_match_the_interpreter(claim: str, tmp_path: Path) -> None:
     model = problem(tmp_path, CONFIG, LETTERS % claim)

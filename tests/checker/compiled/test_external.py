@@ -55,7 +55,6 @@ CASES = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("config", "options"), CASES)
 def test_results_equal_those_of_the_interpreter(
     tmp_path: Path, config: str, options: dict, capfd: pytest.CaptureFixture[str]
@@ -70,7 +69,6 @@ def test_results_equal_those_of_the_interpreter(
     assert not list(tmp_path.glob("comitia-*"))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("fingerprint", ["64", "128"])
 def test_a_search_moves_to_disk_and_resumes(tmp_path: Path, fingerprint: str) -> None:
     model, folder = mail_model(tmp_path, VIOLATED), tmp_path / "saved"
@@ -87,7 +85,6 @@ def test_a_search_moves_to_disk_and_resumes(tmp_path: Path, fingerprint: str) ->
         assert {path.name for path in (folder / STATES).iterdir()} == set(header["stores"][0]["files"])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("fingerprint", ["64", "128"])
 def test_a_released_checkpoint_resumes(tmp_path: Path, fingerprint: str) -> None:
     """Release 0.4.0 wrote these in the middle of a level of `mail_model`, those with 128 bits on three ranks."""
@@ -96,7 +93,6 @@ def test_a_released_checkpoint_resumes(tmp_path: Path, fingerprint: str) -> None
     assert facts(result) == facts(InterpretedEngine().check(model)) and not result.warnings
 
 
-@pytest.mark.slow
 def test_a_checkpoint_is_verified(tmp_path: Path) -> None:
     model, folder = mail_model(tmp_path), tmp_path / "saved"
     resuming = Checkpointing(folder, resume=folder)
@@ -116,7 +112,6 @@ def test_a_checkpoint_is_verified(tmp_path: Path) -> None:
     assert result.stats.distinct == InterpretedEngine().check(model).stats.distinct
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("writes", "has_folder"), [(12, False), (13, True), (14, False), (15, True)])
 def test_a_full_disk_ends_in_a_checkpoint(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, writes: int, has_folder: bool
@@ -135,7 +130,6 @@ def test_a_full_disk_ends_in_a_checkpoint(
     assert facts(check_on_disk(model, checkpointing=Checkpointing(folder, resume=folder))) == expected
 
 
-@pytest.mark.slow
 def test_a_round_that_runs_out_of_memory_is_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model, calls, write, period = mail_model(tmp_path), count(1), slices.write, 4
 
@@ -151,7 +145,6 @@ def test_a_round_that_runs_out_of_memory_is_repeated(tmp_path: Path, monkeypatch
     assert isinstance(check_on_disk(model).error, OverBudget)
 
 
-@pytest.mark.slow
 def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model = mail_model(tmp_path)
     assert "too small" in str(check_on_disk(model, memory_bytes=1 << 20).error)
@@ -162,7 +155,6 @@ def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch:
 
 
 @pytest.mark.full
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("workers", ["2"])
 def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -> None:
@@ -180,7 +172,6 @@ def child_arguments(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[Pa
     return start.call_args.args
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fingerprint", "page_keys", "is_even"), [("64", 2, True), ("64", 1, False), ("128", 3, False)]
 )
@@ -259,7 +250,6 @@ def test_the_imports_of_a_move_to_disk_do_not_end_an_accepted_search(tmp_path, m
     assert budget.remaining_bytes() == 16 << 20
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("writes", [0, 1, 3])
 def test_a_disk_that_fills_during_the_move_leaves_a_checkpoint_elsewhere(tmp_path, monkeypatch, writes):
     model, folder = mail_model(tmp_path), tmp_path / "saved"
@@ -272,7 +262,6 @@ def test_a_disk_that_fills_during_the_move_leaves_a_checkpoint_elsewhere(tmp_pat
     assert facts(check_on_disk(model, checkpointing=Checkpointing(folder, resume=folder))) == expected
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 def test_a_search_is_saved_if_its_queue_cannot_be_written(tmp_path):
     options = ["--queue-megabytes", "0", "--spill", "/proc", "--checkpoint", str(tmp_path)]
@@ -281,7 +270,6 @@ def test_a_search_is_saved_if_its_queue_cannot_be_written(tmp_path):
     assert measure("Counters", 4, ["--resume", str(tmp_path)])["distinct"] == 10**4
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 def test_a_temporal_check_stays_within_the_budget_and_names_its_need(capfd):
     found = measure("Dials", 7, ["--property", "Holds", "--memory", "100M"])
@@ -300,7 +288,6 @@ HUGE_INIT = "Init == x \\in {f \\in SUBSET SUBSET (1..5) : IsFull(f)}\nNext == x
 HUGE_NEXT = "Init == x = {}\nNext == x' = CHOOSE f \\in SUBSET SUBSET (1..5) : IsFull(f \\ x)"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formulas", "more", "place"),
     [(HUGE_INIT, "", ":5:22"), (HUGE_INIT, "PROPERTY Settles", ":5:22"), (HUGE_NEXT, "", ":6:27")],
@@ -320,7 +307,6 @@ def test_the_interpreter_ends_at_the_limit(tmp_path):
     assert result.verdict is Verdict.ERROR and "1M of --memory" in result.error.message
 
 
-@pytest.mark.slow
 def test_a_search_that_lacks_the_memory_to_move_starts_again_on_disk(tmp_path, monkeypatch):
     model, write = mail_model(tmp_path), slices.write
     CompiledEngine().check(model, Limits(max_depth=3), None, Options(checkpointing=Checkpointing(tmp_path)))
@@ -335,7 +321,6 @@ def test_a_search_that_lacks_the_memory_to_move_starts_again_on_disk(tmp_path, m
     assert facts(check_on_disk(model, checkpointing=Checkpointing(tmp_path, resume=tmp_path))) == expected
 
 
-@pytest.mark.slow
 def test_a_search_is_saved_if_its_child_is_killed(tmp_path, monkeypatch):
     model, calls, check = mail_model(tmp_path), count(), SliceProcess.check
 
@@ -350,7 +335,6 @@ def test_a_search_is_saved_if_its_child_is_killed(tmp_path, monkeypatch):
     assert facts(check_on_disk(model, checkpointing=Checkpointing(tmp_path, resume=tmp_path))) == expected
 
 
-@pytest.mark.slow
 def test_a_search_is_saved_beside_its_files_if_the_disk_for_checkpoints_is_full(tmp_path, monkeypatch):
     model, full, preserve = mail_model(tmp_path), tmp_path / "full", File.preserve
 
@@ -375,7 +359,6 @@ def test_two_searches_cannot_share_a_checkpoint_folder(tmp_path, options):
     assert not any(tmp_path.iterdir())
 
 
-@pytest.mark.slow
 def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(tmp_path):
     model, observer = mail_model(tmp_path), Mock()
     (tmp_path / STATES).touch()
@@ -385,7 +368,6 @@ def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(t
     assert sum("checkpoint" in warning for warning in result.warnings) == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("config", ["", "INVARIANT Short"])
 def test_a_search_moves_to_disk_although_its_behaviour_does_not_fit_in_memory(tmp_path, monkeypatch, config):
     text = r"""---- MODULE History ----

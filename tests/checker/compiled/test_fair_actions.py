@@ -148,7 +148,6 @@ def told(result):
 
 
 @pytest.mark.sampled(15)
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.full
 @pytest.mark.parametrize("seed", range(60))
@@ -177,7 +176,6 @@ def test_fairness_does_not_change_the_behaviours_of_a_seed(tmp_path):
     assert (behaviour(ours), ours.stats.generated) == (behaviour(theirs), theirs.stats.generated)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_no_verdict_if_memory_runs_out_while_a_state_is_expanded_again(tmp_path, monkeypatch):
     """If memory runs out while the liveness check recomputes a state's successors, the result must be an error.

@@ -96,7 +96,6 @@ def checked(model: Problem, engine: Engine) -> CheckResult:
 
 
 @pytest.mark.sampled(3)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     random = Random(seed)
@@ -129,7 +128,6 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
 
 
 @pytest.mark.full
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
     """WF and SF give the same results as their definitions written out with []<>, <>[] and ENABLED.
@@ -164,7 +162,6 @@ def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int,
 # --- the instances of a property, checked at once ---------------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statements", "verdict"),
     [
@@ -250,7 +247,6 @@ CASES = [
 ]
 
 
-@pytest.mark.slow(quick=3)
 @pytest.mark.parametrize(("statements", "verdict"), CASES)
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])
 def test_a_property(
@@ -272,7 +268,6 @@ def test_a_property(
     assert ("between" in asked) is (most == 0 and verdict is not Verdict.PASS)
 
 
-@pytest.mark.slow
 def test_cached_predicate_values_are_not_reused_for_other_inputs(tmp_path: Path, asked: list[str]) -> None:
     """The engine caches the values of predicates. The model's 3,000 states exceed the initial size of that cache."""
     text = r"""---- MODULE Wheel ----

@@ -87,7 +87,6 @@ int main() {
 """
 
 
-@pytest.mark.slow
 def test_arrays_and_packed_states_keep_their_contents(tmp_path):
     assert output_of(LARGE_ARRAYS + ARRAYS, tmp_path) == ["0", "1", "0"]
 
@@ -113,7 +112,6 @@ Symmetry == Permutations(P)
 CONFIG = "SPECIFICATION Spec CONSTANT P = {a, b} CONSTRAINT Low PROPERTY Holds Fails "
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", pytest.param("SYMMETRY Symmetry", marks=pytest.mark.full)])
 def test_files_change_no_result_of_a_liveness_check(tmp_path, monkeypatch, more):
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)  # as for a graph that needs files
@@ -130,7 +128,6 @@ def test_files_change_no_result_of_a_liveness_check(tmp_path, monkeypatch, more)
     assert found.stats.usage.disk_bytes > 5 * found.stats.generated // 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("fault", [pytest.param("no folder", marks=pytest.mark.full), "full disk"])
 def test_a_check_that_fits_in_memory_needs_no_files(tmp_path, monkeypatch, fault):
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)
@@ -144,7 +141,6 @@ def test_a_check_that_fits_in_memory_needs_no_files(tmp_path, monkeypatch, fault
 
 
 @on_linux
-@pytest.mark.slow
 def test_a_page_that_cannot_be_read_is_a_disk_error(tmp_path, monkeypatch):
     """Shortening a mapped file has the same effect as a broken disk: the next access raises SIGBUS."""
     ask, folder = behaviours.SearchProcess.ask, tmp_path / "files"
@@ -168,7 +164,6 @@ LARGE = ["--constant", "Wraps=FALSE", "--property", "Fails", "--workers", "2"]
 
 
 @on_linux
-@pytest.mark.slow
 def test_a_liveness_check_goes_beyond_memory(tmp_path):
     found = measure("Dials", 6, [*LARGE, "--memory", "110M", "--spill", str(tmp_path)])
     assert (found["verdict"], found["distinct"]) == ("property", 500_000)
@@ -230,7 +225,6 @@ def test_the_files_have_no_names(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.slow
 @on_linux
 def test_a_folder_in_memory_is_not_used(tmp_path, monkeypatch):
     assert budget.is_in_memory(Path("/dev/shm")) and not budget.is_in_memory(Path("/proc"))

@@ -27,7 +27,6 @@ def low_limit(monkeypatch):
     monkeypatch.setattr(folding, "MOST_ENUMERATED", 20)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("large", "is_left", "verdict"),
     [

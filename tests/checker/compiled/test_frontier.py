@@ -86,7 +86,6 @@ int main() {
 """
 
 
-@pytest.mark.slow
 def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
     """Regression test: the state queue returned states out of breadth-first order.
 
@@ -117,13 +116,11 @@ int main() {
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("other", "printed"), [(40, "ok"), (20, "the queue is not in order")])
 def test_overlapping_segments_are_an_internal_error(tmp_path: Path, other: int, printed: str) -> None:
     assert output_of(f"#define OTHER {other}\n{QUEUE}{OUT_OF_ORDER}", tmp_path) == printed.split()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("options", [Options(), Options(keep_going=True), Options(record_graph=True)], ids=str)
 def test_spilling_the_queue_does_not_change_the_result(tmp_path: Path, more: str, options: Options) -> None:

@@ -39,7 +39,6 @@ def test_a_union_still_fails_on_a_part_that_cannot_be_expanded(part):
         union_of_each([tuples(5, range(4)), part])
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_a_lazy_constant_keeps_its_let_values_from_state_to_state(tmp_path):
     body = r"""Below(n) == LET T == [i \in 1..n |-> n] IN {f \in [1..2 -> Nat] : f[1] < T[1]}
@@ -51,7 +50,6 @@ Inv == x > 2 => <<x, x>> \in S"""
     assert (result.verdict, result.stats.distinct) == (Verdict.INVARIANT, 21)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_a_memoised_search_depends_on_each_name_and_keeps_arguments_lazy(tmp_path):
     body = r"""Range(f) == {f[i] : i \in DOMAIN f}
@@ -65,7 +63,6 @@ Inv == y # <<>> => x \subseteq Range(y[1]) /\ Order(Range(y[1])) = y[1]"""
     assert (found.verdict, found.stats.distinct) == (Verdict.PASS, expected.stats.distinct)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(("other", "enumerations"), [("<<>>", 0), ('"none"', 1)])
 def test_a_replay_enumerates_init_only_if_it_cannot_test_it(tmp_path, monkeypatch, other, enumerations):

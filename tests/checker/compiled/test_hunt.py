@@ -29,7 +29,7 @@ from comitia.model.diagnostics import InputError
 
 from ..interpreted.models import behaviour, problem, write_model
 
-pytestmark = [pytest.mark.usefixtures("compiler"), pytest.mark.slow]
+pytestmark = pytest.mark.usefixtures("compiler")
 
 MODULE = r"""---- MODULE Counter ----
 EXTENDS Naturals, Sequences, TLC, Json

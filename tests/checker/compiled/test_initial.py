@@ -61,7 +61,6 @@ LIMITS = (Limits(), Limits(max_states=1), Limits(max_states=37), Limits(max_stat
 
 
 @pytest.mark.full(except_for=["FailingBetween", "Mixed"])
-@pytest.mark.slow
 @pytest.mark.parametrize("init", INITS)
 def test_the_number_of_workers_changes_nothing(tmp_path: Path, init: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search, "INITIAL_TOGETHER", 16)
@@ -87,7 +86,6 @@ def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> Non
             assert not folder.exists()
 
 
-@pytest.mark.slow
 def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
     """The model has ten million initial states, and the counterexample starts in an early one.
 
@@ -115,7 +113,6 @@ Next == UNCHANGED <<list, at>>
         assert is_certainly_initial(program, model.init, (sequence(values), 1)) is is_initial
 
 
-@pytest.mark.slow
 def test_resuming_among_the_initial_states_finds_all_of_them(tmp_path: Path) -> None:
     model = problem(tmp_path, "INIT Shallow NEXT Next", MODULE)
     expected = InterpretedEngine().check(model).stats

@@ -65,7 +65,6 @@ def without_layouts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comitia.checker.compiled.optimise.layouts.model_layouts", lambda *_: None)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("next_state", ["Next", "Faulty"])
 def test_counts_and_errors_match_the_interpreter(
     tmp_path: Path, next_state: str, monkeypatch: pytest.MonkeyPatch

@@ -66,7 +66,6 @@ Spec == Init /\ [][Next]_vars
 CONFIG = "CONSTANTS a = a b = b c = c None = None\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_every_kind_of_value_is_the_same_packed_and_unpacked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model = problem(tmp_path, CONFIG, FORMS % "")
@@ -114,7 +113,6 @@ WITHOUT_VALUE = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> None:
     claims = "\n".join(f"Claim{number} == {predicate}" for number, predicate in enumerate(PREDICATES))
@@ -127,7 +125,6 @@ def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> No
     assert [one.violated for one in found.violations] == [one.violated for one in expected.violations]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("predicate", WITHOUT_VALUE)
 def test_a_failing_predicate_on_packed_values(predicate: str, tmp_path: Path) -> None:
@@ -180,7 +177,6 @@ def test_an_unassigned_variable_is_not_read_as_a_packed_value(first: int, tmp_pa
     )
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("claim", ["x < 2 ^ 61", r"x \in 0..2 ^ 70", r"x \in 2 ^ 65..2 ^ 66"])
 def test_integers_wider_than_a_word_are_not_packed(claim: str, tmp_path: Path) -> None:
@@ -217,7 +213,6 @@ def of_like_elements(values: st.SearchStrategy[Value]) -> st.SearchStrategy[Valu
     )
 
 
-@pytest.mark.slow
 @given(st.lists(st.recursive(st.sampled_from(ATOMS), of_like_elements, max_leaves=6), min_size=1, max_size=4))
 def test_distinct_values_of_a_type_have_distinct_encodings(some: list[Value]) -> None:
     t: Type = type_of(some[0])

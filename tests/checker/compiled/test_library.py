@@ -66,7 +66,6 @@ def calls_of(module, names, definitions):
     ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_copy", [False, True])
 @pytest.mark.parametrize("module", sorted({module for module, _ in OVERRIDDEN}))
 def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is_copy):
@@ -84,7 +83,6 @@ def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is
     assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
 
 
-@pytest.mark.slow
 def test_texts_are_computed_without_the_interpreter(tmp_path, monkeypatch):
     calls = [f"[i \\in step..50 |-> {call}]" for call in TEXTS]
     expected = behaviour(check(model_of_calls(tmp_path, TEXT_MODULES, calls)))

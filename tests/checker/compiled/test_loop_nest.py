@@ -47,14 +47,12 @@ FAILING = [
 ]
 
 
-@pytest.mark.slow
 def test_no_guard_runs_where_tlc_would_not_run_it(tmp_path):
     definitions = "".join(f"Inv{number} == {formula}\n" for number, formula in enumerate(TRUE_WITHOUT_ERROR))
     names = " ".join(f"Inv{number}" for number in range(len(TRUE_WITHOUT_ERROR)))
     assert assert_engines_agree(make_model(tmp_path, HEAD + definitions, f"INVARIANTS {names}")).verdict is Verdict.PASS
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("formula", FAILING)
 def test_no_error_is_skipped(tmp_path, formula):
     assert (
@@ -62,7 +60,6 @@ def test_no_error_is_skipped(tmp_path, formula):
     )
 
 
-@pytest.mark.slow
 def test_loops_that_are_too_long_without_skipping(tmp_path):
     """Each formula has three billion combinations."""
     body = r"""S == 1..(1500 + n)
@@ -89,7 +86,6 @@ def test_nothing_is_skipped_that_prints_or_is_counted(tmp_path, guard, options, 
     assert ("Survivors" in str(translation(model, options))) == skips
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(20)
 @pytest.mark.parametrize("seed", range(40))
 def test_a_generated_spec(tmp_path, seed):

@@ -86,7 +86,6 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", STRESS_FLAGS), ("3", "sent", "-O0")]
 )
@@ -136,7 +135,6 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("invariant", ["Reached", "Some", "Apart", "Alike"])
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_lookups_and_recursive_calls_are_memoised(
@@ -161,7 +159,6 @@ def test_lookups_and_recursive_calls_are_memoised(
     assert found.stats.generated == expected.stats.generated
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -217,7 +214,6 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
     """In `[f EXCEPT ![i] = e]`, the value of e may be memoised under a key made of the values that e reads.
@@ -254,7 +250,6 @@ Incomparable == Absent /\ \A e \in Strings : e \notin edges
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("invariant", "verdict"), [("Absent", Verdict.PASS), ("Incomparable", Verdict.ERROR)])
 def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, invariant, verdict):
     r"""A set with a lookup index gives the same answers and errors for `\in` as the interpreter does.
@@ -304,7 +299,6 @@ ASSUME TLCSet(1, 0)
 """
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [

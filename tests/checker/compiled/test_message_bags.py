@@ -7,8 +7,6 @@ from comitia.checker.runs.compiled import CompiledEngine
 
 from .support import assert_engines_agree, make_model
 
-pytestmark = pytest.mark.slow
-
 
 def test_keys_are_inserted_in_any_order_and_the_left_value_wins(tmp_path):
     body = r"""VARIABLE bag

@@ -83,7 +83,6 @@ def report(engine, options):
     return {key: value for key, value in found.items() if key not in ENGINE_KEYS}
 
 
-@pytest.mark.slow
 @pytest.mark.full(
     except_for=[
         "checkpoint+disk",

@@ -52,7 +52,6 @@ def test_a_search_resumes_from_format_2(tmp_path: Path, engine: str) -> None:
     assert "was written by an older version of comitia, which missed states or violations" in warning
 
 
-@pytest.mark.slow
 def test_the_compiled_search_restarts_if_fingerprints_differ(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(compilers.FLAGS_VARIABLE, STRESS_FLAGS)
     (warning,) = resumed("compiled", tmp_path, *stored("compiled"))
@@ -79,7 +78,6 @@ def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 937, 104)
 
 
-@pytest.mark.slow
 def test_a_search_resumes_with_the_hashed_values_of_a_view(tmp_path: Path) -> None:
     (tmp_path / FILE).write_bytes((FILES / "format-4-view.checkpoint").read_bytes())
     problem = load_problem(find_target(str(FILES / "Votes.tla"), FILES / "VotesUnsymmetric.cfg"))
@@ -90,7 +88,6 @@ def test_a_search_resumes_with_the_hashed_values_of_a_view(tmp_path: Path) -> No
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 1 + 9 * 512, 512)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "model", "text"),
     [

@@ -39,7 +39,6 @@ def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     assert not list(tmp_path.rglob("libc++.a")), "runtime/zig/library.cpp lacks something that the runtime uses"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_optimised", [False, pytest.param(True, marks=FULL)])
 def test_zig_replaces_the_systems_compiler(zig, tmp_path, monkeypatch, is_optimised):
     if is_optimised:
@@ -58,7 +57,6 @@ class Translated(BaseException):
 
 
 @pytest.mark.full
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "offset", "machine"),  # the field of the Mach-O or ELF header that names the processor
     [
@@ -105,7 +103,6 @@ def compiled(zig, tmp_path, monkeypatch):
     return sources
 
 
-@pytest.mark.slow
 def test_a_wheel_can_bring_the_runtime_for_zig(compiled, tmp_path, monkeypatch, capsys):
     monkeypatch.setenv(shared_parts.NATIVE_VARIABLE, "1")
     with monkeypatch.context() as builder:
@@ -118,7 +115,6 @@ def test_a_wheel_can_bring_the_runtime_for_zig(compiled, tmp_path, monkeypatch, 
     assert compiled == ["specification_0.cpp"] and capsys.readouterr().err == ""
 
 
-@pytest.mark.slow
 def test_only_the_first_build_says_that_it_compiles_the_runtime(compiled, capsys):
     build.build(Translation("// one", (), (), ""))
     first, second = capsys.readouterr().err.splitlines()
@@ -127,7 +123,6 @@ def test_only_the_first_build_says_that_it_compiles_the_runtime(compiled, capsys
     assert capsys.readouterr().err == ""
 
 
-@pytest.mark.slow
 def test_a_build_that_is_no_longer_needed_says_so(zig, monkeypatch, capsys):
     monkeypatch.delenv(compilers.FLAGS_VARIABLE)
     (compiler := compilers.find_zig()).jobs.stop()

@@ -22,8 +22,6 @@ from comitia.model.structs import replace
 from ..interpreted.models import problem
 from .support import hand_over_after
 
-pytestmark = pytest.mark.slow
-
 FAILURES = [
     process.EncodingOverflow,
     process.UnorderedString,

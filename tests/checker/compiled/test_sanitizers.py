@@ -22,7 +22,7 @@ from ...campaigns.disk_search import in_files, on_disk
 from ..interpreted.models import write_model
 from .support import RING
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
+pytestmark = pytest.mark.usefixtures("compiler")
 
 MODULE = r"""---- MODULE Wide ----
 EXTENDS Integers, Sequences, FiniteSets, TLC

@@ -121,7 +121,6 @@ def test_each_instance_of_a_property_has_its_own_values(tmp_path, engine):
     assert [one.violated for one in result.violations] == ["Overshoots"]
 
 
-@pytest.mark.slow
 def test_a_property_that_holds_needs_no_numpy_even_with_assertions(tmp_path, compiler):
     file = write_model(tmp_path, "SPECIFICATION Spec CHECK_DEADLOCK FALSE PROPERTY Passes", COUNTING)
     program = "import sys; sys.modules['numpy'] = None; from comitia.checker.start import main; main()"
@@ -130,7 +129,6 @@ def test_a_property_that_holds_needs_no_numpy_even_with_assertions(tmp_path, com
     assert done.returncode == 0, done.stderr
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "action",
     [

@@ -37,8 +37,6 @@ from comitia.model.verifying import VERIFY_VARIABLE
 
 from .support import check_on_disk, fail_writing
 
-pytestmark = pytest.mark.slow
-
 FILES = {
     "Base.tla": r"""---- MODULE Base ----
 EXTENDS Integers, Sequences

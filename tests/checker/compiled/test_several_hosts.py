@@ -22,7 +22,7 @@ from comitia.checker.runs.checkpoints.header import FILE, read_header
 from .ranks import RANK_PROGRAM, check_on_ranks
 from .support import VIOLATED, mail_model
 
-pytestmark = [pytest.mark.slow, pytest.mark.full, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("compiler")]
 
 HOSTS = {"one": "10.3.0.1", "two": "10.3.0.2", "three": "10.3.0.3"}
 BRIDGE = "10.3.0.254"

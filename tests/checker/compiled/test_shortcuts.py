@@ -28,7 +28,6 @@ Empties == []<>(Size = 0)
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -44,7 +43,6 @@ def test_constraints_are_tested_after_the_lookup(tmp_path, config, verdict):
     assert assert_engines_agree(make_model(tmp_path, QUEUES, config)).verdict is verdict
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("changing", [62, 63, 64, 69])
 def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     names = [f"x{i}" for i in range(70)]
@@ -57,7 +55,6 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     )
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("action", "verdict"),
     [
@@ -132,7 +129,6 @@ Mapped == [][Total(log, n).v >= 14 => UNCHANGED <<Len(log) > 0, n + Len(log)>>]_
 """
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -156,7 +152,6 @@ Exact == \A i \in 0..20, high \in 0..1 : (2^29 * high + i \in s) = (i < Cardinal
     assert assert_engines_agree(make_model(tmp_path, body, "INVARIANT Exact")).verdict is Verdict.PASS
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("last", "verdict"), [(6000, Verdict.PASS), (5998, Verdict.PROPERTY)])
 def test_a_wide_level_keeps_its_steps_where_others_leave_the_model(tmp_path, last, verdict):
     body = rf"""
@@ -186,7 +181,6 @@ Failing == Len(log) < 3 \/ 1 \div (27 - log[1].value - log[2].value - log[3].val
 """
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -213,7 +207,6 @@ Refined == [][%s]_<<values, %s>>
 """
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("action", "more", "verdict"),
     [
@@ -238,7 +231,6 @@ def test_a_variable_outside_the_mapping_tells_steps_apart(tmp_path):
 
 
 @pytest.mark.full
-@pytest.mark.slow
 @pytest.mark.parametrize(("bound", "verdict"), [(300, Verdict.PASS), (299, Verdict.PROPERTY)])
 def test_a_property_with_hundreds_of_instances(tmp_path, bound, verdict):
     body = rf"""
@@ -261,7 +253,6 @@ Positive == \A m \in msgs : m.type = "a" /\ m.n # 2 => m.n > 0
 """
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [

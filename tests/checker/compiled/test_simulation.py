@@ -31,7 +31,6 @@ Failing == Next /\\ (x = 13 => [n \\in {1} |-> n][x] = 1)
 )
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "config",
     [
@@ -57,7 +56,6 @@ def test_behaviours_match_the_interpreter(tmp_path: Path, config: str) -> None:
             assert simulation_summary(CompiledEngine(workers), model, seed) == expected
 
 
-@pytest.mark.slow
 def test_a_simulation_continues_in_a_fresh_process(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model = problem(tmp_path, SPREAD_CONFIG, SPREAD)
     expected = simulation_summary(CompiledEngine(), model, 5)
@@ -102,7 +100,6 @@ Place == x
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [

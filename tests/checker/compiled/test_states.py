@@ -112,7 +112,6 @@ int main() {
 """
 
 
-@pytest.mark.slow
 def test_concurrent_insertions_keep_the_least_rank(tmp_path: Path) -> None:
     assert output_of(TABLES + ADDED_AT_ONCE, tmp_path) == ["1000003", "0", "1"]
 
@@ -146,7 +145,6 @@ int main() {
 """
 
 
-@pytest.mark.slow
 def test_a_failed_allocation_does_not_block_later_insertions(tmp_path: Path) -> None:
     """Regression test: the lock of a table that failed to grow was never released."""
     assert output_of(TABLES + MEMORY_IS_SHORT, tmp_path) == ["out", "of", "memory", "1", "1"]

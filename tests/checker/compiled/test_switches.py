@@ -45,7 +45,6 @@ CHECK_DEADLOCK FALSE
 LIVENESS, SYMMETRY = "PROPERTY Rests\n", "SYMMETRY Symmetry\n"
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(
     ("switch", "more"),

@@ -122,7 +122,6 @@ def test_a_short_path_is_not_outlined() -> None:
     assert parameters_of(_long_path().statements[1:]) is None
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("shortest_lines", [1, 6, 10_000])
 def test_splitting_and_outlining_change_nothing(

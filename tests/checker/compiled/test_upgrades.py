@@ -78,7 +78,6 @@ OLD_FILES = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "engine", "config", "options"), OLD_FILES, ids=[row[0] for row in OLD_FILES])
 def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, options: Options) -> None:
     shutil.copy(FILES / f"format-3-{name}.checkpoint", tmp_path / FILE)
@@ -91,7 +90,6 @@ def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, o
     resume(engine, locks(config), tmp_path, options, surplus=repeated if engine == "interpreted" else ())
 
 
-@pytest.mark.slow
 def test_format_3_starts_again_if_states_are_packed_differently(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -125,7 +123,6 @@ def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Unit, "translation", reversed_translation)
 
 
-@pytest.mark.slow
 def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     save("compiled", locks(), tmp_path / "new", COUNTING)
     shutil.copy(FILES / "format-3-coverage.checkpoint", tmp_path / FILE)
@@ -134,7 +131,6 @@ def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.
         resume("compiled", locks(), folder, COUNTING)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("engine", ENGINES)
 def test_other_layouts_strings_and_predicates(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, engine: str) -> None:
     save(engine, locks(), tmp_path)
@@ -184,7 +180,6 @@ def test_a_stored_graph_is_ignored_if_no_longer_needed(tmp_path: Path) -> None:
     resume("compiled", replace(locks(), temporal_properties=[]), tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "engine", "options"), [("graph", "compiled", GOING_ON), ("interpreted", "interpreted", COUNTING)]
 )

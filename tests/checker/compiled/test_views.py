@@ -43,7 +43,6 @@ def test_the_name_of_a_hidden_variable_decides_whether_it_splits_views(tmp_path,
     assert (result.verdict, result.stats.distinct) == (Verdict.PASS, distinct)
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("value", "verdict"),
     [
@@ -82,7 +81,6 @@ NotTwos == size = 3 => log[3] = 1
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [

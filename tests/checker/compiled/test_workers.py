@@ -53,7 +53,6 @@ int main() {
 """
 
 
-@pytest.mark.slow
 def test_the_work_of_a_single_busy_worker_is_serial_wherever_it_runs(
     tmp_path: Path, compiler: compilers.Compiler
 ) -> None:
@@ -77,7 +76,6 @@ Next == \/ i < 8300 /\ i' = i + 1 /\ k' \in IF i % 50 < 2 THEN 1..30 ELSE {0}
 """
 
 
-@pytest.mark.slow
 def test_narrow_levels_give_the_same_result_with_any_workers(tmp_path: Path) -> None:
     model = problem(tmp_path, "INIT Init NEXT Next", NARROW)
     expected, results = summarise(check(model)), [CompiledEngine(workers).check(model) for workers in (1, 4)]

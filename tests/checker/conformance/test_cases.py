@@ -79,7 +79,6 @@ def lock_mapping(log: str) -> str:
     return Path("Lock.trace.toml").read_text().replace("[log]", f"[log]\n{log}")
 
 
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(("folder", "arguments", "code", "text"), CASES, ids=[" ".join(case[:2]) for case in CASES])
 def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, arguments, code, text) -> None:
     enter(folder)
@@ -210,7 +209,6 @@ def test_the_verdict_does_not_wait_for_hints(enter) -> None:
     assert "ran out of time" in run(f"{L} red.log --hint-seconds 1e-9").stdout
 
 
-@pytest.mark.slow
 def test_the_plugin_fails_every_test_that_records_a_broken_run(pytester: pytest.Pytester) -> None:
     shutil.copytree(TESTDATA / "cases", pytester.path, dirs_exist_ok=True)
     result = pytester.runpytest("pytest/recording_tests.py", "-p", "no:cacheprovider")

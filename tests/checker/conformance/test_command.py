@@ -177,7 +177,6 @@ def test_strict(folder: Path) -> None:
     assert run("good.ndjson", "--spec", "Courier.tla", "--strict").exit_code == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("workers", ["1", "2"])
 def test_a_warning_of_many_traces_is_printed_once(folder: Path, workers: str) -> None:
     names = [f"run{number}.ndjson" for number in range(12)]

@@ -65,7 +65,6 @@ def test_each_trace_is_recorded_separately() -> None:
     assert validator.validate(SOME, covering=True).coverage == first
 
 
-@pytest.mark.slow
 def test_files_are_merged_and_compared_with_a_minimum(folder: Path) -> None:
     base = ("--spec", "Courier.tla")
     for name in ("some", "all"):

@@ -123,7 +123,6 @@ def test_a_rule_is_shown_for_the_closest_choice():
     assert "| sent = n" in validate([WRONG]).stdout
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kill", "name", "code"), [("kill", "SIGALRM", 3), pytest.param("killpg", "SIGTERM", 143, marks=pytest.mark.full)]
 )

@@ -49,7 +49,6 @@ def test_a_folder_has_the_same_runs_as_with_the_full_name():
     assert Judge("raft").traces(["runs"]) == [Path("runs/2.ndjson")]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("options", [[], ["--mapping", str(SPECS / "raft/RaftGeneral.trace.toml")]])
 def test_the_choice_is_reported(options):
     result = CliRunner().invoke(validate, ["runs", "--spec", "raft", "--json", "out.json", *options])
@@ -57,7 +56,6 @@ def test_the_choice_is_reported(options):
     assert json.loads(Path("out.json").read_text())["traces"][0]["chosen_spec"] == "raft/RaftGeneral"
 
 
-@pytest.mark.slow
 def test_standard_input_is_recognised_and_still_read_whole(monkeypatch):
     with Path("runs/1.log").open() as file:
         monkeypatch.setattr("sys.stdin", file)
@@ -70,7 +68,6 @@ def test_a_named_module_or_another_protocol_is_kept(target):
     assert "does not begin with a header" in comitia.validate("runs/1.log", target).report
 
 
-@pytest.mark.slow
 def test_missing_events_are_not_listed_for_a_log_of_states():
     state = {"event": "state", "node": "a", "term": 0, "role": "follower", "commit": 0, "voters": ["a"]}
     Path("runs/1.log").write_text(json.dumps(state))

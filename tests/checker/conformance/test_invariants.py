@@ -108,7 +108,6 @@ def random_changes(random: Random, kinds: str) -> Iterator[Change]:
 
 
 @pytest.mark.sampled(12)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:
     random = Random(seed)

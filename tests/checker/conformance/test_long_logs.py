@@ -120,7 +120,6 @@ def _run(random: Random) -> tuple[list[dict[str, Any]], dict[str, int]]:
     return events, first
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", range(8))
 def test_the_first_state_that_breaks_an_invariant_is_found(seed: int, tmp_path: Path) -> None:
     events, first = _run(Random(seed))

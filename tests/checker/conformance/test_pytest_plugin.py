@@ -83,7 +83,6 @@ def test_a_marker_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None
     result.stdout.fnmatch_lines(["*::test_recorded[[]runs/good.ndjson] PASSED*", "*this one does not*"])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("marker", "parameter", "message"),
     [

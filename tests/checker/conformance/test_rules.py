@@ -85,7 +85,6 @@ def test_only_a_guard_or_an_invariant_can_be_waived(name):
     assert result.exit_code == 2 and "cannot be waived" in result.report
 
 
-@pytest.mark.slow
 def test_continue_lists_every_rule_and_a_folder_is_grouped_by_rule():
     Path("runs").mkdir()
     write_run("bob pay 1; bob pay 1; ann open; ann take 1; ann take 20", name="runs/0.ndjson")
@@ -164,7 +163,6 @@ def test_the_first_dead_end_is_shown_at_once_and_other_orders_have_a_budget():
     assert len(shown) == 1 and "stuck at event 27" in shown[0] and "NoOverdraft: Nobody takes" in shown[0]
 
 
-@pytest.mark.slow
 def test_the_header_of_a_trace_can_replace_the_option_spec():
     from comitia.checker.commands.cli import main
 

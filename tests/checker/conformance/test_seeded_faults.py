@@ -29,12 +29,10 @@ def test_good_runs_of_the_lock_service_conform() -> None:
         assert replay(validator, numbered(lock_service.HEADER, events)).verdict is Verdict.CONFORMS
 
 
-@pytest.mark.slow
 def test_every_fault_is_refused(table: list[Outcome]) -> None:
     assert [one.fault.what for one in table if not one.is_refused] == []
 
 
-@pytest.mark.slow
 def test_the_first_message_or_hint_names_the_cause(table: list[Outcome]) -> None:
     missed = [(one.fault.kind, one.fault.what, one.first_hint) for one in table if not one.is_named]
     assert len(missed) / len(table) <= MOST_MISSED / FAULTS, missed

@@ -122,7 +122,6 @@ def sizes(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return found
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", range(12))
 def test_a_late_refusal_is_confirmed_in_short_segments(seed: int, tmp_path: Path, sizes: list[int]) -> None:
     random = Random(seed)
@@ -229,12 +228,10 @@ def raft(tmp_path_factory: pytest.TempPathFactory) -> Judge:
     return Judge("raft", mapping, hint_seconds=0)
 
 
-@pytest.mark.slow
 def test_work_is_linear_with_where_and_invariants(raft: Judge, tmp_path: Path) -> None:
     _assert_linear(raft, tmp_path, list(islice(raft_log(), 1_200)))
 
 
-@pytest.mark.slow
 def test_coverage_of_the_steps_goes_on_after_its_budget(
     raft: Judge, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -253,7 +250,6 @@ def test_coverage_of_the_steps_goes_on_after_its_budget(
     _assert_linear(raft, tmp_path, lines)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "blamed"),
     [
@@ -269,7 +265,6 @@ def test_a_message_that_nobody_sent_is_refused(raft: Judge, tmp_path: Path, chan
     assert blamed in judgement.text
 
 
-@pytest.mark.slow
 def test_a_late_duplicate_of_an_archived_message_conforms(raft: Judge, tmp_path: Path) -> None:
     lines = list(islice(raft_log(), 240))
     latest = next(line for line in reversed(lines) if line["node"] == lines[5]["node"])
@@ -290,7 +285,6 @@ One == \A a, b \in sent : a.term = b.term => a.by = b.by
 ===="""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [("n1", "n2"), ("N_1", "N_2")])
 def test_work_is_linear_with_model_values(nodes: tuple[str, str], tmp_path: Path) -> None:
     (tmp_path / "Votes.tla").write_text(VOTES)

@@ -190,7 +190,6 @@ def test_coverage_files_carry_the_record():
     assert CliRunner().invoke(coverage, ["2.json", "--require", "Emptied"]).exit_code == 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "code"), [("Emptied", 0), ("Closed", 1)])
 def test_a_suite_shows_and_requires_situations(name, code):
     entry = f'[[trace]]\nname = "runs"\nspec = "Bank.tla"\nfiles = ["runs"]\nrequire = ["{name}"]'
@@ -201,7 +200,6 @@ def test_a_suite_shows_and_requires_situations(name, code):
     assert json.loads(Path("out.json").read_text())["tests"][0]["exercised"]["never"] == ["Closed"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "workers", "code"), [("Emptied", 1, 0), ("Closed", 0, 1), ("Closed", 1, 1)])
 def test_pytest_shows_and_requires_situations(pytester, name, workers, code):
     options = f"--comitia-traces=runs --comitia-spec=Bank.tla --comitia-require={name} -n{workers} --junitxml=out.xml"

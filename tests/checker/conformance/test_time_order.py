@@ -87,7 +87,6 @@ def test_the_note_fails_no_test_when_warnings_are_errors(pytester):
     assert "breaks InStock" in result.stdout.str()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("segments", [nullcontext, short_segments])
 def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
     skewed = Judge("Stock.tla", hint_seconds=0)

@@ -207,7 +207,6 @@ DATA = st.recursive(
 )
 
 
-@pytest.mark.slow
 @given(DATA, st.sampled_from([None, 1]), st.booleans())
 @example([None, {"": None}], None, False)
 def test_every_json_element_is_located(data: Any, indent: int | None, ascii_only: bool) -> None:

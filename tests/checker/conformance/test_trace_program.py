@@ -72,7 +72,6 @@ def book(random: Random) -> Value:
     return record({"title": random.choice("abc"), "year": random.randrange(12)})
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", range(10))
 def test_prefiltered_loops_agree_with_plain_evaluation(seed: int, tmp_path: Path) -> None:
     random = Random(seed)

@@ -7,8 +7,6 @@ import pytest
 
 from .client import Editor
 
-pytestmark = pytest.mark.slow
-
 BANK = r"""---- MODULE Bank ----
 EXTENDS Naturals, Sequences
 CONSTANTS Limit,  \* The most that an account holds.

@@ -63,7 +63,7 @@ def check(tmp_path, monkeypatch):
     ("config", "engine", "action"),
     [
         ("Next" + ACCEPTED, "interpreted", "LoggedPay"),
-        pytest.param("Next" + ACCEPTED, "compiled", "LoggedPay", marks=pytest.mark.slow),
+        ("Next" + ACCEPTED, "compiled", "LoggedPay"),
         ("Next PROPERTY Matched CHECK_DEADLOCK FALSE", "interpreted", "LoggedPay"),
         ("Pay ACTION_CONSTRAINT AtLevel POSTCONDITION Accepted", "interpreted", "AtLevel"),
     ],

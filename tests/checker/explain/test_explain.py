@@ -72,8 +72,8 @@ Somebody == \A p \in 2..4 : x = p ~> x = 0
         (),
         ("--no-vacuity",),
         ("--max-states", "2"),
-        pytest.param(("--engine", "compiled"), marks=pytest.mark.slow),
-        pytest.param(("--engine", "compiled", "--coverage"), marks=pytest.mark.slow),
+        ("--engine", "compiled"),
+        ("--engine", "compiled", "--coverage"),
     ],
 )
 def test_a_left_side_that_is_never_true_is_reported(options, tmp_path, request):

@@ -163,7 +163,6 @@ def test_unknown_calls_do_not_hide_a_violation():
     assert run(text(*lost) + WRITE * 20 + STALE, "--max-steps", "30000").exit_code == 1
 
 
-@pytest.mark.slow
 def test_the_end_of_a_long_history_of_a_queue_is_narrowed_down():
     lines = [f"0 {kind} enqueue {item}" for item in range(40) for kind in ("invoke", "ok")]
     result = run(text(*lines, "0 invoke dequeue nil", "0 ok dequeue 99"), spec="queue")

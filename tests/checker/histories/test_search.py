@@ -174,7 +174,6 @@ def written(entry, form):
     )[form]
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("name", OBJECTS)
 def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
     def step(apply, effect, state):

@@ -4,7 +4,6 @@ import shutil
 from pathlib import Path
 
 import comitia
-import pytest
 from comitia.checker.hosts.disk import Disk
 
 WRITER = """
@@ -53,7 +52,6 @@ SURVIVING = {
 }
 
 
-@pytest.mark.slow
 def test_a_power_loss_keeps_exactly_the_synced_writes():
     Path("writer.py").write_text(WRITER)
     hosts = comitia.Hosts(

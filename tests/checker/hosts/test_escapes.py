@@ -78,7 +78,6 @@ def hosts_of(line, port=1):
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("line", ESCAPES)
 def test_an_escape_is_refused(line):
     with socket.create_server(("127.0.0.1", 0)) as listener:
@@ -89,7 +88,6 @@ def test_an_escape_is_refused(line):
             listener.accept()
 
 
-@pytest.mark.slow
 def test_clocks_and_randomness_repeat():
     clocks = "monotonic(), time.time_ns(), time.perf_counter_ns(), time.strftime('%c'), datetime.datetime.now()"
     draws = (

@@ -12,8 +12,6 @@ import pytest
 
 from .support import COUNTER, MAPPING, SPEC
 
-pytestmark = pytest.mark.slow
-
 PROGRAM = """
 import asyncio, errno, os, random, socket, time
 from concurrent.futures import ThreadPoolExecutor

@@ -6,8 +6,6 @@ from types import ModuleType
 import comitia
 import pytest
 
-pytestmark = pytest.mark.slow
-
 APP = """
 import asyncio, contextlib, socket, time
 import fastapi, httpx, uvicorn

@@ -11,8 +11,6 @@ import pytest
 
 from .support import COUNTER, MAPPING, SPEC
 
-pytestmark = pytest.mark.slow
-
 KINDS = """
 import asyncio, enum, logging, os, socket, sqlite3, sys
 import aiohttp

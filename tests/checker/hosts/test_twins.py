@@ -8,8 +8,6 @@ import pytest
 
 from ...imports import ROOT
 
-pytestmark = pytest.mark.slow
-
 SEEDED = """
 import asyncio, pbft_host, seeded
 asyncio.run(pbft_host.main(seeded.SEEDED_BUGS["{bug}"].make_core))

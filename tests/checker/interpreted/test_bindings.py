@@ -38,7 +38,6 @@ def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
     return engine.check(model, Limits(), None, Options(vacuity=False))
 
 
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("definitions", "formula"),
     [
@@ -71,7 +70,6 @@ def test_an_unused_definition_is_never_evaluated(tmp_path: Path, engine: Engine)
     assert check(tmp_path, engine, body, "INVARIANT Inv\nPOSTCONDITION Post").verdict is Verdict.PASS
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("step", ["First(x' + 1)", "Second(LAMBDA i : x' + i)", "Second(Following)", "Third(2)"])
 def test_arguments_with_unassigned_next_values_are_evaluated_again(tmp_path: Path, engine: Engine, step: str) -> None:
     """An argument that reads a primed variable must not be cached before that variable is assigned."""

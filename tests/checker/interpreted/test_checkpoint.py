@@ -31,7 +31,6 @@ def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tupl
 @pytest.mark.full(
     except_for=["-50", "SYMMETRY Symmetry-50", "VIEW View-9", "SYMMETRY Symmetry VIEW View-9", "INVARIANT Few-9"]
 )
-@pytest.mark.slow
 @pytest.mark.parametrize("size", [9, 50])
 @pytest.mark.parametrize(
     "extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry VIEW View", "INVARIANT Few"]
@@ -45,7 +44,6 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
     assert resumed >= 1 or size >= whole.stats.distinct
 
 
-@pytest.mark.slow
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     model = walk(tmp_path, "INVARIANTS Few Low")
     options = Options(keep_going=True)
@@ -55,7 +53,6 @@ def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     assert summarise(result) == summarise(whole)
 
 
-@pytest.mark.slow
 def test_registers_are_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     model = walk(tmp_path, "INVARIANT Tally POSTCONDITION Post")
     check(model)
@@ -65,7 +62,6 @@ def test_registers_are_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     assert capsys.readouterr().err == expected
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "value",
     [

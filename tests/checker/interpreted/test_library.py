@@ -54,7 +54,6 @@ def without_native(*keys: tuple[str, str]) -> Iterator[None]:
         ROWS.update(taken)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("module", APPLICATIONS)
 @settings(max_examples=sample_size(12), deadline=None)
 @given(seed=st.integers(0, 2**32))

@@ -16,7 +16,6 @@ MODULES = "Integers, FiniteSets, FiniteSetsExt, Sequences, SequencesExt, TLC"
 HUGE = r"SUBSET SUBSET (1..36)"
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "formula",
     [
@@ -43,7 +42,6 @@ def test_expanding_a_huge_set_is_refused(tmp_path: Path, formula: str) -> None:
     )
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "formula",
     [
@@ -75,7 +73,6 @@ def test_huge_sets_work_without_expansion(tmp_path: Path) -> None:
     assert (result.error, result.verdict) == (None, Verdict.PASS)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_compiled_sets_have_the_same_bound(tmp_path: Path) -> None:
     body = r"""EXTENDS Integers, FiniteSets

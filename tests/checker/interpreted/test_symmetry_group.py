@@ -33,7 +33,6 @@ def test_fifteen_symmetric_values(tmp_path, form):
     assert check(symmetric_model(tmp_path, form, "abcdefghijklmno", "xy")).stats.distinct == 16
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("form", [*FORMS, r"OfB \cup Identity(A)", "Permutations(1..3)", r"OfB \cup Permutations(7)"])
 def test_the_group_equals_that_of_all_permutations(tmp_path, monkeypatch, form):
     def group(model, disabled):

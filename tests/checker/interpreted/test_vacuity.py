@@ -335,7 +335,7 @@ Next == x' = (x + 1) % 3 \\/ {disjuncts}
     ]
 
 
-@pytest.mark.parametrize("engine", [InterpretedEngine(), pytest.param(CompiledEngine(), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()])
 def test_a_pruned_subset_of_the_wrong_size_satisfies_no_guard(tmp_path: Path, engine: Engine) -> None:
     guards = [r"4 \in t", r"{4, 5} \subseteq t", r"\A e \in t : e > 3", r"(5 \in t \/ 6 \in t)"]
     actions = "".join(

@@ -29,7 +29,6 @@ def some_branch_holds(seed: int) -> None:
         assert any(branch_holds(branch, word) for branch in found) == holds(formula, word)
 
 
-@pytest.mark.slow(quick=116)
 @pytest.mark.parametrize("seed", range(300))
 def test_a_word_satisfies_the_formula_iff_it_satisfies_a_branch(seed: int) -> None:
     some_branch_holds(seed)

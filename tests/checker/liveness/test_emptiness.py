@@ -126,7 +126,6 @@ def test_avoiding_one_request_may_leave_another() -> None:
 # --- all small graphs ------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow(quick=18)
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("seed", range(150))
 def test_a_fair_component_is_found_where_there_is_one(seed: int) -> None:

@@ -15,7 +15,6 @@ P_RECURS, Q_RECURS = Always(Eventually(P)), Always(Eventually(Q))
 P_PERSISTS, Q_PERSISTS = Eventually(Always(P)), Eventually(Always(Q))
 
 
-@pytest.mark.slow(quick=37)
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("seed", range(300))
 def test_simplifying_preserves_the_meaning(seed: int) -> None:

@@ -26,7 +26,6 @@ def check(folder: Path, spec: str, *formulas: str, statements: str = "", options
     return InterpretedEngine().check(problem, options=options or Options(vacuity=False))
 
 
-@pytest.mark.slow(quick=9)
 @pytest.mark.parametrize(("spec", "formula", "holds"), CASES)
 def test_a_property(spec: str, formula: str, holds: bool, tmp_path: Path) -> None:
     result = check(tmp_path, spec, formula)

@@ -69,7 +69,6 @@ CHECK = (
 )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("formula", "is_loaded"), [("[](floor < 3)", False), ("[]<>(floor = 1)", True)])
 def test_numpy_is_imported_only_for_temporal_properties(formula: str, is_loaded: bool, tmp_path: Path) -> None:
     target = lift(tmp_path, "Weak", [formula])

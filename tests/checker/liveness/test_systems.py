@@ -33,20 +33,17 @@ WALKS random lassos.
 
 
 @pytest.mark.sampled(8)
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_that_tlc_handles(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=False)
 
 
 @pytest.mark.sampled(8)
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=True)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 @pytest.mark.sampled(7)
 def test_early_checks_during_the_search(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -29,7 +29,6 @@ def accepts(branch: Branch, word: Word) -> bool:
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.slow(quick=33)
 @pytest.mark.parametrize("seed", range(200))
 def test_the_words_of_a_tableau_are_those_of_its_formula(seed: int) -> None:
     random = Random(seed)
@@ -40,7 +39,6 @@ def test_the_words_of_a_tableau_are_those_of_its_formula(seed: int) -> None:
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.slow(quick=34)
 @pytest.mark.parametrize("seed", range(200))
 def test_the_words_of_the_branches_are_those_of_their_formula(seed: int) -> None:
     random = Random(seed)

@@ -68,7 +68,7 @@ Safe == Small(x)
 """
 
 
-@pytest.fixture(params=["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
+@pytest.fixture(params=["interpreted", "compiled"])
 def engine_name(request: pytest.FixtureRequest) -> str:
     if request.param == "compiled":
         request.getfixturevalue("compiler")
@@ -126,12 +126,11 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
     return found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "config",
     [
         f"{SAFETY} CONSTRAINT Bound",
-        pytest.param("SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE", marks=pytest.mark.slow),
+        "SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE",
     ],
     ids=["safety", "liveness"],
 )
@@ -142,7 +141,6 @@ def test_outcomes_equal_those_of_edited_modules(tmp_path, config, engine_name):
     assert {"killed", "error", "differs", "unreached"} <= set(found.values())
 
 
-@pytest.mark.slow
 def test_properties_and_assertions_keep_the_original_definitions(tmp_path):
     assert outcomes(write(tmp_path, COUNTER), only=["Small:plus"]) == {"Small:plus:1": "killed"}
     path = write(tmp_path, COUNTER.replace("Next ==", r'Next == Assert(Small(x), "") /\ '), NO_PROPERTY)
@@ -154,7 +152,6 @@ def test_equal_counts_are_not_equal_behaviour(tmp_path):
     assert outcomes(path, only=["Next:plus:1"]) == {"Next:plus:1": "differs"}
 
 
-@pytest.mark.slow
 def test_budget_and_later_models(tmp_path):
     path = write(tmp_path, COUNTER, NO_PROPERTY)
     assert outcomes(path, only=["Next:drop"], budget=50) == {"Next:drop:1": "undecided"}
@@ -169,7 +166,6 @@ def test_cheapest_model_comes_first(tmp_path):
     assert comitia.mutate(path, path.with_suffix(".cfg"), small, only=["Next:drop"]).models == (str(small),)
 
 
-@pytest.mark.slow
 def test_endless_evaluation_affects_only_its_mutant(tmp_path, monkeypatch):
     monkeypatch.setattr(trial, "LEAST_SECONDS", 0.5)
     guard = r"Next == ~ (x > 5 /\ \A a, b, c, d \in 0..999 : a + b + c + d + x >= 0) /\ "
@@ -190,7 +186,6 @@ def test_simulated_model(tmp_path, monkeypatch, engine_name):
     assert found == {"Next:drop:1": "unreached", "Next:drop:2": "killed", "Small:minus:1": "differs"}
 
 
-@pytest.mark.slow
 def test_a_simulation_with_temporal_properties_is_compiled(tmp_path, monkeypatch, compiler):
     monkeypatch.setattr(campaign, "catalog_simulation", lambda *_: Simulation(20, 30, 1))
     path = write(tmp_path, RULES, "SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE")
@@ -227,7 +222,6 @@ def test_sample_depends_on_the_seed_and_not_on_lines(tmp_path):
     assert ids(RULES, 1) == ids("\n\n" + RULES, 1) != ids(RULES, 2)
 
 
-@pytest.mark.slow
 def test_reasons_decide_the_exit_code(tmp_path):
     arguments = write(tmp_path, COUNTER), "--only", "Small:minus"
     result = run(*arguments)
@@ -327,7 +321,6 @@ def test_mutants_write_to_private_copies(tmp_path, monkeypatch, engine_name):
     assert set(found.values()) == {"undecided"} and Path("log").read_text() == "mine\n"
 
 
-@pytest.mark.slow
 def test_ordering_of_models_writes_to_private_copies(tmp_path, monkeypatch, engine_name):
     monkeypatch.chdir(tmp_path)
     Path("log").write_text("mine")
@@ -336,7 +329,6 @@ def test_ordering_of_models_writes_to_private_copies(tmp_path, monkeypatch, engi
     assert found == {"Next:drop:1": "killed"} and Path("log").read_text() == "mine"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "fairness", [r"\A p \in 1..N : WF_x(Go(p))", "Fair(1..N)", r"LET S == 1..N IN \A p \in S : WF_x(Go(p))"]
 )
@@ -349,7 +341,6 @@ def test_mutants_change_the_sets_of_fairness_conditions(tmp_path, fairness, engi
     assert found == reference(path, path, found, 50)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -370,7 +361,6 @@ def test_reason_does_not_pass_to_another_mutant(tmp_path, body):
     assert list(outcomes(tmp_path / "M.tla", only=[new.key])) == [new.id]
 
 
-@pytest.mark.slow
 def test_rules_that_are_left_out_are_reported(tmp_path):
     path = write(tmp_path, START + r"Next == x < 3 /\ Up  Far == x < 9 /\ Up")
     root = write(tmp_path, "VARIABLE x\nINSTANCE M\nGo == x < 8 /\\ Far", "INIT Init NEXT Go INVARIANT Safe", "Root")
@@ -399,7 +389,6 @@ def test_application_may_ignore_its_children(tmp_path):
         signal.signal(signal.SIGCHLD, before)
 
 
-@pytest.mark.slow
 def test_check_ends_with_its_parent():
     script = """
 import os, time
@@ -415,14 +404,12 @@ def bundled_mutants(protocol: str, module: str, listing=mutants_of) -> list[Muta
     return listing(find_module([find_target(one.name) for one in catalog() if one.protocol == protocol], module))
 
 
-@pytest.mark.slow
 def test_rules_inside_filters_are_mutated():
     rule = r"drop `\/ log[i][k].term = currentTerm[i]"
     assert any(one.change.startswith(rule) for one in bundled_mutants("raft", "RaftExtended"))
     assert "use >= in `c[1] <= b[1]`" in {one.change for one in bundled_mutants("pbft", "PBFT")}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(specs_folder().glob(f"*/{SURVIVORS}")), ids=lambda path: path.parent.name)
 def test_bundled_reasons_name_mutants(path):
     for module, reasons in read_reasons(path).items():

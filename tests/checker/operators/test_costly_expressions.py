@@ -8,7 +8,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem
 
-ENGINES = [InterpretedEngine, pytest.param(CompiledEngine, marks=pytest.mark.slow)]
+ENGINES = [InterpretedEngine, CompiledEngine]
 LIBRARY = [
     "Cardinality(SimplePath([node |-> 1..3 * n, edge |-> {<<i, i + 1>> : i \\in 1..11}])) = 78",
     "Cardinality({p \\in kSubset(2, 1..10 * n) : 1 \\in p}) = 39",
@@ -65,7 +65,6 @@ def test_library_operators_have_the_values_and_the_cost_of_tlc(tmp_path, engine)
     assert result.verdict is Verdict.PASS, result.error or result.violated
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_guarded_constant_waits_for_its_first_use(tmp_path, engine, monkeypatch):
     monkeypatch.setattr(program, "MAX_STEPS", 10_000)

@@ -57,7 +57,6 @@ def check(folder: Path, text: str, constants: str = "", engine: str = "interpret
     return run_check(find_target(str(module)), Request(engine))
 
 
-@pytest.mark.slow
 def test_variants(engine: str, tmp_path: Path) -> None:
     result = check(tmp_path, VARIANTS, engine=engine)
     assert result.error is None

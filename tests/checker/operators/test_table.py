@@ -3,7 +3,6 @@
 import inspect
 import re
 
-import pytest
 from comitia.checker.compiled.generate import operators as cpp
 from comitia.checker.compiled.generate import unit  # noqa: F401  # registers the node emitters
 from comitia.checker.compiled.generate.callbacks import GET_AND_SET
@@ -49,7 +48,6 @@ def test_both_generators_handle_the_same_nodes():
     assert set(CPP_NODES.values) == set(PYTHON_NODES.values)
 
 
-@pytest.mark.slow
 def test_python_functions_exist_and_have_the_right_arity():
     for key, row in ROWS.items():
         if row.python == INLINE:

@@ -24,7 +24,7 @@ from comitia.model.structs import replace
 
 HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
 DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
-ENGINES = ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)]
+ENGINES = ["interpreted", "compiled"]
 
 
 class Case(NamedTuple):
@@ -263,7 +263,7 @@ def tuples(output: str) -> str:
     ("name", "chosen"),
     [
         *((name, "interpreted") for name in CASES | INTERPRETED_CASES),
-        *(pytest.param(name, "compiled", marks=pytest.mark.slow) for name in CASES),
+        *((name, "compiled") for name in CASES),
     ],
 )
 def test_the_exit_code_and_output_are_those_of_tlc(run, name, chosen):
@@ -272,7 +272,6 @@ def test_the_exit_code_and_output_are_those_of_tlc(run, name, chosen):
     assert (code, tuples(output)) == (case.code, case.printed), output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["generate", "generate-from-large-sets"])
 def test_both_engines_generate_the_same_behaviours(run, name):
     case = CASES[name]

@@ -80,7 +80,6 @@ RECEIVERS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.full(except_for=["epaxos", "paxos", "pbft", "raft"])
 @pytest.mark.parametrize("protocol", RECEIVERS)
 def test_each_message_of_a_protocol_reaches_the_actions_that_handle_it(tmp_path, protocol):

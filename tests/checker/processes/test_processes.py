@@ -24,7 +24,7 @@ from comitia.checker.processes.schedule import Fault, draw_schedule
 
 from . import store
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 
 
 def command(node, variant="correct", field=None):

@@ -65,7 +65,6 @@ def test_naming_the_arguments_of_a_step_prints_nothing(tmp_path: Path, capfd: py
     assert capfd.readouterr().err.count("once") == 1, "the search ends at the first step, which violates"
 
 
-@pytest.mark.slow
 def test_the_report_has_the_arguments() -> None:
     """The JSON report gives the arguments of each action. TLC prints the same ones, as in `<Promise(a1,1) line
     112 …>`.

@@ -55,7 +55,6 @@ def test_types_and_values(states: tuple[Value, ...], type_text: str | None, enco
     assert written(*states) == (type_text, encoded)
 
 
-@pytest.mark.slow
 def test_the_option_writes_only_the_trace(tmp_path: Path) -> None:
     file = tmp_path / "trace.itf.json"
     assert CliRunner().invoke(main, ["check", "raft/witness-leader", "--itf", str(file)]).exit_code == 12
@@ -64,7 +63,6 @@ def test_the_option_writes_only_the_trace(tmp_path: Path) -> None:
     assert trace["#meta"]["varTypes"]["currentTerm"] == "Str -> Int"
 
 
-@pytest.mark.slow
 def test_without_a_counterexample_nothing_is_written(tmp_path: Path) -> None:
     file = tmp_path / "trace.itf.json"
     outcome = CliRunner().invoke(main, ["check", "raft/single", "--itf", str(file)])

@@ -75,7 +75,6 @@ def test_a_sweep_warns_of_the_vacuity_of_all_rows():
     assert "never TRUE" not in some and "1 vacuity warning of only some rows" in some
 
 
-@pytest.mark.slow
 def test_a_sweep_continues_after_the_time_limit():
     Path("Up.tla").write_text(
         "---- MODULE Up ----\nEXTENDS Naturals CONSTANT N VARIABLE x\nInit == x = 0 Next == x' = x + N\n===="
@@ -176,13 +175,11 @@ def test_every_exported_name_exists():
     assert [getattr(comitia, name).__name__ for name in comitia.__all__] == comitia.__all__
 
 
-@pytest.mark.slow
 def test_warnings_name_bundled_modules_briefly():
     result = comitia.check("paxos/small", constants={"MaxBallot": 0, "Value": set()}, deadlock=False)
     assert "(paxos/Paxos.tla:" in " ".join(result.warnings), result.report
 
 
-@pytest.mark.slow
 def test_pytest_shows_the_report_of_a_failed_assertion():
     call = 'comitia.check("Gate.tla", invariants=["~Used"])'
     bodies = (f"assert {call}", f"result = {call}\n    assert result.passed", f"other = {call}\n    assert False")

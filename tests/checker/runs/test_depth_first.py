@@ -56,7 +56,6 @@ def test_a_complete_search_finds_the_same_in_both_orders(tmp_path, config):
     assert results[1].verdict == "pass"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "config",
     [

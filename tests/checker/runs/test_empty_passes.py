@@ -11,7 +11,7 @@ from comitia.checker.targets.expected_warnings import count_topics, is_known_to,
 
 from ...support import run
 
-ENGINES = ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)]
+ENGINES = ["interpreted", "compiled"]
 PLAIN = "INIT Init NEXT Next CHECK_DEADLOCK FALSE "
 FAIR = "SPECIFICATION Spec CHECK_DEADLOCK FALSE "
 COUNTER = r"""Inc == x < 2 /\ x' = x + 1 /\ UNCHANGED <<y, z>>
@@ -187,7 +187,6 @@ def test_warnings_about_properties_come_first():
     assert "left side" in first and "never enabled" in second
 
 
-@pytest.mark.slow
 def test_an_untested_property_is_not_adopted_and_never_hidden():
     write(COUNTER + "Empty == x = 5 => y = 1", PLAIN + "INVARIANT Empty")
     assert "never tested Empty" in run("new", ".", "--adopt").stdout
@@ -199,7 +198,6 @@ def test_an_untested_property_is_not_adopted_and_never_hidden():
     assert run("check", "M.tla", "--strict").exit_code == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("head", ["", "deadlock = false\n", "warnings_version = 1  # old\n"])
 def test_new_kinds_fail_only_a_suite_that_was_recorded_whole(head):
     write(f"{COUNTER}{FORGOTTEN}\nInv == x < 3", PLAIN + "INVARIANT Inv")

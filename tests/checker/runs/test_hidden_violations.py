@@ -84,7 +84,6 @@ def test_the_sample_keeps_to_the_constraints_and_prints_nothing(tmp_path, capfd)
     assert "".join(capfd.readouterr()).count("checked") == result.distinct
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("option", ["--engine=compiled", "--continue", "--coverage", "--search=depth-first"])
 def test_all_reports_have_the_violation(tmp_path, option):
@@ -97,7 +96,6 @@ def test_all_reports_have_the_violation(tmp_path, option):
     assert json.loads((tmp_path / "result.json").read_text())["trace"]
 
 
-@pytest.mark.slow
 def test_a_suite_fails(tmp_path):
     write_model(tmp_path, HIDING, MODULE)
     result = CliRunner().invoke(main, ["test", str(tmp_path)])
@@ -105,7 +103,6 @@ def test_a_suite_fails(tmp_path):
     assert "VIEW Visible hides" in result.output
 
 
-@pytest.mark.slow
 def test_the_stand_in_for_tlc_keeps_its_verdict(tmp_path):
     command = [Path(sys.executable).with_name("comitia-tlc"), write_model(tmp_path, HIDING, MODULE)]
     assert "No error has been found" in subprocess.check_output(command, cwd=tmp_path, text=True)

@@ -22,8 +22,6 @@ from comitia.model.modules.library import STANDARD_FOLDER
 
 from ...campaigns.disk_search import on_disk
 
-pytestmark = pytest.mark.slow
-
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, TLC
 CONSTANT N

@@ -39,7 +39,6 @@ def played(path, without=(), **options):
     return [list(map(str, one.steps)) for one in comitia.scenarios(path, without=without).generate(**options)]
 
 
-@pytest.mark.slow(quick=3)
 @pytest.mark.sampled(2)
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("seed", range(30))

@@ -115,7 +115,6 @@ def test_goals(folder: Path) -> None:
         assert result.exit_code == code and message in result.stderr, options
 
 
-@pytest.mark.slow
 def test_a_deep_goal_of_a_large_model() -> None:
     result = run("scenarios", "raft", "--goal", "committed # <<>>", "--count", "2")
     lines = [json.loads(line) for line in result.stdout.splitlines()]

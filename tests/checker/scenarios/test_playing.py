@@ -76,7 +76,6 @@ def with_bug(driver):
     return Forgetful
 
 
-@pytest.mark.slow
 def test_a_right_driver_plays_every_step(leases):
     scenarios = leases.generate(count=20, seed=1)
     assert len(scenarios) == 20
@@ -84,7 +83,6 @@ def test_a_right_driver_plays_every_step(leases):
         assert scenario.play(LeaseDriver) == len(scenario.steps) > 0
 
 
-@pytest.mark.slow
 def test_hypothesis_shrinks_a_failure_to_the_shortest_scenario(leases):
     @settings(deadline=None, derandomize=True, database=None)
     @given(leases.strategy(length=25))

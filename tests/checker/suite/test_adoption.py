@@ -133,7 +133,6 @@ def test_only_models_are_found() -> None:
     assert found == {".design/x.cfg", "A.toolbox/A___One.launch", "A.toolbox/Orphan/MC.cfg"}
 
 
-@pytest.mark.slow
 def test_only_passes_are_accepted_and_the_offers_accept_the_rest() -> None:
     more = "\nLate == n = 1\nGrows == [][n' > n]_n"
     write(
@@ -166,7 +165,6 @@ def test_only_passes_are_accepted_and_the_offers_accept_the_rest() -> None:
     assert "will not overwrite models.toml" in run("new", ".", "--adopt").stderr
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "effect",
     [
@@ -190,7 +188,6 @@ def test_a_script_with_an_unknown_module_is_cited() -> None:
     assert "# run.sh:1 runs the configuration too" in Path("models.toml").read_text()
 
 
-@pytest.mark.slow
 def test_any_result_can_be_recorded_for_a_strict_run() -> None:
     write({"m/A.tla": CLOCK + "Never == FALSE", "m/S.tla": STOPS, "m/S.cfg": "INIT Init NEXT Next"})
     write({"m/A-post.cfg": CONFIG + "POSTCONDITION Never", "m/A.cfg": CONFIG + "CONSTANT Extra = 1"})
@@ -212,13 +209,11 @@ def test_a_pass_that_checks_nothing_is_undecided() -> None:
     assert run("test", "--strict", "--workers", "1").exit_code == 1
 
 
-@pytest.mark.slow
 def test_a_slow_model_is_undecided() -> None:
     write({"A.tla": CLOCK.replace("(n + 1) % 3", "n + 1"), "A.cfg": "INIT Init NEXT Next"})
     assert adopt("--stop-after", "0.1")["A"]["undecided"] == "no result within 0.1 s"
 
 
-@pytest.mark.slow
 def test_names_are_unique_and_texts_stay_text() -> None:
     odd = 'b "x"\n[[model]]'
     write({f"{one}/{name}": text for one in ("a", odd) for name, text in (("A.tla", CLOCK), ("A-1.cfg", CONFIG))})
@@ -276,7 +271,6 @@ def test_existing_instructions_for_agents_stay() -> None:
     assert run("new", "q", "--from", "paxos").exit_code == 0 and "vacuous" in Path("q/AGENTS.md").read_text()
 
 
-@pytest.mark.slow
 def test_the_instructions_for_agents_work() -> None:
     run("new", ".")
     text = Path("AGENTS.md").read_text()
@@ -290,7 +284,6 @@ def test_the_instructions_for_agents_work() -> None:
     assert witness["steps"][1].keys() >= {"index", "number", "action", "changes"}
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="other systems refuse such names")
 def test_a_path_that_toml_cannot_hold_is_left_out():
     for folder in map(Path, ("caf\udce9", "del\x7f")):

@@ -47,7 +47,6 @@ def run(*arguments: str) -> Result:
     return CliRunner().invoke(main, ["check", MODEL, "--engine", "interpreted", *arguments], catch_exceptions=False)
 
 
-@pytest.mark.slow
 def test_expected_warnings_are_only_in_the_json() -> None:
     result = run("--json", "-")
     report = json.loads(result.stdout)
@@ -55,7 +54,6 @@ def test_expected_warnings_are_only_in_the_json() -> None:
     assert report["warnings"] and result.stderr == ""
 
 
-@pytest.mark.slow
 def test_expected_warnings_do_not_crowd_out_a_new_one(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(vacuity, "MAX_WARNINGS", 1)
     (warning,) = run("--invariant", "1 < 2").stderr.splitlines()

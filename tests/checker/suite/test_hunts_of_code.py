@@ -26,7 +26,6 @@ lossy = comitia.System(nodes=dict.fromkeys("ab", Node), progress=all_done, losse
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "fields", "code", "text"),
     [

@@ -73,7 +73,6 @@ def edit(path: str, old: str, new: str) -> None:
     Path(path).write_text(text.replace(old, new))
 
 
-@pytest.mark.slow
 def test_entries_of_each_kind_pass() -> None:
     entries = [
         MODEL + "distinct = 3\ninvariant = 'Loud'",
@@ -88,7 +87,6 @@ def test_entries_of_each_kind_pass() -> None:
     assert result.exit_code == run("prove", "inductive", "mine/p").exit_code == 0
 
 
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -179,7 +177,6 @@ def test_an_interrupted_suite_is_not_green(monkeypatch: pytest.MonkeyPatch) -> N
     assert result.exit_code and "1 not finished" in result.stdout and 'errors="1"' in Path("report.xml").read_text()
 
 
-@pytest.mark.slow
 def test_recording_keeps_the_rest_of_the_file_and_never_accepts_a_verdict() -> None:
     first = MODEL + "distinct = 9 # by hand\n[model.warnings]\nconstant = [\n'Gone',\n]\n\n# the bug\n"
     bug = "constants.DroppedGuards = '{\"Limit\"}'\nverdict = 'invariant'\nviolated = 'Small'\ntwin.quick = true\n"
@@ -247,7 +244,6 @@ def test_an_edited_checkout_is_pointed_out() -> None:
     assert "names the installed copy, which differs from specs/paxos" in run("list", "paxos").stderr
 
 
-@pytest.mark.slow
 def test_a_new_project_passes_until_it_is_broken() -> None:
     assert run("new", "a/p").exit_code == 0
     assert run("test", "a", "--strict").stdout.endswith("\n6 passed\n")
@@ -269,7 +265,6 @@ def test_a_new_project_passes_until_it_is_broken() -> None:
     assert "will not overwrite election.py" in run("new", "a/p").stderr and not Path("a/p/Election.cfg").exists()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("arguments", [("pytest", "-p", "no:hypothesispytest"), ("comitia", "verify", "./code")])
 def test_the_code_of_a_new_project_passes(arguments: tuple[str, ...]) -> None:
     run("new", "p")
@@ -311,7 +306,6 @@ def test_a_table_keeps_the_edits_made_during_its_checks(monkeypatch: pytest.Monk
     assert Path("README.md").read_text().startswith("new\n<!-- kills: guards -->\n| dropped")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_embedded", [False, True])
 def test_the_field_deadlock_overrides_the_configuration(is_embedded: bool) -> None:
     config = CONFIG.replace("N = 2", "N = 1") + " CHECK_DEADLOCK FALSE"
@@ -335,7 +329,6 @@ def test_a_proof_gets_the_defaults_of_its_module(module: str, constants: tuple[s
     assert find_target("mine/p").settings.constants == constants
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("spec", ["C", ".", "../mine"])
 def test_the_spec_of_a_trace_starts_in_the_folder(spec: str) -> None:
     Path("C.tla").write_text(COUNTER.replace("x + 1", "x + 2"))
@@ -472,7 +465,6 @@ def test_a_proof_states_its_claim_and_its_bounds() -> None:
     assert "proved (Small is inductive; bound: the first state of each step satisfies NotTwo)" in result.stdout
 
 
-@pytest.mark.slow
 def test_the_warnings_of_a_search_are_recorded() -> None:
     run("new", "p")
     edit("p/election.py", '"voted", c=sender', '"voted"')

@@ -50,7 +50,6 @@ def run(module, *options):
     return CliRunner().invoke(main, ["prove", "inductive", str(module), "--invariant", "Inv", *options])
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("assumption", "threshold", "verdict"),
     [
@@ -71,14 +70,12 @@ def test_quorum_intersection_is_proved_from_the_threshold(election, assumption, 
     assert comitia.prove_inductive(election(assumption, threshold), "Inv", any_size=True).verdict == verdict
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("added", "is_proved"), [(1, True), (2, False)])
 def test_a_quorum_may_count_one_member_apart(election, added, is_proved):
     threshold = rf"\E p \in n : 2 * (Cardinality(n \ {{p}}) + {added}) > Cardinality(Node)"
     assert bool(comitia.prove_inductive(election(NO_FAULTS, threshold), "Inv", any_size=True)) is is_proved
 
 
-@pytest.mark.slow
 def test_a_finished_query_frees_its_solver(election, monkeypatch, tmp_path):
     alive, counts = WeakSet(), []
 
@@ -93,7 +90,6 @@ def test_a_finished_query_frees_its_solver(election, monkeypatch, tmp_path):
     assert max(counts) <= 2 < len(counts)
 
 
-@pytest.mark.slow
 def test_the_verdict_says_what_it_covers(election):
     result = run(election(FEW_FAULTS, TWO_THIRDS + " + Slack"), "--any-size", "--json", "-")
     report = json.loads(result.stdout)
@@ -110,7 +106,6 @@ def test_the_verdict_says_what_it_covers(election):
     }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("threshold", "sets"),
     [
@@ -167,7 +162,6 @@ def test_a_size_that_is_no_threshold_is_not_abstracted(election):
     assert proof and proof.details["any_size"]["abstracted"] == []
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("without_cross_check")
 def test_an_open_obligation_is_named_and_a_kept_constant_closes_it(election):
     module = election("")
@@ -219,7 +213,6 @@ INVALID = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("claim", VALID + INVALID)
 @pytest.mark.usefixtures("without_cross_check")
 def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
@@ -227,7 +220,6 @@ def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
     assert (result.verdict == "proved") == (claim in VALID), result.report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [38, 68, 119, 159])  # 159 uses GUARDED, 68 a constant operator, the others INEXACT
 def test_what_is_proved_of_a_generated_specification_holds_for_small_sizes(seed):
     result, details = generated_outcome(seed)
@@ -251,7 +243,6 @@ Inv == {invariant}
     return run(folder / "Small.tla", "--any-size", "--json", "-")
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("is_copied", [False, True])
 @pytest.mark.parametrize("value", ["Gen(2)", "Twice(Gen)", "Deep(1)", "LET A == INSTANCE Apalache IN A!Gen(2)"])
 def test_the_placeholder_of_gen_is_never_used(tmp_path, value, is_copied):
@@ -264,7 +255,6 @@ def test_the_placeholder_of_gen_is_never_used(tmp_path, value, is_copied):
     assert finite.exit_code == 150 and "Gen" in finite.output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("claim", "is_proved"),
     [
@@ -278,7 +268,6 @@ def test_the_body_of_an_overridden_operator_is_used_only_if_it_is_exact(tmp_path
     assert (small(tmp_path, rf"x \in {{0}} /\ {claim}").exit_code == 0) == is_proved
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("operation", ["Head(x)", "Tail(x)", "SubSeq(x, 1, 2)"])
 @pytest.mark.usefixtures("without_cross_check")
 def test_a_function_on_an_interval_is_a_sequence(tmp_path, operation):
@@ -288,7 +277,6 @@ def test_a_function_on_an_interval_is_a_sequence(tmp_path, operation):
         assert result.exit_code == code and json.loads(result.stdout)["any_size"]["abstracted"] == []
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("value", "operation"),
     [
@@ -311,7 +299,6 @@ def test_a_partial_operation_on_an_unknown_value_is_listed(tmp_path, value, oper
     assert any(one.startswith(f"`{operation}` at ") for one in json.loads(result.stdout)["any_size"]["abstracted"])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("length", "verdict"), [(2, "error"), (50, "undecided")])
 def test_an_abstracted_operation_is_never_taken_to_have_a_value(tmp_path, length, verdict):
     small(tmp_path, "Node # {}", init=rf"x = [i \in 1..{length} |-> 0]", step="x' = Tail(x)")
@@ -323,7 +310,6 @@ def test_an_abstracted_operation_is_never_taken_to_have_a_value(tmp_path, length
         assert len(proof.trace) == length + 1 and "satisfies the invariant" not in proof.report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("invariant", ["Has(x, Node)", "Queue(x)!TypeOK"])
 def test_a_type_is_found_behind_parameters(tmp_path, invariant):
     queue = "---- MODULE Chan ----\nEXTENDS Sequences\nCONSTANT Node\nVARIABLE c\nTypeOK == c \\in Seq(Node)\n===="
@@ -334,7 +320,6 @@ def test_a_type_is_found_behind_parameters(tmp_path, invariant):
     assert result.exit_code == 0 and json.loads(result.stdout)["any_size"]["abstracted"] == []
 
 
-@pytest.mark.slow
 def test_a_parameter_that_stands_for_a_variable_is_no_type(tmp_path):
     assert small(tmp_path, r"In(x, {x}) /\ In(x, Nat)", definitions=r"In(e, S) == e \in S").exit_code == 0
 
@@ -369,7 +354,6 @@ def test_every_disjunct_must_be_defined_while_a_variable_has_no_value(tmp_path, 
     assert proof_of(tmp_path, dict.fromkeys("AB", "{a, b}"), *lines, r"Next == \E n \in A : " + step).verdict == verdict
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("without_cross_check")
 def test_an_open_extremum_names_the_set_of_its_call(tmp_path):
     result = small(tmp_path, r"x \in Nat", step="x' = Max(0..N) + Max(1..N)")
@@ -378,13 +362,11 @@ def test_an_open_extremum_names_the_set_of_its_call(tmp_path):
     assert "the set `1..N` at " in reason and "Small.tla:8" in reason and reason.endswith("may be empty")
 
 
-@pytest.mark.slow
 def test_a_hidden_constant_operator_is_one_function_for_all_arguments(tmp_path):
     lines = "Op(k) == k + N >= 0", r"All == \A k \in Nat : Op(k)", "Here == Op(x)", "HIDE DEF Op", "LEMMA All => Here"
     assert small(tmp_path, r"x \in Nat /\ All /\ Here", definitions="\n".join(lines)).exit_code == 0
 
 
-@pytest.mark.slow
 def test_an_assigned_definition_and_its_copy_are_one_set(tmp_path):
     (tmp_path / "Base.tla").write_text(
         "---- MODULE Base ----\nGroup == {}\nHas(n) == n \\in Group\n====", encoding="utf-8"
@@ -402,7 +384,6 @@ Inv == x \in Group /\ Copy!Has(x)
     assert proof and [*proof.details["any_size"]["generalised"]] == ["Group"], proof.report
 
 
-@pytest.mark.slow
 def test_the_time_limit_is_named_as_the_reason(election, monkeypatch):
     attempts_of = schedule.attempts_of
 
@@ -415,7 +396,6 @@ def test_the_time_limit_is_named_as_the_reason(election, monkeypatch):
     assert "the time limit was reached" in report and "reached its limit" not in report
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("without_cross_check")
 def test_causes_are_listed_before_what_waits_for_them(tmp_path):
     lines = "Init == x = 0", "Next == x' = x + 1", r"Inv == x \in Nat /\ x < 5 /\ x < 4 + 1 /\ x # 2"

@@ -5,8 +5,6 @@ import pytest
 
 from ...campaigns.symbolic.laws import is_proved
 
-pytestmark = pytest.mark.slow
-
 MODULE = r"""---- MODULE Guarded ----
 EXTENDS Integers, FiniteSets
 CONSTANT Node

@@ -8,8 +8,6 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.finite import Encoder
 
-pytestmark = pytest.mark.slow(quick=1)
-
 COUNTER = r"""VARIABLE x
 Init == x = 0
 Add(d) == x' = x + d

@@ -107,7 +107,6 @@ def case_of(proof: CatalogProof, *bugs: CatalogModel) -> object:
 
 
 @pytest.mark.protocol
-@pytest.mark.slow
 @pytest.mark.full(except_for=["hotstuff/basic-agreement", "paxos/agreement-any-size", "pbft/core-agreement-two-seqnos"])
 @pytest.mark.parametrize("proof", [case_of(proof) for proof in proofs()], ids=name_of)
 def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
@@ -118,7 +117,6 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
 
 
 @pytest.mark.protocol
-@pytest.mark.slow
 @pytest.mark.full(
     except_for=[
         "hotstuff/core-agreement-hotstuff/core-without-stay-in-view",
@@ -154,7 +152,6 @@ def test_a_seeded_bug_breaks_its_lemma(proof: CatalogProof, bug: CatalogModel) -
     assert lemma in {one["lemma"] for one in result.details["obligations"] if one["answer"] == "undecided"}
 
 
-@pytest.mark.slow
 def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_path: Path) -> None:
     raft = specs_folder() / "raft"
     for suffix in (".tla", ".cfg"):
@@ -170,7 +167,6 @@ def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_p
 
 
 @pytest.mark.protocol
-@pytest.mark.slow
 @pytest.mark.full(except_for=["epaxos/visibility", "hotstuff/basic-agreement", "raft/safety-any-size"])
 @pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in TESTED_ELSEWHERE], ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:

@@ -14,7 +14,6 @@ MODELS = {model.module: model.name for model in reversed(catalog()) if model.ver
 
 
 @pytest.mark.sampled(6)
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(12))
 def test_random_expressions_over_unknown_values(seed, tmp_path):
     outcomes = list(comparisons(seed, tmp_path))
@@ -32,7 +31,6 @@ def test_random_expressions_over_unknown_values(seed, tmp_path):
         "tendermint/live",
     ]
 )
-@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(MODELS.values()))
 def test_steps_of_the_bundled_models(name):
     assert differences(load_problem(find_target(name)), seed=1) == []

@@ -8,7 +8,6 @@ from ...campaigns.symbolic.generated import OUTCOMES
 from ...campaigns.symbolic.outcomes import AGREES
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(5)
 @pytest.mark.parametrize("seed", [0, 1, 3, 4, 5, 6, 7, 8, 9, 12])
 @pytest.mark.parametrize("outcome", OUTCOMES.values())
@@ -17,7 +16,6 @@ def test_a_generated_spec_gets_the_answer_of_the_interpreter(outcome, seed):
     assert result == AGREES, details
 
 
-@pytest.mark.slow
 @pytest.mark.full(except_for=["paxos/without-count-promises-of-ballot"])
 @pytest.mark.parametrize(
     "name", ["paxos/without-count-promises-of-ballot", "pbft/core-beyond-f", "zab/without-ack-epoch-once"]
@@ -28,6 +26,5 @@ def test_a_seeded_bug_is_found_at_its_depth(name):
     assert (result.violated, len(result.trace)) == (model.violated, model.depth)
 
 
-@pytest.mark.slow
 def test_the_error_for_keys_of_different_kinds_has_a_location():
     assert OUTCOMES["mistyped"](104) == ("agrees", "error")

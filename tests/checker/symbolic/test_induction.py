@@ -93,7 +93,6 @@ Reset(n) == IF n = 0 THEN x' = n ELSE Reset(n - 1)
 """
 
 
-@pytest.mark.slow(quick=12)
 @pytest.mark.parametrize("case", CASES)
 def test_answer(prove, case):
     *spec, answer = CASES[case]

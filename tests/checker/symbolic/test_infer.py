@@ -114,7 +114,6 @@ def test_wrong_lemmas_are_not_called_a_proof(write, monkeypatch):
     assert (found.verdict, found.details["reason"]) == ("undecided", infer.UNCONFIRMED)
 
 
-@pytest.mark.slow
 def test_lemmas_rule_out_evaluation_errors_in_unreachable_states_only(write):
     body = r"""
 EXTENDS Naturals, Sequences
@@ -162,7 +161,6 @@ def test_the_time_limit_leaves_the_invariant_undecided(write):
     assert found.exit_code == 3 and "time limit" in found.report
 
 
-@pytest.mark.slow
 def test_voting_is_proved_and_the_text_depends_only_on_the_seed(tmp_path):
     config = tmp_path / "Voting.cfg"
     constants = "CONSTANTS Value = {v1, v2} Acceptor = {a1, a2, a3} Ballot = {1, 2}"

@@ -15,7 +15,7 @@ from comitia.checker.symbolic import audit, solver
 from comitia.checker.symbolic.anysize import schedule, search, terms
 from comitia.model.gc_pause import gc_paused
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_cross_check")]
+pytestmark = pytest.mark.usefixtures("without_cross_check")
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers

@@ -96,7 +96,6 @@ def open_goals(proof):
     return {(one["goal"], one["action"]) for one in found if one["answer"] != "proved" and one["lemma"] != "A!One"}
 
 
-@pytest.mark.slow(quick=3)
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [
@@ -129,20 +128,17 @@ def test_each_action_must_take_its_stated_step(clients, changes, expected):
     assert proof.details["inherited"] == ([] if changes == {"theorem": ""} or "lemma" in changes else ["A!One"])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("changes", [{"more": "grants < 1000"}, {"free": "TRUE"}])
 def test_an_inherited_lemma_alone_needs_the_abstract_proof_and_the_refinement(clients, changes):
     proof = comitia.prove_inductive(clients(**changes), "Inv", refines="A!Spec", any_size=True, lemmas=["A!One"])
     assert re.search(r"(?m)^A!One .*\?", proof.report) and "are proved" not in proof.report
 
 
-@pytest.mark.slow
 def test_an_invariant_with_inherited_lemmas_is_not_called_inductive(clients):
     proof = comitia.prove_inductive(clients(), "Inv", refines="A!Spec", any_size=True)
     assert proof.report.startswith("Clients: Inv holds, and the model refines A!Spec, for any size")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--any-size",)])
 def test_a_step_outside_the_abstract_specification_is_shown(clients, options):
     command = ["prove", "inductive", str(clients(increment="2")), "--invariant", "Inv", "--refines", "A!Spec", *options]
@@ -151,7 +147,6 @@ def test_a_step_outside_the_abstract_specification_is_shown(clients, options):
     assert "grants' = grants + 1" in result.output
 
 
-@pytest.mark.slow
 def test_a_proof_for_the_models_constants_needs_no_statements(clients):
     proof = comitia.prove_inductive(clients(leave=""), "Inv", refines="A!Spec")
     assert proof and "and the model refines A!Spec" in proof.report
@@ -172,7 +167,6 @@ def test_a_claim_that_the_steps_cannot_show_is_refused(clients, changes, refined
 
 
 @pytest.mark.sampled(10)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(30))
 def test_a_generated_pair_is_proved_only_if_it_is_a_refinement(seed):
     result, details = refinement_outcome(seed)

@@ -35,7 +35,6 @@ Inv == Types /\ Parts /\ Both /\ Rest /\ Seen
 %s"""
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("rest", "statement", "is_proved"),
     [
@@ -58,7 +57,6 @@ def test_a_lemma_applies_to_arguments_within_its_bounds(tmp_path, rest, statemen
     assert open_goals(proof) == ([] if is_proved else [("Rest", None)])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("argument", "is_proved"), [(r"up \ {k}", True), ("seen'", True), ("{k}", False)])
 def test_an_application_can_use_the_parameters_of_an_action(tmp_path, argument, is_proved):
     statement = rf"LEMMA \A k \in Node : Parts!({argument}) /\ Look(k) => Seen'"
@@ -97,7 +95,6 @@ Inv == Types /\ All
 %s"""
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("goal", "units", "is_proved"),
     [
@@ -114,7 +111,6 @@ def test_a_hidden_definition_is_an_unknown_function_of_its_arguments(tmp_path, g
     assert open_goals(proof) == ([] if is_proved else [("Goal", None)])
 
 
-@pytest.mark.slow
 def test_a_hidden_definition_depends_on_the_variables_that_it_reads(tmp_path):
     proof = prove(tmp_path, LOGS % ("limit - 1", "TRUE", "HIDE DEF Small, Large, Smal\nLEMMA Types /\\ Next => All'"))
     assert open_goals(proof) == [("All", "Lower")]
@@ -153,7 +149,6 @@ HIDE DEF Accepts
 LEMMA Next => Voted'"""
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("guard", "is_proved"),
     [
@@ -199,7 +194,6 @@ PLACES = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("unit", ["", "HIDE DEF Late", "HIDE DEF Count"], ids=["open", "call", "argument"])
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("lazy", LAZY)
@@ -251,7 +245,6 @@ HISTORY = {
 }
 
 
-@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("change", "restricted"),
     [
@@ -288,14 +281,12 @@ Next == Send \/ Read
 Inv == messages \subseteq Message /\ seen \subseteq Nat"""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("guard", "verdict"), [('m.type = "data"', "proved"), ('m.type # "ping"', "undecided")])
 def test_a_field_may_be_read_where_the_guard_excludes_the_records_without_it(tmp_path, guard, verdict):
     proof = prove(tmp_path, MESSAGES % guard)
     assert proof.verdict == verdict and bool(proof.details["any_size"]["abstracted"]) == (verdict != "proved")
 
 
-@pytest.mark.slow
 def test_a_pair_may_be_read_where_a_lemma_shows_that_it_is_one(tmp_path):
     body = r"""CONSTANT None
 VARIABLES edge, active, last

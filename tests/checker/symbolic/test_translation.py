@@ -130,7 +130,6 @@ def written(folder, claim, is_sampled):
     return folder / "Claim.tla"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
 def test_only_the_true_version_is_proved(tmp_path, claim):
     for group, is_true in ((r"\1", True), (r"\2", False)):
@@ -152,7 +151,6 @@ FALSE_CLAIMS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("case", FALSE_CLAIMS)
 def test_a_recursion_proves_no_false_claim(tmp_path, case):
     module = written(tmp_path, FALSE_CLAIMS[case], True)
@@ -202,7 +200,6 @@ def test_a_type_is_not_shown_to_have_a_value_by_its_own_shape(tmp_path, function
     assert prove_module(tmp_path, "N > 1", rf"x \in {functions} /\ y > 0 /\ y \in {{x[N]}}", init) == is_true
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "claim",
     [
@@ -217,7 +214,6 @@ def test_two_elements_of_one_comprehension_share_no_variable(tmp_path, claim):
         assert is_proved(module, RESOURCES[is_true]) == is_true
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("claim", ["Contains(s, Head(s)) \\in BOOLEAN", "SumFunctionOnSet(Tail(s), {}) = 0"])
 def test_an_unused_operand_of_an_override_must_have_a_value(tmp_path, claim):
     assert comitia.check(written(tmp_path, claim, True), engine="interpreted").verdict == "error"
@@ -232,7 +228,6 @@ def test_a_missing_field_in_a_filter_does_not_decide_the_formula_around_it(tmp_p
     assert is_proved(written(tmp_path, claim, False), RESOURCES[True])
 
 
-@pytest.mark.slow
 def test_a_proof_for_the_model_knows_the_type_of_a_recursive_result(tmp_path):
     module = written(tmp_path, "TRUE", False)
     text = module.read_text(encoding="utf-8").replace("Seq(Nat)", "Seq(Node)").replace(r"k \in Nat", r"k \in 0..Len(s)")
@@ -258,7 +253,6 @@ Inv == TypeOK /\ Earned /\ Cardinality(leaders) <= 1
 ===="""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("relation", "is_true"), [(">", True), (">=", False)])
 def test_byzantine_quorums_of_numbered_nodes_intersect(tmp_path, relation, is_true):
     module, config = tmp_path / "Numbered.tla", "CONSTANTS N = 3 Faulty = {1} INIT Init NEXT Next INVARIANT Inv"
@@ -268,7 +262,6 @@ def test_byzantine_quorums_of_numbered_nodes_intersect(tmp_path, relation, is_tr
     assert is_proved(module, RESOURCES[is_true]) == is_true
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(5)
 @pytest.mark.parametrize("seed", range(20))
 def test_the_axioms_allow_the_values_of_the_interpreter(seed):

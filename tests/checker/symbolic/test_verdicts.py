@@ -6,8 +6,6 @@ from comitia.checker.symbolic.anysize import schedule, search
 from comitia.checker.symbolic.checks import cross_check, strategy
 from comitia.checker.symbolic.solver import SolverOptions
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def prove(tmp_path):

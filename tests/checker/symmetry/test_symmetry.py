@@ -141,7 +141,6 @@ def test_a_set_of_mixed_types_is_dropped(tmp_path):
     assert "is not used for Data: it exchanges model values of different types" in result.warnings[0]
 
 
-@pytest.mark.slow
 def test_a_checkpoint_resumes_with_the_symmetry_that_it_was_made_with(tmp_path):
     command = ["check", str(write(tmp_path, DECLARED, "x[a] = 0")), "--engine=interpreted"]
     for policy in ("auto", "trust"):
@@ -154,7 +153,6 @@ def test_a_checkpoint_resumes_with_the_symmetry_that_it_was_made_with(tmp_path):
     assert "check without --resume" in resumed
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("head", "fields", "exit_code"),
     [
@@ -230,7 +228,6 @@ def test_strings_and_integers_get_advice_if_they_are_only_compared(tmp_path, nod
     assert ("Node = {n1, n2, n3}" in progress_of(tmp_path, config, guard)) is is_advised
 
 
-@pytest.mark.slow
 @pytest.mark.sampled(30)
 @pytest.mark.parametrize("seed", range(200))
 def test_a_generated_spec_gets_the_unreduced_verdict(seed):

@@ -49,7 +49,6 @@ def run(line, **environment):
     return CliRunner().invoke(main, line.split(), env=environment)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("command", "shown"),
     [
@@ -65,7 +64,6 @@ def test_other_commands_take_a_toolbox_model(command, shown):
     assert result.exit_code in (0, 1) and shown in result.output and "error:" not in result.output, result.output
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("line", ["check Books.tla", "test --workers 1", "validate run.ndjson --spec Books.tla"])
 def test_a_java_class_beside_a_module_is_refused_unless_the_user_opts_in(line):
     write("Ledger.class")
@@ -75,7 +73,6 @@ def test_a_java_class_beside_a_module_is_refused_unless_the_user_opts_in(line):
     assert run(line, COMITIA_IGNORE_JAVA="Other,Ledger").exit_code == 0
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("classes", "is_refused"),
     [
@@ -137,7 +134,6 @@ def test_an_export_does_not_silently_lose_a_java_class():
     assert "cannot run Java" in run("export Books.tla --out out").output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("line", ["check", "sweep", "mutate --workers 1 --count 1"])
 def test_the_deadlock_option_overrides_the_configuration(line):
     write("Books.tla", FILES["Books.tla"].replace("x' = (x + 1) % 4", r"x < 2 /\ x' = x + 1"))

@@ -17,7 +17,6 @@ from comitia.impl.raft import RaftCore
 
 from ...impl.runtime.sites import unpack_release
 
-pytestmark = pytest.mark.slow
 RELEASE_0_6_0 = "14a0514b"
 
 

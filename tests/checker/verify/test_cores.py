@@ -24,7 +24,7 @@ def test_each_protocol_has_one_default_model():
 @pytest.mark.protocol
 @pytest.mark.full(except_for=["hotstuff/small", "paxos/reads", "pbft/checkpoints", "raft/join"])
 @pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=pytest.mark.slow if name in CHEAP else pytest.mark.full) for name in MODELS]
+    "name", [pytest.param(name, marks=() if name in CHEAP else pytest.mark.full) for name in MODELS]
 )
 def test_a_model_passes_with_its_recorded_states(name):
     result = comitia.verify(name)
@@ -55,7 +55,6 @@ KILLERS = {
 
 
 @pytest.mark.protocol
-@pytest.mark.slow
 @pytest.mark.full(except_for=["multipaxos-acknowledges-a-gap", "pbft-new-view-drops-certificate"])
 @pytest.mark.parametrize("bug", [bug for bug in BUGS if not bug.startswith("raft-")])
 def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):

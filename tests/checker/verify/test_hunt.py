@@ -67,7 +67,6 @@ def replayed(target, found, tmp_path):
     return (again.verdict, again.violated, again.trace) == (found.verdict, found.violated, found.trace)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("fields", [{}, {"ordered": True}, {"duplicates": math.inf}, {"capacity": 2}], ids=str)
 def test_a_walk_finds_a_deep_bug_and_its_steps_replay(fields, tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "MAX_LEVELS", 3)
@@ -77,7 +76,6 @@ def test_a_walk_finds_a_deep_bug_and_its_steps_replay(fields, tmp_path, monkeypa
     assert comitia.verify(system, search="hunt", max_states=50_000).trace == found.trace
 
 
-@pytest.mark.slow
 def test_levels_of_limited_width_go_deep(tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "ROUND_STEPS", 0)
     monkeypatch.setattr(hunt, "WIDTHS", (30,))
@@ -85,7 +83,6 @@ def test_levels_of_limited_width_go_deep(tmp_path, monkeypatch):
     assert found.violated == "once" and replayed(SYSTEM, found, tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("retries", [True, False])
 def test_a_system_that_never_retries_seems_stuck(retries, tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "MAX_LEVELS", 3)
@@ -183,7 +180,6 @@ def test_options_that_do_not_go_together_are_refused(options):
 
 
 @pytest.mark.protocol
-@pytest.mark.slow
 @pytest.mark.full(except_for=["pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_an_unchanged_core_survives_a_few_walks(protocol):
@@ -199,7 +195,6 @@ def test_an_unchanged_core_survives_in_each_variant(protocol, seed):
     assert comitia.verify(protocol, search="hunt", seed=seed, max_states=1_500).verdict == "incomplete"
 
 
-@pytest.mark.slow
 def test_a_seeded_bug_of_a_core_is_found_and_replayed(tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 100)
     with seeded("raft-forgets-vote"):

@@ -272,7 +272,6 @@ def test_a_change_of_a_frozen_object_is_refused():
         comitia.verify(system_of(lambda node: object.__setattr__(node.twins[0], "content", 1), trusted=True))
 
 
-@pytest.mark.slow
 def test_a_node_may_hold_a_seeded_generator():
     def step(node):
         node.ctx.save(random.Random(1))
@@ -317,7 +316,6 @@ def test_a_native_event_loop_is_refused():
         comitia.verify(system_of(lambda _: not loop.call_soon(int)))
 
 
-@pytest.mark.slow
 def test_steps_and_prefixes_may_omit_the_comma_of_a_tuple(tmp_path):
     system = system_of(lambda node: node.ctx.send("a", node.ctx.choose([(1,), (2,)])))
     system.nodes["a"].on_message = lambda self, ctx, sender, message: None if message == (1,) else 1 / 0
@@ -341,7 +339,6 @@ def test_a_property_cannot_hide_messages_from_another():
     assert comitia.verify(system_of(lambda node: node.ctx.send("a", 1), invariants=invariants)).verdict == "invariant"
 
 
-@pytest.mark.slow
 def test_a_replay_does_not_substitute_another_choice(tmp_path):
     def choosing(options):
         return system_of(lambda node: node.ctx.choose(options) == "z" and pytest.fail("no ordinary exception"))

@@ -22,7 +22,7 @@ from .reported import REPORTED
 from .safe_pbfts import SAFE_VARIANTS, FetchesFirst, LargeQuorums
 from .seeded import BUGS, seeded
 
-pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
+pytestmark = pytest.mark.protocol("pbft")
 
 NEED_A_CLUSTER = {
     byzantine.AnyExecutionRestartsTimer: "progress",

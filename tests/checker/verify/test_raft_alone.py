@@ -26,7 +26,6 @@ from .raft_variants import BacksOff, Cautious, Compressing, OtherTimers, WorksAt
 from .reported import REPORTED
 from .seeded import BUGS, seeded
 
-pytestmark = pytest.mark.slow
 RAFT = bundled_folder("raft")
 CORES = [*(bug.make_core for bug in (*SEEDED_BUGS.values(), *SERVICE_BUGS)), WithoutLeaseLimit]
 EDITS = [bug for bug in BUGS | REPORTED | HELD_OUT if bug.startswith("raft-")]

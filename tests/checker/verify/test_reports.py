@@ -33,7 +33,6 @@ def verify(tmp_path, monkeypatch):
     return run
 
 
-@pytest.mark.slow
 def test_saved_steps_repeat_a_bug_until_it_is_fixed(verify):
     assert EXAMPLE.split("\n", 2)[2] in PAGE
     found, again = verify(EXAMPLE, "--save", "bug.json"), verify(EXAMPLE, "--replay", "bug.json")

@@ -14,7 +14,6 @@ from .naive import NaiveSearch, generated
 MAX_STATES = 200
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.sampled(30)
 @pytest.mark.parametrize("seed", range(200))
 def test_states_and_verdicts_equal_those_of_a_naive_search(seed, monkeypatch):
@@ -78,7 +77,6 @@ class Resource:
         ctx.cancel_timer("vote")
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("resources", "published"), [("abc", 288), ("abcde", 8832)])
 def test_two_phase_commit_has_the_published_states(resources, published):
     def consistent(nodes):
@@ -157,7 +155,6 @@ class Client:
         self.answers.append(answer)
 
 
-@pytest.mark.slow
 def test_paxos_has_the_published_states():
     def one_write_wins(nodes):
         answers = ((nodes[one].answers, nodes[other].answers, one) for one, other in permutations("xy"))

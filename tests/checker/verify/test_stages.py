@@ -57,7 +57,6 @@ def test_each_protocol_passes_all_stages(protocol):
     assert result and not result.warnings
 
 
-@pytest.mark.slow
 def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
     shrink(model_states=600)
     report = json.loads(command("hotstuff", "--json", "-").stdout)
@@ -67,7 +66,6 @@ def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
     assert report["unreached"] == alone["unreached"] == comitia.verify("hotstuff").unreached != {}
 
 
-@pytest.mark.slow
 def test_a_pass_lists_its_stages_and_what_it_left_out(shrink):
     shrink(model_states=110, random_seeds=1)
     result = comitia.verify("raft", core=type("Same", (RaftCore,), {}))
@@ -76,7 +74,6 @@ def test_a_pass_lists_its_stages_and_what_it_left_out(shrink):
         assert text in result.report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("sizes", [{"model_states": 6000}, {"seeds_per_mix": 1}, {}], ids=["model", "mix", "hunt"])
 @pytest.mark.parametrize(("protocol", "base"), [(name, base) for name in PROTOCOLS for base in BASES[name]])
 @pytest.mark.full(except_for=["paxos-PaxosLog-mix", "raft-RaftCore-hunt", "tendermint-TendermintCore-model"])
@@ -90,7 +87,6 @@ def test_each_stage_runs_the_subclass(protocol, base, sizes, shrink):
     assert result.stages[-1]["name"].startswith("hunt") == (not sizes)
 
 
-@pytest.mark.slow
 def test_a_finding_of_a_simulation_is_named_drawn_and_replayed(shrink, tmp_path):
     shrink(seeds_per_mix=1)
     core, saved, page = f"--core={__name__}:VotesForAnyLog", tmp_path / "bug.json", tmp_path / "bug.html"
@@ -104,7 +100,6 @@ def test_a_finding_of_a_simulation_is_named_drawn_and_replayed(shrink, tmp_path)
         comitia.verify("pbft", replay=saved)
 
 
-@pytest.mark.slow
 def test_a_model_that_does_not_fit_the_core_does_not_hide_a_later_finding(shrink):
     shrink(model_states=110, seeds_per_mix=1)
     result = comitia.verify("raft", core=NeverCampaigns)
@@ -112,19 +107,16 @@ def test_a_model_that_does_not_fit_the_core_does_not_hide_a_later_finding(shrink
     assert [stage["outcome"] for stage in result.stages] == ["incomplete", "finding"]
 
 
-@pytest.mark.slow
 def test_a_core_with_endless_states_ends_without_a_pass(shrink):
     shrink(model_states=70)
     result = comitia.verify("pbft", core=Counting)
     assert result.exit_code == 3 and "INCOMPLETE: stopped at" in result.report
 
 
-@pytest.mark.slow
 def test_a_stop_is_no_pass():
     assert command("raft", "--stop-after", "0.2").exit_code == 3
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("options", [{"search": "breadth-first"}, {"max_depth": 2}, {"max_states": 2}])
 def test_a_search_or_a_limit_selects_the_default_model(options):
     result = comitia.verify("hotstuff", **options)
@@ -147,7 +139,6 @@ def test_a_wrong_core_is_refused(target, core, problem):
         comitia.verify(target, core=core)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", ["pbft-new-view-does-not-propose-again", "pbft-waits-for-an-executed-request"])
 def test_the_simulator_notices_a_needless_view_change(bug):
     with seeded(bug), pytest.raises(OracleViolation, match="progress violated"):
@@ -181,7 +172,6 @@ class Forgetful:
         self.number = max(self.number, number)
 
 
-@pytest.mark.slow
 def test_a_probe_does_not_hide_that_nodes_never_converge():
     def agree(nodes):
         return nodes["a"].number == nodes["b"].number

@@ -165,7 +165,6 @@ MESSAGES = st.one_of(
 )
 
 
-@pytest.mark.slow
 @given(st.lists(MESSAGES.map(Receipt) | st.sampled_from([Tick(), Proposal(b"z"), Read(1)]), max_size=30))
 def test_no_input_raises(inputs: list) -> None:
     core = EPaxosCore("b", ["a", "c"], lambda: 2)

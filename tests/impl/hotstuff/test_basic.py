@@ -22,7 +22,6 @@ def test_a_decision_costs_what_the_closed_form_says(replicas: int) -> None:
     assert len(cluster.decided()[0]) == 20
 
 
-@pytest.mark.slow
 def test_one_of_four_may_be_silent_and_two_may_not() -> None:
     for silent in REPLICAS:
         cluster = BasicCluster(QUICK, faulty=[silent])
@@ -33,7 +32,6 @@ def test_one_of_four_may_be_silent_and_two_may_not() -> None:
     assert cluster.decided() == [[], []]
 
 
-@pytest.mark.slow
 def test_a_lagging_replica_catches_up() -> None:
     cluster = BasicCluster(QUICK)
     cluster.passes = lambda packet: "d" not in (packet.source, packet.dest)
@@ -70,7 +68,6 @@ def test_a_replica_that_restarts_goes_on_in_the_phase_that_it_was_in() -> None:
         "staggering",
     ]
 )
-@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize("attack", BASIC_ATTACKS)
 def test_under_every_attack_correct_replicas_agree_and_go_on(attack: str) -> None:
     for seed in range(3):

@@ -28,7 +28,6 @@ def fetches(effects: Any) -> list[str]:
     return [send.dests[0] for send in effects.send if isinstance(getattr(send.message, "content", None), Fetch)]
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("faulty", "abcd")
 def test_a_replica_that_times_out_of_every_view_at_once_does_not_stop_the_others(faulty: str) -> None:
     cluster = Cluster(QUICK, faulty=faulty)
@@ -148,7 +147,6 @@ def heights_gained(cluster: Cluster, ticks: int) -> int:
     return min(map(len, cluster.decided())) - before
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
 @pytest.mark.parametrize("down", "abcd")
 def test_a_leader_that_is_down_is_skipped_without_a_timeout(down: str, make_core: Any) -> None:
@@ -157,7 +155,6 @@ def test_a_leader_that_is_down_is_skipped_without_a_timeout(down: str, make_core
     assert heights_gained(cluster, 18) == 18
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("link", ["ab", "ac", "ad"])
 @pytest.mark.parametrize("is_one_way", [False, True])
 def test_a_broken_link_stops_costing_timeouts(link: str, is_one_way: bool) -> None:
@@ -205,7 +202,6 @@ def test_heartbeats_let_a_replica_catch_up_with_an_idle_cluster(away: str, make_
     assert [dict(core.refusals) for core in cluster.cores.values()] == refusals
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("suspects", ["b--", "bca", "-a-", "bab", "cc-"])
 def test_replicas_that_are_wrong_about_who_is_down_still_decide(suspects: str) -> None:
     """d is down, so every vote is needed. a, b and c each keep suspecting the replica at their place in `suspects`."""

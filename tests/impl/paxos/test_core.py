@@ -76,7 +76,6 @@ MESSAGES = st.one_of(
 )
 
 
-@pytest.mark.slow
 @given(st.lists(MESSAGES | st.sampled_from(["tick", "propose"]), max_size=30))
 def test_no_input_raises_or_takes_a_promise_back(inputs: list[object]) -> None:
     one = core()

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, fields, is_dataclass, replace
 from typing import Any, TypeAlias
 
-import pytest
 from comitia.impl.pbft import DurableState, Effects, Outcome, PbftCore, Refusal, Request, Scheme, Signed
 from comitia.impl.pbft.encoding import digest_of
 from comitia.impl.pbft.messages import (
@@ -194,14 +193,12 @@ def run(steps: list[Step], check: Callable[[Replica], None] = lambda replica: No
     return replica.effects
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_no_input_raises_and_the_same_inputs_have_the_same_effects(steps: list[Step]) -> None:
     assert run(steps) == run(steps)
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_nothing_grows_beyond_its_bounds(steps: list[Step]) -> None:
@@ -224,7 +221,6 @@ def test_nothing_grows_beyond_its_bounds(steps: list[Step]) -> None:
     run(steps, check)
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_it_votes_once_for_each_number_in_a_view_and_never_in_a_view_that_it_has_left(steps: list[Step]) -> None:
@@ -247,7 +243,6 @@ def test_it_votes_once_for_each_number_in_a_view_and_never_in_a_view_that_it_has
                 asked = content.view
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
 def test_numbers_are_executed_in_order_and_no_request_twice(steps: list[Step]) -> None:
@@ -287,7 +282,6 @@ def mangled(value: Any, path: list[int], junk: Any) -> Any:
     return junk
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(300), deadline=None)
 @given(MESSAGES, st.lists(st.integers(0, 9), min_size=0, max_size=6), JUNK, st.sampled_from(Scheme))
 def test_a_mangled_message_is_refused_and_never_raises(

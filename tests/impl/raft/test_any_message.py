@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-import pytest
 from comitia.impl.raft import (
     AppendRequest,
     AppendResponse,
@@ -93,7 +92,6 @@ def inputs_of(step: Any, core: RaftCore) -> list[Input]:
             return step
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(200), deadline=None)
 @given(st.lists(STEPS, max_size=25))
 def test_no_message_makes_a_core_raise_or_go_back(steps: list[Any]) -> None:

@@ -105,7 +105,6 @@ def deliver_a_vote_between_two_lost_servers(cluster):
     cluster.give("a", Transfer("c"), among("ace"))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("tracer", [Tracer, IncarnationTracer])
 def test_a_vote_between_two_lost_servers_does_not_count(tracer):
     cluster = Cluster("abcde", tracer)
@@ -115,7 +114,6 @@ def test_a_vote_between_two_lost_servers_does_not_count(tracer):
     assert result, result.report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("tracer", "reason"), [(Tracer, "ElectionSafety"), (IncarnationTracer, "HandleVoteResponse")])
 def test_the_trace_of_a_core_that_compares_only_names_is_refused(monkeypatch, tracer, reason):
     monkeypatch.setattr(RaftCore, "_fits_incarnations", lambda core, message: True)
@@ -127,7 +125,6 @@ def test_the_trace_of_a_core_that_compares_only_names_is_refused(monkeypatch, tr
     assert reason in result.report
 
 
-@pytest.mark.slow
 def test_the_trace_of_a_lone_voter_that_leads_before_it_saves_is_refused(monkeypatch):
     assert Cluster("a").validate()
     campaign = RaftCore._start_election
@@ -139,7 +136,6 @@ def test_the_trace_of_a_lone_voter_that_leads_before_it_saves_is_refused(monkeyp
     assert cluster.validate()
 
 
-@pytest.mark.slow
 def test_a_copy_of_the_released_mapping_accepts_a_replacement_by_name(tmp_path):
     cluster = Cluster("abc", Tracer)
     cluster.join("c")
@@ -311,7 +307,6 @@ def disturb(cluster, seed, steps=60):
 
 
 @pytest.mark.sampled(3)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 @pytest.mark.parametrize("tracer", [Tracer, IncarnationTracer])
 def test_runs_with_wipes_and_late_messages_conform_and_recover(tracer, seed):

@@ -61,7 +61,6 @@ class Cluster(comitia.Cluster):
         self.run(12)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("has_nonces", [True, False])
 def test_a_returning_founder_does_not_lead_by_an_old_membership_even_after_a_restart(has_nonces):
     cluster = Cluster("a", has_nonces)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeAlias
 
-import pytest
 from comitia.impl.raft import (
     AppendRequest,
     AppendResponse,
@@ -84,14 +83,12 @@ def run(steps: list[Step], check: Callable[[RaftCore, Effects], None]) -> list[E
     return results
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_no_input_raises_and_the_same_inputs_have_the_same_effects(steps: list[Step]) -> None:
     assert run(steps, lambda core, effects: None) == run(steps, lambda core, effects: None)
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_terms_do_not_decrease_and_a_term_has_at_most_one_vote_over_restarts_too(steps: list[Step]) -> None:
@@ -111,7 +108,6 @@ def test_terms_do_not_decrease_and_a_term_has_at_most_one_vote_over_restarts_too
     run(steps, check)
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_the_commit_index_stays_within_the_log_and_committed_entries_stay(steps: list[Step]) -> None:
@@ -132,7 +128,6 @@ def test_the_commit_index_stays_within_the_log_and_committed_entries_stay(steps:
     run(steps, check)
 
 
-@pytest.mark.slow
 @settings(max_examples=sample_size(300), deadline=None)
 @given(RUNS)
 def test_only_a_candidate_counts_votes_and_only_a_leader_keeps_an_account_of_the_others(steps: list[Step]) -> None:

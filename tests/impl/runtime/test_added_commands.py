@@ -12,8 +12,6 @@ from comitia.impl.runtime.errors import WrongCode
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run
 
-pytestmark = pytest.mark.slow
-
 APP = """
 import logging
 from dataclasses import dataclass, field

@@ -117,7 +117,6 @@ async def replace_n2_among_fixed_members(cluster):
     await cluster.start("n2")
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol):
     async def main():
@@ -139,7 +138,6 @@ def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, protocol):
     async def main():
@@ -187,7 +185,6 @@ def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, 
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "pbft"])
 def test_a_leader_hands_over_while_it_still_runs(tmp_path, protocol):
     async def main():
@@ -209,7 +206,6 @@ def test_a_leader_hands_over_while_it_still_runs(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_backup_is_restored_as_an_independent_cluster_or_in_place(tmp_path):
     async def main():
         async with deployed(tmp_path / "old", "raft", size=1, machine=Words) as cluster:
@@ -278,7 +274,6 @@ def test_every_damaged_or_incomplete_backup_is_refused(tmp_path):
                 read_backup(path)
 
 
-@pytest.mark.slow
 def test_a_seal_needs_the_members_key_lasts_over_a_restart_and_can_be_cancelled(tmp_path):
     async def main():
         async with deployed(tmp_path, "pbft", machine=Words) as cluster:
@@ -395,7 +390,6 @@ def test_a_record_of_an_unknown_format_is_refused(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow
 def test_adding_a_member_that_is_down_does_not_blame_the_leader(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster, open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:

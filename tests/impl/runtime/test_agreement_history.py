@@ -89,7 +89,6 @@ def protocol(request, monkeypatch):
     return request.param
 
 
-@pytest.mark.slow
 def test_a_member_restarts_from_a_transferred_snapshot_and_the_trace_conforms(tmp_path, protocol):
     members = Members(protocol, tmp_path, is_traced=True)
     members.add_until(1)

@@ -1,6 +1,5 @@
 """Several commands in one entry of the Raft log."""
 
-import pytest
 from comitia.impl.raft import Config
 from comitia.impl.runtime.members.batches import (
     MAX_BATCH_BYTES,
@@ -21,7 +20,6 @@ from .support import Counter
 ENVELOPES = [NEW_SESSION, *(envelope(1, 1, 0, bytes(size)) for size in (0, 3000, MAX_BATCH_BYTES))]
 
 
-@pytest.mark.slow
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.integers(0, len(ENVELOPES) - 1), st.integers(1, 150)), max_size=5))
 def test_batches_keep_the_order_and_their_limits(runs):

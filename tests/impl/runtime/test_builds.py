@@ -152,7 +152,6 @@ def test_an_edited_replay_must_keep_the_order_of_a_dictionary(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_version_waits_for_equal_builds(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=Account) as cluster:
@@ -182,7 +181,6 @@ def test_a_version_that_fails_its_trial_gets_no_vote(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_failed_switch_stays_failed_for_every_later_program(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(Service, "try_version", lambda *_: None)
@@ -232,7 +230,6 @@ def test_a_backup_needs_its_class_and_version(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_large", [False, True])
 @pytest.mark.parametrize("is_busy", [False, True])
 @pytest.mark.usefixtures("same_text")
@@ -262,7 +259,6 @@ def test_a_member_with_another_state_stops_but_not_for_the_order_of_keys(tmp_pat
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("same_text")
 def test_another_state_stops_no_member_of_a_cluster_that_began_without_that_comparison(tmp_path):
     async def main():
@@ -310,7 +306,6 @@ def test_a_wrong_replay_outvotes_nobody(tmp_path, monkeypatch):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_the_status_says_when_the_previous_version_may_go(tmp_path, monkeypatch, protocol):
     alone = version(2)(type("Fee", (Fee,), {}))
@@ -375,7 +370,6 @@ def test_a_lookup_in_a_defaultdict_is_no_difference_between_members():
     assert service.digest() != before
 
 
-@pytest.mark.slow
 def test_the_helper_passes_no_state_that_it_cannot_vouch_for():
     with pytest.raises(AssertionError, match="cannot compare the attribute jobs"), check_determinism(Loose) as trial:
         trial.service.add("a", 2)
@@ -385,7 +379,6 @@ def test_the_helper_passes_no_state_that_it_cannot_vouch_for():
         trial.service.add("b")
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_after_a_clean_stop_other_code_replays_nothing(tmp_path, protocol):
     async def main():
@@ -397,7 +390,6 @@ def test_after_a_clean_stop_other_code_replays_nothing(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("is_edited", [False, True])
 @pytest.mark.parametrize("files_of_comitia", [[], [1234]])
 def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, files_of_comitia):
@@ -418,7 +410,6 @@ def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, 
     run(main)
 
 
-@pytest.mark.slow
 def test_a_large_pbft_state_needs_no_previous_version_after_its_next_checkpoint(tmp_path):
     alone = version(2)(type("Fee", (Fee,), {}))
 
@@ -510,7 +501,6 @@ class Drawing(Raffle):
         self.winner = "".join(self.names)
 
 
-@pytest.mark.slow
 def test_the_helper_finds_a_command_that_is_not_deterministic(monkeypatch):
     monkeypatch.setattr(determinism, "HASH_SEEDS", ("1", "2"))
     with check_determinism(Drawing) as trial:
@@ -531,7 +521,6 @@ class Words:
         return {word: len(word) for word in set(text.split())}
 
 
-@pytest.mark.slow
 def test_the_helper_finds_a_result_in_the_order_of_a_small_set():
     with pytest.raises(AssertionError, match="differs in the result"), check_determinism(Words) as trial:
         trial.service.count("a b")
@@ -546,7 +535,6 @@ class Numbering:
         return next(ORDER_NUMBERS)
 
 
-@pytest.mark.slow
 def test_the_helper_finds_state_in_a_module_which_a_restart_would_lose():
     with pytest.raises(AssertionError, match=r"call 2, order.* the result"), check_determinism(Numbering) as trial:
         assert [trial.service.order(), trial.service.order()] == [1, 2]

@@ -66,7 +66,6 @@ async def cluster(protocol, folder, stopped=()):
             await replica.close()
 
 
-@pytest.mark.slow
 def test_commands_and_restarts(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, replicas):
@@ -91,7 +90,6 @@ def test_the_order_of_names_in_the_file_means_nothing():
     assert service_config(("n1", "n2"), ("a", "b")) == service_config(("n2", "n1"), ("b", "a"))
 
 
-@pytest.mark.slow
 def test_no_client_stops_the_replicas(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, _):
@@ -111,7 +109,6 @@ def test_no_client_stops_the_replicas(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 def test_without_a_quorum_the_outcome_is_unknown(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path, stopped=("n1", "n2")) as (file, _):
@@ -200,7 +197,6 @@ signed = st.builds(
 )
 
 
-@pytest.mark.slow
 @given(st.one_of(signed, st.builds(messages.BatchBody, numbers, st.lists(signed, max_size=3).map(tuple))))
 def test_what_is_encoded_comes_back(message):
     assert decode(encode(message)) == message

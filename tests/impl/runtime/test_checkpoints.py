@@ -33,7 +33,6 @@ def small_files(monkeypatch):
     monkeypatch.setattr(guarded_machine, "StateFiles", lambda folder, _threshold: StateFiles(folder, 1000))
 
 
-@pytest.mark.slow
 def test_a_log_of_reads_is_compacted(tmp_path):
     async def main():
         async with deployed(tmp_path, "paxos", compact_bytes=1000) as cluster:
@@ -44,7 +43,6 @@ def test_a_log_of_reads_is_compacted(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "paxos", "epaxos"])
 @pytest.mark.usefixtures("small_files")
 def test_commands_during_a_save_are_served_and_kept(tmp_path, protocol):
@@ -88,7 +86,6 @@ def test_commands_during_a_save_are_served_and_kept(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("small_files")
 def test_pbft_saves_a_large_state_rarely_and_transfers_its_increments(tmp_path, monkeypatch):
     make_config = byzantine.service_config
@@ -140,7 +137,6 @@ class Notes:
         self.count += 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_folder_is_refused_to_another_class_but_not_to_a_renamed_one(tmp_path, protocol):
     members = {name: vars(Counter)[name] for name in ("__init__", "apply", "read", "save", "load")}
@@ -164,7 +160,6 @@ def test_a_folder_is_refused_to_another_class_but_not_to_a_renamed_one(tmp_path,
     run(main)
 
 
-@pytest.mark.slow
 def test_many_keys_come_in_pages_and_an_export_ends_its_locks(tmp_path):
     keys = [f"{number:04}" + "k" * 100 for number in range(1500)]
     old = KeyValueStore()

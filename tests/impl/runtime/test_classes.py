@@ -247,7 +247,6 @@ def test_a_restart_keeps_the_first_state_and_an_exit_fails_only_its_command(tmp_
     run(main)
 
 
-@pytest.mark.slow
 def test_members_with_different_first_states_refuse_each_other(tmp_path, caplog):
     async def main():
         async with deployed(tmp_path, "raft", machine=Board, started=("n1",)) as cluster:
@@ -260,7 +259,6 @@ def test_members_with_different_first_states_refuse_each_other(tmp_path, caplog)
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_backup_has_the_index_and_the_store_beside_the_class(tmp_path, protocol):
     async def main():

@@ -36,7 +36,6 @@ asyncio.run(store.put("after", ""))
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_forked_workers_lose_no_write(tmp_path, protocol):
     async def main():
@@ -49,7 +48,6 @@ def test_forked_workers_lose_no_write(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_renewal_passes_a_backlog_and_close_ends_a_watch(tmp_path, protocol):
     async def main():
@@ -69,7 +67,6 @@ def test_a_renewal_passes_a_backlog_and_close_ends_a_watch(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_signed_read_sees_none_of_many_expired_leases(tmp_path, monkeypatch):
     async def main():
         async with (

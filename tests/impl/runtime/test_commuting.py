@@ -113,7 +113,6 @@ def test_a_protocol_that_orders_all_commands_refuses_the_setting(tmp_path):
         open_client(file)
 
 
-@pytest.mark.slow
 def test_a_new_cluster_catches_up_by_snapshot_and_keeps_its_setting(tmp_path):
     file = tmp_path / "cluster.json"
     create_cluster(file, "epaxos", dict(zip(NODES, free_addresses(3), strict=True)))

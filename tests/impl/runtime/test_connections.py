@@ -71,7 +71,6 @@ def test_silent_connections_are_replaced(monkeypatch):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_large_command_and_its_result_cross_a_slow_link_once(monkeypatch):
     monkeypatch.setattr(handshake, "KEEPALIVE_SECONDS", 0.1)
 

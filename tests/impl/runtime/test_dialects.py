@@ -117,7 +117,6 @@ class BytesRuler:
         self.has_loaded = True
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("machine", [Ruler, BytesRuler])
 def test_folders_and_members_of_all_dialects_work_together(tmp_path, machine):
     async def add(cluster, total):

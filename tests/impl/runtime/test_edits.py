@@ -141,7 +141,6 @@ def make_lenient(cluster):
         replica._admission.history.store_versions()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos"])
 @pytest.mark.parametrize(("first", "edited"), [(Till, ChargingAndClearing), (Configured, Configured)])
 def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, monkeypatch, protocol, first, edited):
@@ -167,7 +166,6 @@ def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, mon
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_released", [False, True])
 def test_a_harmless_edit_needs_only_a_quorum(tmp_path, monkeypatch, caplog, is_released):
     monkeypatch.setattr(rollout, "LENIENT_SECONDS", 0.2)
@@ -184,7 +182,6 @@ def test_a_harmless_edit_needs_only_a_quorum(tmp_path, monkeypatch, caplog, is_r
     run(main)
 
 
-@pytest.mark.slow
 def test_a_follower_without_a_forecast_is_held_to_the_state_of_the_leader(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Till) as cluster:
@@ -201,7 +198,6 @@ def test_a_follower_without_a_forecast_is_held_to_the_state_of_the_leader(tmp_pa
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("is_lenient", "edited"), [(False, Sorting), (True, Corrected)])
 def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_path, is_lenient, edited, caplog):
     async def main():
@@ -219,7 +215,6 @@ def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_pa
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, protocol):
     async def main():
@@ -242,7 +237,6 @@ def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, proto
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 @pytest.mark.parametrize("amount", [FATAL, TORN])
 def test_a_hotfix_is_checked(tmp_path, monkeypatch, protocol, amount):
@@ -269,7 +263,6 @@ def test_a_hotfix_is_checked(tmp_path, monkeypatch, protocol, amount):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_class_whose_state_cannot_be_saved_may_be_corrected(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Till) as cluster:
@@ -289,7 +282,6 @@ def test_a_class_whose_state_cannot_be_saved_may_be_corrected(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_clean_stop_does_not_make_up_for_a_crash_before_the_member_has_caught_up(tmp_path, monkeypatch):
     monkeypatch.setattr(Records, "add_if_due", lambda _: None)
 
@@ -314,7 +306,6 @@ class Forgetful(Counter):
         return b"0"
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_clean_stop_keeps_what_save_omits(tmp_path, protocol):
     async def main():
@@ -332,7 +323,6 @@ class Tenfold(Counter):
         return super().apply(command + b"0")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_an_edited_machine_of_bytes_starts_from_its_last_clean_stop(tmp_path, protocol):
     async def main():
@@ -362,7 +352,6 @@ class Timed(Till):
         return bytes(self.paid)
 
 
-@pytest.mark.slow
 def test_unapplied_calls_need_not_reproduce_what_the_digest_leaves_out(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Timed) as cluster:
@@ -420,7 +409,6 @@ class ChargingPooled(Pooled):
 ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file", "database"])
 def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
     monkeypatch.setenv("TILL_MEANS", means)
@@ -456,7 +444,6 @@ class ChargingAfterConversion(Pooled):
 ChargingAfterConversion.__name__ = Till.__name__
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("means", ["waiting", "timeout"])
 @pytest.mark.parametrize("then", ["start", "edit", "recover"])
 def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):
@@ -496,7 +483,6 @@ class Rejecting(Till):
 Rejecting.__name__ = Till.__name__
 
 
-@pytest.mark.slow
 def test_an_unapplied_call_that_is_rejected_has_a_forecast(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Rejecting) as cluster:
@@ -519,7 +505,6 @@ class Unsteady(Till):
 Unsteady.__name__ = Till.__name__
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_class_that_is_not_deterministic_keeps_its_state(tmp_path, size):
     async def main():
@@ -536,7 +521,6 @@ def test_a_class_that_is_not_deterministic_keeps_its_state(tmp_path, size):
     run(main)
 
 
-@pytest.mark.slow
 def test_recovery_does_not_choose_between_different_saved_states(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Unsteady) as cluster:
@@ -550,7 +534,6 @@ def test_recovery_does_not_choose_between_different_saved_states(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_machine_of_bytes_refuses_an_edit_while_it_holds_unapplied_commands(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2) as cluster:
@@ -579,7 +562,6 @@ class Numbered(Till):
         self.paid.append(next(NUMBERS))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_counter_in_a_module_outlasts_stops_and_crashes(tmp_path, monkeypatch, protocol):
     async def main():
@@ -611,7 +593,6 @@ class Renamed(Rated):
     pass
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 @pytest.mark.parametrize("padding", [0, 2**22])
 def test_an_edit_in_a_cluster_of_0_4_0_keeps_what_save_omits(tmp_path, monkeypatch, protocol, padding):
@@ -631,7 +612,6 @@ def test_an_edit_in_a_cluster_of_0_4_0_keeps_what_save_omits(tmp_path, monkeypat
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_another_setting_keeps_the_saved_state_also_after_a_renaming(tmp_path, monkeypatch, protocol):
     monkeypatch.delattr(Counter, "keys_of")

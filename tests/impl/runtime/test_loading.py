@@ -21,8 +21,6 @@ from comitia.impl.runtime.snapshots.files import LARGE_STATE_BYTES
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
 from .support import run
 
-pytestmark = pytest.mark.slow
-
 
 class Jobs:
     """Keeps its contract. The setting JOBS_STAMP stands for a timestamp in the saved bytes."""

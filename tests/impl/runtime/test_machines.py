@@ -30,7 +30,6 @@ def make_misconfigured_counter():
 
 
 @pytest.mark.full(except_for=["hotstuff", "pbft", "raft"])
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_member_that_diverges_stops_and_can_be_corrected(tmp_path, protocol):
     async def main():
@@ -98,7 +97,6 @@ def test_a_member_that_runs_out_of_memory_stops():
         sessions.apply(2, envelope(1, 1, 0, b"1"))
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("protocol", "save"),
     [("raft", lambda self: "text"), ("multipaxos", lambda self: None), ("tendermint", lambda self: 1 / 0)],

@@ -62,7 +62,6 @@ async def invoke(*arguments):
     return result.exit_code, result.output
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 @pytest.mark.parametrize("compact_bytes", [1, 2**20])
 def test_recover_needs_the_class_of_the_service(tmp_path, protocol, compact_bytes):
@@ -89,7 +88,6 @@ def test_recover_needs_the_class_of_the_service(tmp_path, protocol, compact_byte
     run(main)
 
 
-@pytest.mark.slow
 def test_recover_blames_no_class_for_an_early_lease_and_names_a_cluster_that_never_ran(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2")) as cluster:
@@ -163,7 +161,6 @@ async def client_process(file, *arguments, stdout=asyncio.subprocess.PIPE, **opt
         await process.wait()
 
 
-@pytest.mark.slow
 def test_a_lock_is_held_until_its_program_exits(tmp_path):
     script = "trap 'echo got' TERM HUP; echo in; until read line; do :; done; exit 7"
 
@@ -187,7 +184,6 @@ def test_a_lock_is_held_until_its_program_exits(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path):
     script = "trap '' TERM; echo in; sleep 40; echo survived"
 
@@ -205,7 +201,6 @@ def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("has_terminal", [False, True])
 def test_a_program_and_its_children_end_with_a_killed_lock_command(tmp_path, has_terminal):
     child = "import os, time; os.setpgrp(); print('in', flush=True); time.sleep(40); print('survived')"
@@ -226,7 +221,6 @@ def test_a_program_and_its_children_end_with_a_killed_lock_command(tmp_path, has
         run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
 def test_lost_writes_end_locks_and_watches(tmp_path, protocol):
     async def main():
@@ -285,7 +279,6 @@ def test_no_log_record_has_a_value(tmp_path, caplog):
     assert not [one for one in caplog.records if one.exc_info or "hunter2" in repr(vars(one))]
 
 
-@pytest.mark.slow
 def test_all_keys_are_listed_and_a_watch_ends_with_its_reader(tmp_path):
     async def main():
         async with (

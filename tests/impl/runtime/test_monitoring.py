@@ -64,7 +64,6 @@ def patience(monkeypatch):
 
 
 @pytest.mark.full(except_for=["pbft", "raft"])
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_health_says_whether_a_quorum_serves(tmp_path, protocol, monkeypatch, caplog):
     async def main():
@@ -97,7 +96,6 @@ class Lottery:
         self.ticket = os.urandom(16)
 
 
-@pytest.mark.slow
 def test_states_are_compared_before_every_founder_has_started(tmp_path):
     async def main():
         async with (
@@ -125,7 +123,6 @@ class Opinion:
         pass
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "answers", "dissenters"), [("raft", "abc", 2), ("raft", "aab", 1), ("pbft", "aaab", 1)]
 )
@@ -151,7 +148,6 @@ def test_a_member_that_disagrees_is_healthy_only_with_a_majority(tmp_path, proto
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_metrics_are_read_in_the_event_loop(tmp_path, protocol):
     async def main():
@@ -176,7 +172,6 @@ def test_metrics_are_read_in_the_event_loop(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "fate"), [("raft", "removed"), ("raft", "refused"), ("pbft", "refused")])
 def test_a_member_outside_a_serving_quorum_is_not_healthy(tmp_path, protocol, fate, monkeypatch):
     async def main():
@@ -196,7 +191,6 @@ def test_a_member_outside_a_serving_quorum_is_not_healthy(tmp_path, protocol, fa
     run(main)
 
 
-@pytest.mark.slow
 def test_a_blocked_member_is_not_healthy(monkeypatch):
     monkeypatch.setattr(metrics, "ANSWER_SECONDS", 0.1)
 
@@ -213,7 +207,6 @@ def test_a_blocked_member_is_not_healthy(monkeypatch):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_node_reloads_by_itself_and_survives_sighup(tmp_path):
     authority, file = trustme.CA(), tmp_path / "cluster.json"
     create_cluster(file, "raft", {"n1": free_addresses(1)[0]})
@@ -246,7 +239,6 @@ def test_status_has_the_members_that_the_file_lacks(tmp_path):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("run_loop", [asyncio.run, common.run], ids=["asyncio", "uvloop"])
 def test_certificates_are_renewed_without_a_restart(tmp_path, caplog, run_loop):
     old, new, now = trustme.CA(), trustme.CA(), datetime.now(UTC).replace(microsecond=0)

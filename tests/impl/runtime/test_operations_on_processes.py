@@ -14,7 +14,6 @@ from .deployment import PATIENCE_SECONDS
 from .sites import MAIN, Site, unpack_release
 from .support import run
 
-pytestmark = pytest.mark.slow
 RELEASE = "2dbf04e"
 
 

@@ -16,7 +16,6 @@ from .support import run, until
 
 
 @pytest.mark.full(except_for=["paxos", "pbft", "raft", "tendermint"])
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, protocol):
     async def main():
@@ -46,7 +45,6 @@ def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, p
     run(main)
 
 
-@pytest.mark.slow
 def test_a_restored_member_waits_for_a_witness_and_is_refused(tmp_path):
     """Only n1 knows that n2 has gone further. Without it, n2 and n3 would form a majority that lacks a write."""
 
@@ -80,7 +78,6 @@ def test_a_restored_member_waits_for_a_witness_and_is_refused(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_raft_member_is_replaced_while_another_is_away(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=5) as cluster:
@@ -192,7 +189,6 @@ def test_no_change_leaves_the_cluster_without_a_majority(tmp_path):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("attempt", range(3))
 def test_a_session_name_that_is_reused_after_a_restore_mixes_no_results(tmp_path, attempt):
     """The clients' numbers are random, so either may have the higher ones."""

@@ -64,7 +64,6 @@ class Diary:
 
 
 @pytest.mark.full(except_for=["pbft", "raft"])
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_the_store_across_a_failover(tmp_path, protocol):
     async def main():
@@ -97,7 +96,6 @@ def test_the_store_across_a_failover(tmp_path, protocol):
 
 
 @pytest.mark.full(except_for=["epaxos", "hotstuff", "pbft", "raft"])
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_class_as_a_service(tmp_path, protocol):
     def program(file):
@@ -120,7 +118,6 @@ def test_a_class_as_a_service(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "tendermint"])
 def test_new_commands_wait_for_an_older_member(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 0.5)
@@ -141,7 +138,6 @@ def test_new_commands_wait_for_an_older_member(tmp_path, protocol, monkeypatch):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
 def test_a_quorum_of_a_new_cluster_serves_locks(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 50)
@@ -164,7 +160,6 @@ class Timeless:
     def rest(self) -> None: ...
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_quorum_of_a_new_cluster_serves_the_store_beside_a_class(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 50)
@@ -180,7 +175,6 @@ def test_a_quorum_of_a_new_cluster_serves_the_store_beside_a_class(tmp_path, pro
     run(main)
 
 
-@pytest.mark.slow
 def test_a_joiner_does_not_keep_a_new_cluster_from_serving_leases(tmp_path, monkeypatch):
     monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 50)
 
@@ -196,7 +190,6 @@ def test_a_joiner_does_not_keep_a_new_cluster_from_serving_leases(tmp_path, monk
     run(main)
 
 
-@pytest.mark.slow
 def test_a_quorum_of_a_restored_cluster_counts_elapsed_time(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2")) as cluster:
@@ -255,7 +248,6 @@ def test_one_wrong_clock_is_outvoted():
     assert clock.now() >= now + 9 * day
 
 
-@pytest.mark.slow
 def test_a_watch_that_starts_among_commuting_writes_has_one_order(tmp_path):
     async def write(file, name):
         async with connect_async(file, timeout=50) as store:

@@ -18,7 +18,6 @@ def protocol(request):
     return Replicated(find_protocol(request.param))
 
 
-@pytest.mark.slow(quick=1)
 def test_any_replica_takes_commands_and_queries(protocol):
     async def main():
         async with service(protocol=protocol) as cluster, Client(cluster.nodes, timeout=30) as client:
@@ -34,7 +33,6 @@ def test_any_replica_takes_commands_and_queries(protocol):
     run(main)
 
 
-@pytest.mark.slow
 def test_a_replica_that_was_away_gets_the_state(protocol):
     async def main():
         async with (

@@ -105,7 +105,6 @@ def test_a_stored_snapshot_without_members_is_sent_with_the_founders():
     assert request.membership == Membership(frozenset("abc"))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_old", [False, True])
 def test_a_trace_that_an_earlier_release_began_conforms_with_the_legacy_switch(tmp_path, is_old):
     part, whole = tmp_path / "part", tmp_path / "whole.ndjson"

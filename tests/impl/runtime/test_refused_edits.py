@@ -17,8 +17,6 @@ from comitia.impl.runtime.releases import Since
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
-pytestmark = pytest.mark.slow
-
 
 def fee():
     return int(os.environ.get("PURSE_FEE", "0"))

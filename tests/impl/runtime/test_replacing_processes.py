@@ -11,8 +11,6 @@ from comitia.impl.trace import write_lines
 
 from .sites import MAIN, Site, unpack_release
 
-pytestmark = pytest.mark.slow
-
 
 class TracedSite(Site):
     def __init__(self, folder, released=()):

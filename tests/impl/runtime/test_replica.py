@@ -22,7 +22,6 @@ from comitia.impl.runtime.storage.memory import MemoryStorage
 from .support import Counter, Service, run, service, until
 
 
-@pytest.mark.slow
 def test_every_replica_takes_commands_and_queries():
     async def main():
         async with service() as cluster:
@@ -45,7 +44,6 @@ def test_a_replica_alone_serves():
     run(main)
 
 
-@pytest.mark.slow
 def test_commands_go_on_when_the_leader_stops():
     """Each command is applied once, although it may have been sent to two leaders."""
 
@@ -82,7 +80,6 @@ def test_everything_comes_back_after_all_have_stopped(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 def test_old_entries_go_and_a_replica_that_was_away_gets_the_state():
     async def main():
         async with service(compact_bytes=20_000) as cluster:

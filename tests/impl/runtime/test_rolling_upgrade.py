@@ -17,7 +17,6 @@ from .support import Counter, run, until
 from .tally import PATIENCE_SECONDS
 from .virtual.releases import load_previous
 
-pytestmark = pytest.mark.slow
 TALLY = f"import sys; sys.path.append({str(Path(__file__).parent)!r}); import tally; tally.%s(*sys.argv[1:])"
 
 

@@ -97,7 +97,6 @@ def call(service: Service, name: str, *args: object) -> bytes:
     return service.apply(methods_of(type(service.instance))[name].encode_call(*args))
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", range(8))
 def test_restarts_change_no_result(seed):
     steady, restarted = Service(Heap()), Service(Heap())

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from comitia.impl.runtime.members.sessions import MAX_UNANSWERED, NEW_SESSION, Applied, Sessions, Verdict, envelope
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -10,7 +9,6 @@ from hypothesis import strategies as st
 from .support import Counter
 
 
-@pytest.mark.slow
 @settings(deadline=None)
 @given(st.data())
 def test_copies_of_a_command_have_no_effect(data):

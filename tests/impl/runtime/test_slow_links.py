@@ -72,7 +72,7 @@ async def start(stack, folder, protocol):
 @pytest.mark.parametrize(
     ("protocol", "size"),
     [
-        pytest.param("raft", 250_000, marks=pytest.mark.slow),
+        ("raft", 250_000),
         *[
             pytest.param(
                 name, MAX_OPERATION_BYTES - 1 if name in BYZANTINE else MAX_COMMAND_BYTES, marks=pytest.mark.full
@@ -97,7 +97,6 @@ def test_a_command_that_outlasts_the_timeout_commits_and_small_ones_follow(tmp_p
     asyncio.run(main())
 
 
-@pytest.mark.slow
 def test_a_member_that_has_stopped_is_no_slow_peer_although_its_data_still_arrives(tmp_path):
     async def main():
         async with AsyncExitStack() as stack, asyncio.timeout(120):

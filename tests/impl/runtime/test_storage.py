@@ -74,7 +74,6 @@ def written(folder: Path, *, is_closed: bool) -> Path:
     return folder / "log-0000000000000001"
 
 
-@pytest.mark.slow
 def test_a_torn_tail_is_cut_off_wherever_it_is_torn(tmp_path):
     segment = written(tmp_path / "whole", is_closed=False)
     data = segment.read_bytes()
@@ -96,7 +95,6 @@ def test_a_torn_tail_is_cut_off_wherever_it_is_torn(tmp_path):
     assert seen == sorted(seen) and set(seen) == {0, 1, 3, 4}
 
 
-@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.data())
 def test_a_changed_byte_is_found(tmp_path_factory, data):
@@ -187,7 +185,6 @@ def test_a_crash_during_the_first_start_leaves_a_new_folder(tmp_path):
     assert recovered(tmp_path) == ()
 
 
-@pytest.mark.slow
 def test_a_folder_is_for_one_process_and_one_member(tmp_path):
     identity = {"cluster": "c", "member": "n1"}
     storage = DiskStorage(tmp_path, identity)

@@ -28,7 +28,6 @@ from .support import run, until
 ISOLATED = ["unshare", "--map-root-user", "--net"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", pytest.param("pbft", marks=pytest.mark.full)])
 def test_containers_lose_no_write_in_partitions_and_a_rolling_upgrade(tmp_path, protocol):
     has_tools = all(map(shutil.which, ("unshare", "nsenter", "ip")))
@@ -144,7 +143,7 @@ def test_standard_logging_shows_the_fields(tmp_path, caplog):
     assert (caplog.records[0].msg, caplog.records[0].member) == ("cannot reach a member", "n1")
 
 
-@pytest.mark.parametrize("protocol", ["raft", pytest.param("pbft", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_watch_yields_each_new_result_of_a_query(tmp_path, protocol):
     async def main():
         async with deployed(tmp_path, protocol, machine=Board) as cluster:
@@ -172,7 +171,6 @@ def test_a_watch_yields_each_new_result_of_a_query(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("note", ["member.json", "upgraded", "machine", "location"])
 def test_a_damaged_note_stops_only_its_own_member(tmp_path, note):
     async def main():

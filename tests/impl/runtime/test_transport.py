@@ -127,7 +127,6 @@ def test_a_bad_message_ends_its_connection_alone(message):
     run(main)
 
 
-@pytest.mark.slow
 def test_who_does_not_read_his_answers_is_not_read_from():
     async def main():
         async with service(names=("n1",)) as cluster:
@@ -148,7 +147,6 @@ def test_who_does_not_read_his_answers_is_not_read_from():
     run(main)
 
 
-@pytest.mark.slow
 def test_with_tls_members_and_clients_prove_themselves(tmp_path):
     authority, other = trustme.CA(), trustme.CA()
 

@@ -44,7 +44,6 @@ def short_logs(monkeypatch):
         monkeypatch.setattr(module, "CHECKPOINTS", CheckpointPolicy(4, 1000, 0, size_of))
 
 
-@pytest.mark.slow
 def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -68,7 +67,6 @@ def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
     run(main)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos"])
 def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
@@ -97,7 +95,6 @@ def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
     assert "a state file is damaged" in caplog.text
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["pbft", "tendermint", "hotstuff"])
 def test_a_byzantine_member_fetches_a_copy_of_a_damaged_state_file(tmp_path, protocol):
@@ -122,7 +119,6 @@ def test_a_byzantine_member_fetches_a_copy_of_a_damaged_state_file(tmp_path, pro
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_survey_changes_no_file(tmp_path, protocol):
@@ -143,7 +139,6 @@ def test_a_survey_changes_no_file(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("command", ["restore", "recover", "replace"])
 def test_a_successor_keeps_the_permissions_of_the_cluster_file(tmp_path, command):
     async def main():

@@ -28,7 +28,6 @@ async def next_impatiently(watch):
             return await asyncio.wait_for(anext(watch), 0.2)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_watch_goes_on_after_a_timeout_until_it_is_closed(tmp_path, protocol):
     async def main():

@@ -38,7 +38,6 @@ SCENARIOS: dict[str, type[AgreementScenario]] = {
         "tendermint-staggering",
     ]
 )
-@pytest.mark.slow(quick=3)
 @pytest.mark.parametrize("name", tendermint.SCENARIOS)
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_correct_replicas_agree_and_go_on(protocol: ModuleType, name: str) -> None:
@@ -60,7 +59,6 @@ def test_every_attack_has_its_behaviours() -> None:
     assert set(TENDERMINT_BEHAVIOURS) == set(HOTSTUFF_BEHAVIOURS) == set(Attack)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_forgeries_are_refused(protocol: ModuleType) -> None:
     refusals = sum(
@@ -105,7 +103,6 @@ def find_fork(protocol: ModuleType, first_seed: int, *, across_rounds: bool = Fa
     raise AssertionError("no run has a fork")
 
 
-@pytest.mark.slow
 def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     run = find_fork(hotstuff, 70010)
     scenario, (one, other) = run.scenario, run.forks[0]
@@ -116,7 +113,6 @@ def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     assert accountability.evidence_of(scenario.config, one, one) == ()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "seed", "options"),
     [(tendermint, 84278, {}), (hotstuff, 153139, {"is_basic": True}), (hotstuff, 70010, {})],

@@ -59,7 +59,6 @@ def simulations(protocol, intercept):
             yield simulator.simulate(seed, shorter, make_core=core)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_every_public_input_is_given(protocol):
     unused = set()
@@ -84,7 +83,6 @@ def effect_fields():
             yield pytest.param(protocol, field, id=f"{protocol}-{field.name}")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "field"), list(effect_fields()))
 def test_a_core_that_drops_an_effect_is_noticed(protocol, field):
     dropped = []
@@ -102,7 +100,6 @@ def test_a_core_that_drops_an_effect_is_noticed(protocol, field):
     assert dropped
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("context", [None, "another"])
 def test_a_raft_core_that_applies_with_a_wrong_context_is_noticed(context):
     def change(name, arguments, result):
@@ -112,7 +109,6 @@ def test_a_raft_core_that_applies_with_a_wrong_context_is_noticed(context):
         list(simulations("raft", change))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft", "zab", "tendermint", "hotstuff"])
 def test_simulate_takes_the_mix_random_by_name(protocol):
     simulator = SIMULATORS[protocol]

@@ -44,7 +44,6 @@ def test_two_commands_at_once(servers: int) -> None:
     assert set(measured.kinds.values()) == {servers - 1}
 
 
-@pytest.mark.slow
 def test_what_a_command_costs() -> None:
     """Messages between servers that tolerate two faults, and delays from the client's call to its result."""
     measured = {one.protocol: (one.cost.messages, one.cost.delays) for one in measure_all(2) if one.faults == 2}
@@ -99,7 +98,6 @@ def test_hotstuff(servers: int) -> None:
     assert basic.kinds == {"Proposal": n - 1, "Vote": 3 * (n - 1), "Certificate": 4 * (n - 1)}
 
 
-@pytest.mark.slow
 def test_the_table_the_bars_and_the_picture(tmp_path: Path) -> None:
     measured = measure_all(2)
     text = measurement_table(measured)

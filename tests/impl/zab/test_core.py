@@ -227,7 +227,6 @@ INPUTS = st.one_of(
 )
 
 
-@pytest.mark.slow
 @given(st.lists(st.lists(INPUTS, max_size=4), max_size=20))
 def test_no_input_raises_and_what_is_persisted_is_all(batches: list[list]) -> None:
     server = core(patience=2, retained=1)

@@ -56,7 +56,6 @@ def test_a_bundled_module_resolves(path: Path) -> None:
     assert max(map(len, path.read_text(encoding="utf-8").splitlines())) <= 120
 
 
-@pytest.mark.slow
 def test_bundled_modules_depend_only_on_each_other() -> None:
     names = {path.stem for path in TEXTS} | set(BUILT_IN_MODULES)
     for path in TEXTS:

@@ -61,7 +61,6 @@ def test_places_are_those_of_the_algorithm(run, is_translated):
     assert "Lock.tla:14" in output and "Lock.tla:9:3" in output and "of macro called at line 16" in output
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("edit", "name"),
     [

@@ -34,7 +34,6 @@ THEOREM T == ASSUME NEW q \in S PROVE P
 """
 
 
-@pytest.mark.slow
 def test_every_truncation_is_refused_with_a_message() -> None:
     end = SAMPLE.rindex("====")
     for length in range(end + 3):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pickle
 from typing import Any
 
-import pytest
 from comitia.model.types.enumeration import UNKNOWN, exact_value, universe
 from comitia.model.types.lattice import belongs, join, join_all, leq, meet, without
 from comitia.model.types.text import show
@@ -21,14 +20,12 @@ VALUE_LISTS = st.lists(TAGGED_VALUES, min_size=1, max_size=6)
 many = settings(max_examples=sample_size(200))
 
 
-@pytest.mark.slow
 @many
 @given(TAGGED_VALUES)
 def test_a_value_belongs_to_its_type(value: Any) -> None:
     assert belongs(value, exact_type(value))
 
 
-@pytest.mark.slow
 @many
 @given(TAGGED_VALUES, TAGGED_VALUES)
 def test_an_exact_value_is_the_only_one(value: Any, other: Any) -> None:
@@ -37,7 +34,6 @@ def test_an_exact_value_is_the_only_one(value: Any, other: Any) -> None:
     assert belongs(other, t) == (other == value)
 
 
-@pytest.mark.slow
 @many
 @given(TYPES, TYPES)
 def test_join_is_an_upper_bound(a: Type, b: Type) -> None:
@@ -45,7 +41,6 @@ def test_join_is_an_upper_bound(a: Type, b: Type) -> None:
     assert leq(b, join(a, b))
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES)
 def test_join_has_the_values_of_both(values: list[Any], t: Type) -> None:
@@ -54,7 +49,6 @@ def test_join_has_the_values_of_both(values: list[Any], t: Type) -> None:
     assert leq(t, joined)
 
 
-@pytest.mark.slow
 @many
 @given(TYPES, TYPES)
 def test_join_is_commutative_and_idempotent(a: Type, b: Type) -> None:
@@ -63,7 +57,6 @@ def test_join_is_commutative_and_idempotent(a: Type, b: Type) -> None:
     assert join_all([a, a, b, b]) is join(a, b)
 
 
-@pytest.mark.slow
 @many
 @given(TYPES, TYPES)
 def test_join_absorbs_an_included_type(a: Type, b: Type) -> None:
@@ -71,7 +64,6 @@ def test_join_absorbs_an_included_type(a: Type, b: Type) -> None:
     assert join(joined, a) is joined
 
 
-@pytest.mark.slow
 @many
 @given(TYPES, TYPES, TYPES)
 def test_join_is_associative_up_to_order(a: Type, b: Type, c: Type) -> None:
@@ -79,14 +71,12 @@ def test_join_is_associative_up_to_order(a: Type, b: Type, c: Type) -> None:
     assert leq(left, right) and leq(right, left)
 
 
-@pytest.mark.slow
 @many
 @given(TYPES, TYPES, TYPES)
 def test_join_is_monotone(a: Type, b: Type, c: Type) -> None:
     assert leq(join(a, c), join(join(a, b), c))
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES, TYPES)
 def test_inclusion_is_sound(values: list[Any], a: Type, b: Type) -> None:
@@ -96,7 +86,6 @@ def test_inclusion_is_sound(values: list[Any], a: Type, b: Type) -> None:
             assert all(belongs(value, larger) for value in values if belongs(value, a))
 
 
-@pytest.mark.slow
 @many
 @given(TYPES, TYPES, TYPES)
 def test_inclusion_is_transitive(a: Type, b: Type, c: Type) -> None:
@@ -105,7 +94,6 @@ def test_inclusion_is_transitive(a: Type, b: Type, c: Type) -> None:
         assert leq(a, c)
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES, TYPES)
 def test_meet_contains_the_common_values(values: list[Any], a: Type, b: Type) -> None:
@@ -116,7 +104,6 @@ def test_meet_contains_the_common_values(values: list[Any], a: Type, b: Type) ->
     assert leq(both, a) or leq(both, b)
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES)
 def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
@@ -127,7 +114,6 @@ def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
     assert leq(left, t)
 
 
-@pytest.mark.slow
 @many
 @given(st.lists(TYPES, min_size=1, max_size=8))
 def test_widening_is_an_upper_bound(types: list[Type]) -> None:
@@ -149,7 +135,6 @@ def test_a_counter_is_widened_threshold_by_threshold() -> None:
     assert seen == ["0..3", "0..7", "Nat"]
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS, st.integers(0, 3))
 def test_a_depth_limit_loses_no_values(values: list[Any], depth: int) -> None:
@@ -157,7 +142,6 @@ def test_a_depth_limit_loses_no_values(values: list[Any], depth: int) -> None:
     assert leq(t, limit_depth(t, depth, Reason("deep")))
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS)
 def test_a_universe_is_complete(values: list[Any]) -> None:
@@ -169,7 +153,6 @@ def test_a_universe_is_complete(values: list[Any]) -> None:
         assert all(belongs(value, t) for value in every)
 
 
-@pytest.mark.slow
 @many
 @given(VALUE_LISTS)
 def test_tagged_parts_have_distinct_tags(values: list[Any]) -> None:

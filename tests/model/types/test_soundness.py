@@ -71,14 +71,12 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
 
 
 @pytest.mark.sampled(4)
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
     extends = "Integers, Sequences, FiniteSets, Bags, TLC"
     assert not_of_their_type(expressions(1000 + seed, EXPRESSIONS), extends, tmp_path) == []
 
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_applications_of_community_operators(module: str, tmp_path: Path) -> None:
     random = Random(module)
@@ -90,7 +88,6 @@ def test_applications_of_community_operators(module: str, tmp_path: Path) -> Non
 
 
 @pytest.mark.sampled(6)
-@pytest.mark.slow(quick=7)
 @pytest.mark.parametrize("seed", range(60))
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     file = generate(seed, "trace").write(tmp_path)
@@ -104,7 +101,6 @@ def test_an_indirect_assignment(name: str, tmp_path: Path) -> None:
     assert wrong == []
 
 
-@pytest.mark.slow(quick=10)
 @pytest.mark.parametrize("config", sorted(SPECS.glob("*.cfg")), ids=lambda path: path.stem)
 def test_a_semantics_test_spec(config: Path) -> None:
     types, _, wrong = contradictions(load_problem(find_target(str(config.with_suffix(".tla")))), STATES)
@@ -147,7 +143,6 @@ GATE_MODELS = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("model", one_for_each_module(catalog(), GATE_MODELS))
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import operator
 import pickle
 
-import pytest
 from comitia.model.values import record, sequence, show
 from comitia.model.values.base import Value
 from comitia.model.values.core import LONG_SEQUENCE, differ
@@ -26,7 +25,6 @@ TESTS = (
 RELATIONS = {"=": operator.eq, ">": operator.gt, "\\geq": operator.ge, "\\leq": operator.le}
 
 
-@pytest.mark.slow
 @given(st.lists(entries, min_size=LONG_SEQUENCE, max_size=40), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int, list[Value]]]) -> None:

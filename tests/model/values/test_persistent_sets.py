@@ -27,7 +27,6 @@ messages = st.builds(
 changes = st.lists(st.tuples(st.booleans(), st.integers(0, 20), st.frozensets(messages, max_size=3)), max_size=25)
 
 
-@pytest.mark.slow
 @given(st.frozensets(messages, max_size=6), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: frozenset[Value], steps: list[tuple[bool, int, frozenset[Value]]]) -> None:

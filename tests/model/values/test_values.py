@@ -123,7 +123,6 @@ def test_mixed_kinds_have_no_order() -> None:
         ordered(frozenset({1, "a"}))
 
 
-@pytest.mark.slow
 @given(st.lists(INTEGERS, max_size=5))
 def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
     try:
@@ -134,7 +133,6 @@ def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
         assert compare(before, after) < 0 < compare(after, before)
 
 
-@pytest.mark.slow
 @given(VALUES)
 def test_itf_round_trip(value: object) -> None:
     """Encode a value as ITF JSON and decode it. Doing that a second time must not change the result.
@@ -145,7 +143,6 @@ def test_itf_round_trip(value: object) -> None:
     assert from_itf(json.loads(json.dumps(to_itf(once)))) == once
 
 
-@pytest.mark.slow
 @given(VALUES)
 def test_pickle_round_trip(value: object) -> None:
     assert pickle.loads(pickle.dumps(value)) == value
@@ -235,7 +232,6 @@ def test_printing(value: object, text: str) -> None:
     assert show(value) == text
 
 
-@pytest.mark.slow
 @given(st.lists(st.frozensets(st.lists(st.integers(0, 3), max_size=3).map(sequence))))
 def test_a_union_is_sorted_even_if_its_parts_interleave(parts: list[frozenset[Value]]) -> None:
     assert united(parts) == sort(frozenset().union(*parts))

@@ -114,7 +114,6 @@ def test_a_skipped_property_is_never_a_pass(tlc: Run, effect: str) -> None:
     assert CliRunner().invoke(comitia, ["check", "E.tla"]).exit_code == 3
 
 
-@pytest.mark.slow
 def test_a_search_that_is_stopped_before_any_liveness_check_is_no_pass(tlc: Run) -> None:
     write_effect("TLCSet(1, x)")
     Path("E.tla").write_text(Path("E.tla").read_text().replace("x < 2", "x >= 0"))
@@ -364,7 +363,6 @@ def test_toolbox_model(tlc: Run, kind: int, invariant: str, code: int, text: str
     assert CliRunner().invoke(comitia, ["check", "M.toolbox/M___One.launch"]).exit_code == code
 
 
-@pytest.mark.slow
 def test_the_launcher_runs_comitia_and_passes_other_tools_on(tlc: Run, tmp_path: Path) -> None:
     java = tmp_path / "real/bin/java"
     java.parent.mkdir(parents=True)

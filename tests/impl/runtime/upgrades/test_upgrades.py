@@ -39,7 +39,6 @@ def findings(tmp_path, release, seeds, *options):
     return {int(seed): outcome["finding"] for seed, outcome in outcomes.items()}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("release", "seeds"),
     [("0.4.0", [*REGRESSIONS, 13, 29, 41, 53]), ("0.5.0", [7, 10, 28, DOUBLED_ROWS]), ("0.6.0", [2, 7])],
@@ -50,13 +49,11 @@ def test_an_upgraded_cluster_serves_what_its_release_has_served(tmp_path, releas
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_these_seeds_show_the_regressions_of_a_release(tmp_path):
     for seed, finding in findings(tmp_path, "0.4.0", REGRESSIONS, "--candidate", "0.5.0").items():
         assert REGRESSIONS[seed] in finding
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_a_seed_shows_the_doubled_rows_of_0_6_0(tmp_path):
     assert "notes of n1" in findings(tmp_path, "0.5.0", [DOUBLED_ROWS], "--candidate", "0.6.0")[DOUBLED_ROWS]

@@ -33,14 +33,12 @@ def simulate(out: Path, *words: str) -> list[dict]:
     return outcomes
 
 
-@pytest.mark.slow
 def test_all_protocols_keep_their_promises(tmp_path):
     outcomes = simulate(tmp_path / "out", "--count", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
 
-@pytest.mark.slow
 @pytest.mark.full(except_for=["multipaxos"])
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
@@ -49,7 +47,6 @@ def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
     with (tmp_path / "one").open("ab") as file:
@@ -60,7 +57,6 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 
 
 @pytest.mark.full
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fix", "protocol", "first"),
     [("wiped-members", "multipaxos", 22), ("edited-node-lists", "raft", 51)],
@@ -75,7 +71,6 @@ def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol, first):
     assert any(words in failure for words in ("are lost", "not linearizable", "diverged", "same state")), failure
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fix", "first", "symptoms"),
     [
@@ -89,21 +84,18 @@ def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, s
     assert any(words in last["failure"] for words in symptoms), last
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "pbft", pytest.param("epaxos", marks=pytest.mark.full)])
 def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--promises", "--count", str(len(PROMISES)))
     assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("commit", PREVIOUS_COMMITS)
 def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--upgrade", commit)
     assert [(one["failure"], one["counts"]["upgrade"] >= 3) for one in outcomes] == [("", True)] * 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", pytest.param("pbft", marks=pytest.mark.full)])
 def test_classes_change_their_code(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--classes", "--count", "2")
@@ -125,14 +117,12 @@ def test_wrong_code_shows_without_its_check(tmp_path, fix, protocol, first, symp
     assert any(symptom in failure for symptom in symptoms), failure
 
 
-@pytest.mark.slow
 def test_acknowledged_calls_keep_their_effect_through_edits(tmp_path):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--edits", "--count", "3")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 6
     assert any("clean stop, calls unapplied" in outcome["counts"] for outcome in outcomes)
 
 
-@pytest.mark.slow
 def test_an_edit_rewrites_unapplied_calls_without_the_wait(tmp_path):
     outcomes = simulate(tmp_path / "out", "raft", "--edits", "--count", "6", "--revert", "unapplied-calls")
     assert any("(100, 93)" in outcome["failure"] for outcome in outcomes), outcomes

@@ -41,7 +41,6 @@ def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     assert digests == {here}
 
 
-@pytest.mark.slow
 def test_another_seed_gives_another_run() -> None:
     assert len({tuple(simulate(seed, "mixed").trace_lines) for seed in range(3)}) == 3
 
@@ -67,7 +66,6 @@ EXPECTED_REFUSALS = {
 
 
 @pytest.mark.full(except_for=["equivocation"])
-@pytest.mark.slow
 @pytest.mark.parametrize("attack", EXPECTED_REFUSALS, ids=lambda attack: attack.value)
 def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
     expected = set(EXPECTED_REFUSALS[attack])
@@ -78,7 +76,6 @@ def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
     raise AssertionError(f"{SEEDS} seeds without {expected}")
 
 
-@pytest.mark.slow
 def test_runs_reach_every_step_of_the_protocol() -> None:
     actions: Counter[str] = Counter()
     views = 0
@@ -111,7 +108,6 @@ def test_with_real_keys_the_run_is_the_same(scheme: Scheme) -> None:
     assert real.served > 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [4, 7])
 @pytest.mark.full
 def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int) -> None:
@@ -129,7 +125,6 @@ def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int
 
 
 @pytest.mark.full(except_for=["7"])
-@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [5, 7])
 def test_other_sizes_are_safe_and_live(replicas: int) -> None:
     for seed in range(2):
@@ -143,7 +138,6 @@ class NeverExecutes(PbftCore):
         assert self._executing is None
 
 
-@pytest.mark.slow
 def test_a_cluster_that_does_not_serve_violates_progress_and_its_trace_is_kept() -> None:
     scenario = replace(SCENARIOS["calm"], safety_phase_ms=100, liveness_phase_ms=1000)
     with pytest.raises(OracleViolation, match=r"progress violated at 1100 ms .* not served within 1000 ms") as raised:

@@ -8,8 +8,6 @@ from comitia.impl.simulator.raft import simulate
 from ....checker.verify.seeded import seeded
 from ...raft.seeded_service import WithoutLeaseEndingOnTransfer, WithoutLeaseLimit, WithoutLoyalty
 
-pytestmark = pytest.mark.slow
-
 
 def simulate_leases(core=RaftCore):
     for seed in range(2):

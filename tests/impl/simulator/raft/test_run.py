@@ -32,7 +32,6 @@ for name in SCENARIOS:
 
 
 @pytest.mark.full
-@pytest.mark.slow
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("0", "1", "4242"):
@@ -46,12 +45,10 @@ def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     assert digests == {here}
 
 
-@pytest.mark.slow
 def test_another_seed_gives_another_run() -> None:
     assert len({tuple(simulate(seed).trace_lines) for seed in range(5)}) == 5
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.full(except_for=["reordering", "service", "slow-link"])
 def test_every_seed_keeps_every_guarantee(scenario: str) -> None:
@@ -60,7 +57,6 @@ def test_every_seed_keeps_every_guarantee(scenario: str) -> None:
         assert simulate(seed, scenario).acknowledged >= 1
 
 
-@pytest.mark.slow
 def test_the_default_scenario_reaches_every_action_and_more_than_one_leader() -> None:
     runs = [simulate(seed) for seed in range(5)]
     events = [json.loads(line) for run in runs for line in run.trace_lines[1:]]

@@ -11,7 +11,6 @@ from .fixed_leader import PROTOCOL
 from .seeded import SEEDED
 
 
-@pytest.mark.slow
 def test_all_is_well_with_a_correct_protocol() -> None:
     assert_campaign_passes(PROTOCOL, runs=15)
 
@@ -33,7 +32,6 @@ def test_an_oracle_objects(bug: str) -> None:
     assert len(caught.value.trace_lines) > 1
 
 
-@pytest.mark.slow
 def test_somebody_objects_to_a_variant() -> None:
     make_core, oracle = SEEDED["skips commands"]
     assert find_failure(PROTOCOL, make_core) == oracle
