@@ -31,7 +31,6 @@ pytest.register_assert_rewrite(*(module_name(path).replace("/", ".") for path in
 # subprocesses of the tests inherit the setting.
 os.environ.setdefault(VERIFY_VARIABLE, "1")
 os.environ.pop("GITHUB_ACTIONS", None)  # it would add annotations to the output of commands
-os.environ.pop("PYTEST_ADDOPTS", None)  # it is meant for this run, and not for those that tests start
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 """The environment variable from which Java reads extra options."""
@@ -108,6 +107,12 @@ def pytest_configure(config: pytest.Config) -> None:
         suppress_health_check=[hypothesis.HealthCheck.too_slow],
     )
     hypothesis.settings.load_profile("comitia")
+
+
+@pytest.fixture(scope="session", autouse=True)
+def own_options() -> None:
+    """Hide this run's options from the runs that tests start. The workers of xdist must have read them first."""
+    os.environ.pop("PYTEST_ADDOPTS", None)
 
 
 @pytest.fixture(scope="session", autouse=True)
