@@ -1,5 +1,6 @@
 """Runs pytest with our plugins on small projects."""
 
+import json
 import os
 import subprocess
 import sys
@@ -8,8 +9,9 @@ import pytest
 
 from ..conftest import pytest_plugins as PLUGINS
 from ..imports import ROOT
+from .times import GATE_SECONDS, QUICK_SECONDS, TABLE, Times, update_table
 
-pytestmark = pytest.mark.slow
+CASE_PREFIX = "tests/test_cases.py::test_"
 XDIST = ("-p", "xdist.plugin", "-n", "1")
 CASES = """
 def test_plain(): pass
@@ -17,7 +19,6 @@ def test_plain(): pass
 @pytest.mark.full
 def test_full(): pass
 
-@pytest.mark.slow(quick=1)
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("engine", "ab")
@@ -26,6 +27,18 @@ def test_sampled(seed, engine): pass
 @pytest.mark.full(except_for=["cheap"])
 @pytest.mark.parametrize("case", ["costly", "cheap"])
 def test_written(case): pass
+"""
+MEASURED = """
+def test_new(): pass
+def test_slow(): pass
+def test_costly(): pass
+
+@pytest.mark.pinned
+def test_regression(): pass
+
+@pytest.mark.pinned("kept")
+@pytest.mark.parametrize("case", ["kept", "other"])
+def test_sizes(case): pass
 """
 JOBS = """
 @pytest.mark.protocol
@@ -85,6 +98,13 @@ class Project:
         self.file.write_text("import os, pytest, signal, subprocess\n" + tests)
         (folder / "pytest.ini").touch()
 
+    def record(self, seconds, key="passed"):
+        """Update the table of times from a log with these seconds for each test."""
+        log = self.folder / "times.jsonl"
+        records = [{"test": f"{CASE_PREFIX}{name}", "seconds": seconds[name], "key": key} for name in seconds]
+        log.write_text("".join(json.dumps(record) + "\n" for record in records))
+        update_table(self.folder, log)
+
     def run(self, *words, code=0, outcome="PASSED", **variables):
         """Run pytest, and return the names of the tests with this outcome."""
         command = [sys.executable, "-m", "pytest", "-rA", *(f"-p{name}" for name in PLUGINS), *words]
@@ -101,11 +121,40 @@ class Project:
 
 def test_the_gate_is_fixed_and_the_full_tier_has_the_rest(tmp_path):
     project = Project(tmp_path, CASES)
-    assert project.run() == {"plain", "sampled[a-0]", "written[cheap]"}
-    project.file.rename(project.file.with_name("test_moved.py"))
-    assert project.run("--tier=slow") == {"sampled[b-0]"}
-    assert "Cases in other tiers: 9." in project.output
+    assert project.run() == {"plain", "sampled[a-0]", "sampled[b-0]", "written[cheap]"}
+    assert "Cases in other tiers: 6." in project.output
     assert len(project.run("--all-cases")) == 10
+
+
+def test_the_recorded_time_decides_the_tier_of_a_case_unless_it_is_pinned(tmp_path):
+    project = Project(tmp_path, MEASURED)
+    costly = ("costly", "regression", "sizes[kept]", "sizes[other]")
+    project.record({"slow": GATE_SECONDS} | dict.fromkeys(costly, 2 * GATE_SECONDS))
+    assert project.run() == {"new"}
+    assert project.run("--tier=slow") == {"slow", "regression", "sizes[kept]"}
+    assert len(project.run("--all-cases")) == 6
+
+
+def test_the_table_ignores_noise_and_failures_and_drops_quick_and_deleted_tests(tmp_path):
+    project = Project(tmp_path, MEASURED)
+    long_name = f"sizes[{'x' * 200}]"
+    project.record({"new": 1, "slow": 1, "costly": 1, "regression": 1, "deleted": 1, long_name: 4})
+    project.record({"new": QUICK_SECONDS, "slow": 1.2, "costly": 9})
+    project.record({"regression": 0}, key=None)
+    times = Times(tmp_path)
+    names = ("new", "slow", "costly", "regression", "deleted", long_name)
+    assert [times.seconds(CASE_PREFIX + name) for name in names] == [0, 1, 9, 1, 0, 4]
+    assert long_name not in (tmp_path / TABLE).read_text()
+
+
+@pytest.mark.pinned
+def test_the_gate_does_not_repeat_the_tests_of_its_first_stage(tmp_path):
+    """The first stage is the README's command, whose workers get `--out` through the environment."""
+    out = f"--out={tmp_path / 'gate.jsonl'}"
+    command = [sys.executable, "-m", "pytest", "tests/plugins/test_compiler_cache.py"]
+    subprocess.run([*command, "-n", "1"], cwd=ROOT, env=os.environ | {"PYTEST_ADDOPTS": out}, check=True)
+    second = subprocess.run([*command, out], cwd=ROOT, capture_output=True, text=True, check=True)
+    assert "Job code: 0 tests took" in second.stdout
 
 
 def test_further_seeds_run_only_on_request(tmp_path):
@@ -124,7 +173,11 @@ def test_a_named_test_runs_with_all_its_cases(tmp_path):
 
 @pytest.mark.parametrize(
     ("marker", "message"),
-    [("sampled(2)", "`sampled` needs a parameter `seed`"), ("full(except_for=['gone'])", "unknown cases: ['gone']")],
+    [
+        ("sampled(2)", "`sampled` needs a parameter `seed`"),
+        ("full(except_for=['gone'])", "unknown cases: ['gone']"),
+        ("pinned('gone')", "unknown cases: ['gone']"),
+    ],
 )
 def test_no_written_case_leaves_the_gate_by_accident(tmp_path, marker, message):
     project = Project(tmp_path, CASES.replace('full(except_for=["cheap"])', marker))

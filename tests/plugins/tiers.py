@@ -1,10 +1,10 @@
 """Assigns each case of a test to a tier, and selects the tiers that run.
 
-A case is in the quick tier unless a marker moves it. The gate runs the quick and the slow tier, and `--all-cases` adds
-the full one.
+The time that `times.py` has recorded for a case puts it into the quick, the slow or the full tier. The gate runs the
+first two, and `--all-cases` adds the third.
 
-- `slow` moves a test to the slow tier. `slow(quick=N)` leaves its first N cases in the quick tier.
-- `full` moves a test to the full tier. `full(except_for=[ID, ...])` leaves the cases with these ids in the gate.
+- `pinned` keeps a test in the gate, however long it takes. `pinned(ID, ...)` keeps only the cases with these ids.
+- `full` moves a test to the full tier without a measurement. `full(except_for=[ID, ...])` spares these cases.
 - `sampled(N)` leaves the first Nth of a test's seeds in the gate, for each combination of its other parameters. So it
   never drops a case that somebody wrote. The full tier has a few more, and `--all-seeds` adds the rest.
 
@@ -16,6 +16,9 @@ from collections import defaultdict
 
 import pytest
 
+from .times import GATE_SECONDS, QUICK_SECONDS, Times
+
+TIMES = pytest.StashKey[Times]()
 TIER = pytest.StashKey[str]()
 OMITTED_COUNT = pytest.StashKey[int]()
 SEED_PARAMETERS = {"seed", "seeds"}
@@ -34,18 +37,28 @@ def case_id(case):
     return case.name.partition("[")[2].removesuffix("]")
 
 
-def find_full_cases(cases):
-    """Return the cases of one test that `full` takes out of the gate."""
-    ids = {case_id(case) for case in cases}
-    full = set()
+def pytest_configure(config):
+    config.stash[TIMES] = Times(config.rootpath)
+
+
+def check_ids(cases):
+    """Fail if a marker names a case that the test lacks."""
+    named = set()
     for case in cases:
         for marker in case.iter_markers("full"):
-            exceptions = set(marker.kwargs.get("except_for", ()))
-            if unknown := exceptions - ids:
-                pytest.fail(f"{case.originalname}: `except_for` names unknown cases: {sorted(unknown)}", pytrace=False)
-            if case_id(case) not in exceptions:
-                full.add(case)
-    return full
+            named.update(marker.kwargs.get("except_for", ()))
+        for marker in case.iter_markers("pinned"):
+            named.update(marker.args)
+    if unknown := named - set(map(case_id, cases)):
+        pytest.fail(f"{cases[0].originalname}: a marker names unknown cases: {sorted(unknown)}", pytrace=False)
+
+
+def is_marked_full(case):
+    return any(case_id(case) not in marker.kwargs.get("except_for", ()) for marker in case.iter_markers("full"))
+
+
+def is_pinned(case):
+    return any(not marker.args or case_id(case) in marker.args for marker in case.iter_markers("pinned"))
 
 
 def find_unsampled_cases(cases):
@@ -70,19 +83,19 @@ def find_unsampled_cases(cases):
     return unsampled
 
 
+def measured_tier(case):
+    seconds = case.config.stash[TIMES].seconds(case.nodeid)
+    if seconds <= QUICK_SECONDS:
+        return "quick"
+    return "slow" if seconds <= GATE_SECONDS or is_pinned(case) else "full"
+
+
 def assign_tiers(cases):
     """Store the tier of each case of one test."""
-    outside_gate = dict.fromkeys(find_full_cases(cases), "full") | find_unsampled_cases(cases)
-    quick_count = 0
+    check_ids(cases)
+    outside_gate = dict.fromkeys(filter(is_marked_full, cases), "full") | find_unsampled_cases(cases)
     for case in cases:
-        slow = case.get_closest_marker("slow")
-        if case in outside_gate:
-            case.stash[TIER] = outside_gate[case]
-        elif slow and quick_count >= slow.kwargs.get("quick", 0):
-            case.stash[TIER] = "slow"
-        else:
-            case.stash[TIER] = "quick"
-            quick_count += 1
+        case.stash[TIER] = outside_gate.get(case) or measured_tier(case)
 
 
 @pytest.hookimpl(wrapper=True)
