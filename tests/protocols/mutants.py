@@ -5,8 +5,10 @@ from __future__ import annotations
 import ast
 import copy
 import gc
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cache, lru_cache
 from pathlib import Path
 from types import CodeType, FunctionType
 
@@ -27,6 +29,9 @@ SWAPS: dict[type[ast.AST], tuple[type[ast.AST], ...]] = {
     ast.Or: (ast.And,),
 }
 OPPOSITE_FUNCTIONS = {"min": "max", "max": "min", "any": "all", "all": "any"}
+Function = ast.FunctionDef | ast.AsyncFunctionDef
+FunctionIndex = dict[tuple[Path, str, int], list[FunctionType]]
+"""Functions by their file, name and first line."""
 
 
 @dataclass(frozen=True)
@@ -49,35 +54,63 @@ def mutants_of(path: Path) -> Iterator[Mutant]:
     """Yield every mutant of a file, in source order."""
     for site, (function, node) in enumerate(_sites(ast.parse(path.read_text(encoding="utf-8")))):
         for replacement in _replacements(node):
-            around = (one for one in ast.walk(function) if isinstance(one, ast.stmt) and node.lineno in _lines(one))
-            yield Mutant(path, site, node.lineno, _shown(node), replacement, min(map(_lines, around), key=len))
+            lines = min((lines for lines in _statement_lines(function) if node.lineno in lines), key=len)
+            yield Mutant(path, site, node.lineno, _shown(node), replacement, lines)
+
+
+@lru_cache(maxsize=1)
+def _statement_lines(function: Function) -> list[range]:
+    return [_lines(node) for node in ast.walk(function) if isinstance(node, ast.stmt)]
 
 
 def _lines(statement: ast.stmt) -> range:
     return range(statement.lineno, (statement.end_lineno or statement.lineno) + 1)
 
 
-def apply(mutant: Mutant) -> None:
-    """Replace the code of the mutated function in this process. Its module must be imported already."""
+def mutated_tree(mutant: Mutant) -> ast.Module:
     tree = ast.parse(mutant.path.read_text(encoding="utf-8"))
-    function, node = list(_sites(tree))[mutant.site]
+    _, node = list(_sites(tree))[mutant.site]
 
     class Replace(ast.NodeTransformer):
         def visit(self, one: ast.AST) -> ast.AST:
             return ast.copy_location(mutant.replacement, node) if one is node else self.generic_visit(one)
 
-    module = compile(ast.fix_missing_locations(Replace().visit(tree)), mutant.path, "exec", dont_inherit=True)
-    place = (function.name, min(one.lineno for one in (function, *function.decorator_list)))
-    code = next(one for one in code_objects(module) if (one.co_name, one.co_firstlineno) == place)
+    return ast.fix_missing_locations(Replace().visit(tree))
+
+
+def apply(mutant: Mutant) -> None:
+    """Replace the code of the mutated function in this process. Its module must be imported already."""
+    replace_code(mutant.path, mutated_tree(mutant), imported_functions())
+
+
+def imported_functions() -> FunctionIndex:
+    """Find all functions of this process, also those behind a decorator."""
     gc.unfreeze()  # `get_objects` leaves out frozen objects
-    (target,) = (
-        one
-        for one in gc.get_objects()
-        if isinstance(one, FunctionType)
-        and (one.__code__.co_name, one.__code__.co_firstlineno) == place
-        and Path(one.__code__.co_filename).resolve() == mutant.path.resolve()
-    )
-    target.__code__ = code
+    resolve = cache(lambda name: Path(name).resolve())
+    index: FunctionIndex = defaultdict(list)
+    for function in gc.get_objects():
+        if type(function) is FunctionType:
+            code = function.__code__
+            index[resolve(code.co_filename), code.co_name, code.co_firstlineno].append(function)
+    return index
+
+
+def replace_code(path: Path, changed_tree: ast.Module, functions: FunctionIndex) -> None:
+    """Give each imported function of a file the code that it has in `changed_tree`, if that differs."""
+    original_tree = ast.parse(path.read_text(encoding="utf-8"))
+    pairs = zip(_functions(original_tree), _functions(changed_tree), strict=True)
+    changes = [(original, changed) for original, changed in pairs if ast.dump(original) != ast.dump(changed)]
+    if not changes:
+        raise ValueError(f"{path}: no function differs")
+    module = compile(changed_tree, path, "exec", dont_inherit=True)
+    for original, changed in changes:
+        code = next(one for one in code_objects(module) if (one.co_name, one.co_firstlineno) == _place(changed))
+        (target,) = functions[path.resolve(), *_place(original)]
+        target.__code__ = code
+
+
+def _place(function: Function) -> tuple[str, int]:
+    return function.name, min(node.lineno for node in (function, *function.decorator_list))
 
 
 def code_objects(code: CodeType) -> Iterator[CodeType]:
@@ -87,13 +120,20 @@ def code_objects(code: CodeType) -> Iterator[CodeType]:
             yield from code_objects(constant)
 
 
-def _sites(scope: ast.Module | ast.ClassDef) -> Iterator[tuple[ast.FunctionDef, ast.AST]]:
-    """Yield each node in the body of a top-level function or a method, with that function."""
+def _functions(scope: ast.Module | ast.ClassDef) -> Iterator[Function]:
+    """Yield the top-level functions and the methods."""
     for item in scope.body:
         if isinstance(item, ast.ClassDef):
-            yield from _sites(item)
-        elif isinstance(item, ast.FunctionDef):
-            yield from ((item, node) for statement in item.body for node in _nodes(statement))
+            yield from _functions(item)
+        elif isinstance(item, Function):
+            yield item
+
+
+def _sites(tree: ast.Module) -> Iterator[tuple[Function, ast.AST]]:
+    """Yield each node in the body of a top-level function or a method, with that function."""
+    for function in _functions(tree):
+        for statement in function.body:
+            yield from ((function, node) for node in _nodes(statement))
 
 
 def _nodes(node: ast.AST) -> Iterator[ast.AST]:
@@ -127,7 +167,7 @@ def _replacements(node: ast.AST) -> Iterator[ast.AST]:
             yield ast.Constant(value + 1)
         case ast.Call(func=ast.Name(id=name)) if name in OPPOSITE_FUNCTIONS:
             yield _with(node, func=ast.Name(OPPOSITE_FUNCTIONS[name], ast.Load()))
-        case ast.Expr(value=ast.Call()) | ast.Assign(targets=[ast.Attribute() | ast.Subscript()]):
+        case ast.Expr(value=ast.Call() | ast.Await()) | ast.Assign(targets=[ast.Attribute() | ast.Subscript()]):
             if "super()" not in ast.unparse(node):  # without it, the function would have other free variables
                 yield ast.Pass()
         case ast.AugAssign() | ast.Delete():
