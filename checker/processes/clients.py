@@ -60,8 +60,8 @@ class Clients:
         """The error of each node's latest call of each function, if that call has raised one."""
         self.mistake: BaseException | None = None
         """An error in the user's function, which the test's thread must raise."""
-        self.written_since = 0.0
-        """The latest time at which a successful write has begun."""
+        self._write_starts: dict[str, float] = {}
+        """For each node, the time at which its latest successful write has begun."""
         self.unread_keys: list[int] = []
         self._call = call
         self._functions = functions
@@ -86,6 +86,11 @@ class Clients:
             thread = threading.Thread(target=self._repeat, args=(step, node, draw), name=name, daemon=True)
             thread.start()
             self._threads.append(thread)
+
+    def writers_since(self, moment: float) -> set[str]:
+        """Return the nodes at which a write has begun after `moment`, and has succeeded."""
+        with self._lock:
+            return {name for name, began in self._write_starts.items() if began > moment}
 
     def begin_final_reads(self) -> None:
         """Stop writing, and read each key that has been written. A lost write shows only if somebody reads it."""
@@ -134,7 +139,7 @@ class Clients:
 
         with self._lock:
             if outcome == "ok":
-                self.written_since = max(self.written_since, began)
+                self._write_starts[node.name] = began
                 self._written_keys.add(key)
             if key == self._key:
                 self._key_outcomes[outcome] += 1

@@ -64,6 +64,8 @@ def _schedule_line(strike: Strike) -> str:
     remarks = [str(strike.fault)]
     if strike.has_stalled:
         remarks.append("no write succeeds meanwhile")
+    if strike.has_lone_writes:
+        remarks.append("writes succeed only on that side")
     if strike.fault.breaks_connections:
         remarks.append("its end breaks the connections")
     return f"{strike.began:6.2f} s to {strike.ended:6.2f} s  {'; '.join(remarks)}\n"
@@ -75,8 +77,18 @@ def warning_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator
     for (node, function), text in sorted(last_errors.items()):
         if not any((node, function) in result.answered for result in results):
             yield printable(f"warning: {node} has never answered a {function}; the last one has raised {text}")
-    if all(any(strike.has_stalled for strike in result.strikes) for result in results):
+    yield from _failover_lines(settings, results)
+
+
+def _failover_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator[str]:
+    """Warn of faults that have ended before the other nodes took over."""
+    always_stalls = all(any(strike.has_stalled for strike in result.strikes) for result in results)
+    lone = next((strike for result in results for strike in result.strikes if strike.has_lone_writes), None)
+    if always_stalls:
         yield "warning: in each run, a fault of a minority has stopped all writes, so a stale leader may go unnoticed"
+    if lone is not None:
+        yield f"warning: during the {lone.fault}, only that side has completed writes, which a failover could lose"
+    if always_stalls or lone is not None:
         yield f"hint: if it takes more than {settings.outage:g} s to replace a leader, raise `outage`"
 
 

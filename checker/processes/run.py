@@ -51,7 +51,9 @@ class Strike:
     began: float
     ended: float = float("inf")
     has_stalled: bool = False
-    """True if the other nodes were expected to complete a write meanwhile, and have not."""
+    """True if the other nodes were expected to complete a write meanwhile, and no node has."""
+    has_lone_writes: bool = False
+    """True if only the nodes that a partition has cut off have completed writes meanwhile."""
 
 
 class Run:
@@ -182,9 +184,24 @@ class Run:
         settings = self._settings
         began = time.monotonic()
         if strike.fault.awaits_write and settings.count > 2:
-            strike.has_stalled = not self._wait_for_write(MAX_OUTAGES * settings.outage)
+            self._await_failover(strike)
             self._sleep(settings.outage / 2)
         self._sleep(began + strike.fault.seconds - time.monotonic())
+
+    def _await_failover(self, strike: Strike) -> None:
+        """Wait for a write that the victims cannot have answered.
+
+        A primary that is cut off may still acknowledge writes. These must not end the partition, since they are lost
+        only once the others have replaced it. A paused or dead node answers nothing, so any write will do then.
+        """
+        fault = strike.fault
+        cut_off = set(fault.nodes) if fault.kind == PARTITION else set[str]()
+        since = time.monotonic()
+        self._wait(lambda: bool(self.clients.writers_since(since) - cut_off), MAX_OUTAGES * self._settings.outage)
+
+        writers = self.clients.writers_since(since)
+        strike.has_stalled = not writers
+        strike.has_lone_writes = bool(writers) and writers <= cut_off
 
     def _start(self, processes: Sequence[NodeProcess]) -> None:
         for process in processes:
@@ -206,7 +223,8 @@ class Run:
             raise _Abandoned(NODE_FAILED, problem, *process.describe(), *hints)
 
     def _await_write(self) -> None:
-        if not self._wait_for_write(self._settings.patience):
+        since = time.monotonic()
+        if not self._wait(lambda: bool(self.clients.writers_since(since)), self._settings.patience):
             raise self._no_progress("write")
 
     def _read_all_keys(self) -> None:
@@ -233,10 +251,6 @@ class Run:
             lines.append(f"hint: no {function} has ever succeeded, so look for a mistake in `call` or `command`")
         lines.append("hint: on a slow machine, raise `patience`, `interval` and the timeout in `call`")
         return _Abandoned(NO_PROGRESS, *map(printable, lines))
-
-    def _wait_for_write(self, seconds: float) -> bool:
-        since = time.monotonic()
-        return self._wait(lambda: self.clients.written_since > since, seconds)
 
     def _sleep(self, seconds: float) -> None:
         self._wait(lambda: False, seconds)

@@ -1,6 +1,7 @@
 """Tests `comitia.Processes` on a small store, and on nodes and clients that misbehave."""
 
 import os
+import random
 import re
 import shlex
 import signal
@@ -8,6 +9,7 @@ import subprocess
 import sys
 import threading
 import time
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -19,8 +21,10 @@ from comitia.checker.processes import api
 from comitia.checker.processes.keeper import descendants
 from comitia.checker.processes.nodes import NodeProcess
 from comitia.checker.processes.relay import Relay
-from comitia.checker.processes.run import Run
+from comitia.checker.processes.reports import warning_lines
+from comitia.checker.processes.run import Run, Strike
 from comitia.checker.processes.schedule import Fault, draw_schedule
+from comitia.checker.processes.verdicts import RunResult
 
 from . import store
 
@@ -85,6 +89,45 @@ def test_the_relay_knows_callers_that_close_at_once():
 def test_a_store_that_needs_one_node_gets_a_warning():
     with pytest.warns(UserWarning, match="a fault of a minority has stopped all writes"):
         replace(STORE, count=3, faults=["pause"]).check(1)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("fault", "writers", "awaited", "warning"),
+    [
+        (Fault("partition", ("n0",), 1e-9), "0002", "0002", None),
+        (Fault("partition", ("n0", "n1"), 1e-9), "0102", "0102", None),
+        (Fault("partition", ("n1",), 1e-9), "000", "0", None),
+        (Fault("partition", ("n0",), 1e-9), "000", "000", "during the partition of n0, only that side"),
+        (Fault("partition", ("n0",), 1e-9), "", "", "has stopped all writes"),
+        (Fault("pause", ("n0",), 1e-9), "000", "0", None),
+        (Fault("crash", ("n0",), 1e-9), "000", "0", None),
+    ],
+    ids=["failover", "companion", "leader stays", "no failover", "stall", "redirected pause", "redirected crash"],
+)
+def test_a_fault_lasts_until_a_write_that_no_victim_can_have_answered(fault, writers, awaited, warning, monkeypatch):
+    """`writers` has the index of the node of each successful write, in order."""
+    settings = replace(STORE, call=lambda *_: None, count=5)
+    written = []
+
+    def write_until(run, condition, seconds):
+        for index in writers:
+            if condition():
+                break
+            run.clients._write(run._nodes[int(index)], random.Random(0))
+            written.append(index)
+        return condition()
+
+    monkeypatch.setattr(Run, "_wait", write_until)
+    monkeypatch.setattr(Run, "_sleep", lambda *_: None)
+    strike = Strike(fault, 0)
+    with ExitStack() as resources:
+        run = Run(settings, 1, resources)
+        run._hold(strike)
+
+    assert "".join(written) == awaited
+    lines = list(warning_lines(settings, [RunResult([strike], run.clients.outcomes, [], set())]))
+    assert (warning in lines[0] and "raise `outage`" in lines[1]) if warning else not lines
 
 
 @pytest.fixture
