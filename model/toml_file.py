@@ -13,6 +13,19 @@ from .source import Source, Span
 
 Address = tuple[str, int]
 """The name of an array of tables, and an index into it."""
+MAX_NESTING = 100
+TOKEN = re.compile(
+    r"""
+      "{3} (?: [^"\\] | \\[\s\S] | "(?!"{2}) )*+ "{0,5}
+    | '{3} (?: [^'] | '(?!'{2}) )*+ '{0,5}
+    | " (?: [^"\\\n] | \\. )*+ "?
+    | ' [^'\n]*+ '?
+    | \# .*
+    | (?P<open> [\[{] ) | (?P<close> [\]}] ) | (?P<dot> \. ) | (?P<separator> [,\n] )
+    """,
+    re.VERBOSE,
+)
+"""Matches a character that affects the nesting, or else a string or comment, in which none does."""
 
 
 class Statement(NamedTuple):
@@ -40,6 +53,7 @@ def parse_toml(source: Source, error_class: type[SpecError]) -> dict[str, Any]:
     """Parse a TOML document. Raise `error_class` if it is malformed."""
     if source.undecoded:
         raise error_class("this is not UTF-8, which TOML requires", source.place(source.undecoded[0]))
+    check_nesting(source, error_class)
     try:
         return tomllib.loads(source.text)
     except tomllib.TOMLDecodeError as error:
@@ -50,6 +64,31 @@ def parse_toml(source: Source, error_class: type[SpecError]) -> dict[str, Any]:
             place = Span(source, line, column, line, column)
         reason, _, _ = str(error).partition(" (at ")
         raise error_class(f"this is not TOML: {reason}", place) from error
+
+
+def check_nesting(source: Source, error_class: type[SpecError]) -> None:
+    """Raise `error_class` if arrays, tables or dotted keys are nested too deeply.
+
+    This must precede `tomllib`, which recurses into brackets, and needs quadratic time and memory for a dotted key.
+    """
+    bracket_depths = [0]  # the depth just inside each open bracket
+    depth = 0
+    for token in TOKEN.finditer(source.text):
+        match token.lastgroup:
+            case "open":
+                depth += 1
+                bracket_depths.append(depth)
+            case "close" if len(bracket_depths) > 1:
+                depth = bracket_depths.pop() - 1
+            case "dot":
+                depth += 1
+            case "separator":
+                depth = bracket_depths[-1]
+            case _:
+                continue
+        if depth > MAX_NESTING:
+            place = source.place(token.start())
+            raise error_class("this TOML is nested too deeply", place, expected=f"at most {MAX_NESTING} levels")
 
 
 def statements(text: str) -> Iterator[Statement]:

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file, read_source
+from ...model.toml_file import check_nesting
 from .mutants import Mutant
 
 SURVIVORS = "survivors.toml"
@@ -21,9 +22,11 @@ def read_reasons(path: Path) -> dict[str, dict[str, str]]:
     """Return the reasons by module and key; none if there is no such file. Raise InputError if it is malformed."""
     if not is_file(path):
         return {}
+    source = read_source(path)
+    check_nesting(source, InputError)
     try:
-        tables = tomllib.loads(read_source(path).text)
-    except (ValueError, RecursionError) as error:
+        tables = tomllib.loads(source.text)
+    except ValueError as error:
         raise InputError(f"{path} is not valid TOML: {error}", expected=FORM) from error
     for module, table in tables.items():
         if not isinstance(table, dict):

@@ -18,6 +18,7 @@ from ...model.semantics import ir
 from ...model.semantics.ir import Level
 from ...model.source import Source
 from ...model.syntax.parser import parse_expression
+from ...model.toml_file import check_nesting
 from ...model.values import Value
 from ..interpreted.program import Program
 from .options import DiagramOptions
@@ -106,8 +107,10 @@ def _description_file(problem: Problem) -> Path | None:
 
 
 def _read(problem: Problem, path: Path) -> Description:
+    source = read_source(path)
+    check_nesting(source, ConfigError)
     try:
-        table = tomllib.loads(read_source(path).text)
+        table = tomllib.loads(source.text)
     except tomllib.TOMLDecodeError as error:
         raise ConfigError(f"{path}: {error}") from None
 
