@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from enum import Enum, unique
 
-SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2, "0.7.0": 3}
+SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2, "0.7.0": 3, "0.8.0": 4}
 """For each release that introduced kinds, the `warnings_version` of the suites that it writes."""
 
 
@@ -48,6 +48,8 @@ class WarningKind(Enum):
     """A key of a mapping has no effect."""
     STOPPED_WITH_FINDING = "stopped_with_finding", "0.7.0"
     """A check was stopped after it had found something, so its report may lack a violation."""
+    RUN_WITHOUT_LOG = "run_without_log", "0.8.0"
+    """A folder beside the runs looks like a run, but has no log."""
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
     """A VIEW or SYMMETRY hides a counterexample from the complete search."""
