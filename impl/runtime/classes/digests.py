@@ -8,6 +8,9 @@ Each member chooses its own period, but always by doubling the shortest. So the 
 of all others too. An idle member also forks to complete its `records`. Only one forked process runs at a time, because
 each may double the memory.
 
+A class with `state_digest` is spared both forks, so its large state is recorded only at a clean stop. That digest
+cannot stand in for the record: it may differ after an edit or in another process, although the state is the same.
+
 Equal states must have equal checksums, or a correct member would be stopped. So only values count, and a key names the
 kind of digest and the layout of the classes, which a restart may extend.
 """
@@ -60,7 +63,11 @@ def _is_comparable(service: Service) -> bool:
     if service.has_released_log:
         return False  # Release 0.3.0 has let members begin with different states.
     # A class with `state_digest` says itself what counts.
-    return not hasattr(service.instance, "state_digest")
+    return not _has_own_digest(service)
+
+
+def _has_own_digest(service: Service) -> bool:
+    return hasattr(service.instance, "state_digest")
 
 
 def _checksums_of(service: Service, max_bytes: float) -> Checksums:
@@ -179,6 +186,8 @@ class Digests:
         if self._record is not None:
             records.add_large(self._record)
             self._record = None
+        if _has_own_digest(self._service):
+            return
         began = time.monotonic()
         is_due = began >= max(self._seen_at + REST_PERIODS * PERIOD_SECONDS, self._next_record_at)
         is_new = self._recorded_position != self._seen_position

@@ -30,7 +30,7 @@ from zlib import crc32
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..errors import MachineFailed, StorageFailed, WrongCode
+from ..errors import StorageFailed, WrongCode
 from ..logs import Log, exception_fields
 from ..snapshots.objects import Digest, TooLarge
 from ..storage.interface import RESULTS, Notebook
@@ -299,9 +299,6 @@ class Records:
     def take_large(self) -> Record | None:
         """Return a record with the current state, however long that takes, or None if the state has no digest."""
         record = self._make_record(self._service.digest())
-        # Without its summary, the record would refuse the differences that the class's `state_digest` allows.
-        if record.state and record.summary is None and hasattr(self._service.instance, "state_digest"):
-            raise MachineFailed("`state_digest` has raised in a forked process")
         return record if record.state else None
 
     def add_large(self, record: Record) -> None:

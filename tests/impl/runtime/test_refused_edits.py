@@ -7,6 +7,7 @@ import shutil
 import time
 import warnings
 from dataclasses import dataclass, field
+from unittest import mock
 
 import pytest
 from comitia.impl.runtime import command, connect_async, open_client, query, recover, replace_member, survey, version
@@ -455,11 +456,8 @@ def test_a_load_that_appends_duplicates_nothing(tmp_path, monkeypatch):
     run(main)
 
 
-@pytest.mark.parametrize("has_state_digest", [False, True])
-def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch, has_state_digest):
+def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch):
     monkeypatch.setattr("comitia.impl.runtime.classes.records.SMALL_STATE_BYTES", 0)
-    if has_state_digest:
-        monkeypatch.setattr(Till, "state_digest", lambda self: bytes(self.paid), raising=False)
     monkeypatch.setattr(os, "fork", fork_as_python_3_15)
     warnings.filterwarnings("error", "this process has threads")
 
@@ -470,6 +468,59 @@ def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch, has_state_d
             await until(lambda: not records.calls_beyond() and not records.lacks_large_state, PATIENCE_SECONDS)
             # A later record of only the results must not displace that of the state.
             monkeypatch.setattr(type(records), "lacks_large_state", False)
+            await pay(cluster, 50)
+            await crash_after_record(cluster)
+            monkeypatch.setenv("PURSE_FEE", "7")
+            await cluster.refuses_replay(Till, "another state")
+            monkeypatch.delenv("PURSE_FEE")
+            await cluster.start()
+            assert await pay(cluster) == [100, 50]
+
+    run(main)
+
+
+@pytest.fixture
+def large_state(monkeypatch):
+    """Let every state count as large, and every member as idle."""
+    monkeypatch.setattr("comitia.impl.runtime.classes.records.SMALL_STATE_BYTES", 0)
+    monkeypatch.setattr("comitia.impl.runtime.classes.records.RECORD_SECONDS", 0)
+    monkeypatch.setattr("comitia.impl.runtime.classes.digests.SMALL_ATTRIBUTE_BYTES", 0)
+    monkeypatch.setattr("comitia.impl.runtime.classes.digests.REST_PERIODS", 0)
+
+
+@pytest.mark.pinned
+def test_a_class_with_its_own_digest_serves_without_a_fork_and_its_digest_may_vary(tmp_path, monkeypatch, large_state):
+    monkeypatch.setattr(Till, "state_digest", lambda self: os.urandom(8), raising=False)
+    fork = mock.Mock(side_effect=OSError("no memory"))
+    monkeypatch.setattr(os, "fork", fork)
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=Till) as cluster:
+            await pay(cluster, 100)
+            replica = cluster.replicas["n1"]
+            records = replica._admission.history.records
+            await until(lambda: records.lacks_large_state)
+            for _ in range(2):  # The first pass only notices the call.
+                replica._digests.take_if_idle()
+                replica._digests.record_if_idle(records)
+            fork.assert_not_called()
+            await cluster.crash()
+            await cluster.start()
+            assert await pay(cluster) == [100]
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_the_idle_record_of_0_7_0_still_holds_a_class_with_its_own_digest(tmp_path, monkeypatch, large_state):
+    monkeypatch.setattr(Till, "state_digest", lambda self: bytes(self.paid), raising=False)
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=Till) as cluster:
+            await pay(cluster, 100)
+            records = cluster.replicas["n1"]._admission.history.records
+            await until(lambda: records.lacks_large_state)
+            records.add_large(records.take_large())
             await pay(cluster, 50)
             await crash_after_record(cluster)
             monkeypatch.setenv("PURSE_FEE", "7")
