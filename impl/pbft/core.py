@@ -146,8 +146,8 @@ class PbftCore:
         # The view for which `abandon_view` was last called, or -1.
         self._abandoned_view = -1
         self._vote_again(durable.view_change)
-        # True until the first tick, if the log has batches to execute again. Messages are refused meanwhile.
-        self._is_recovering = self.executed < self._last_checkpoint or any(slot.is_committed for slot in self.log)
+        # True until the first tick, if the log has batches to execute again for a checkpoint.
+        self._owes_checkpoint = self.executed < self._last_checkpoint
 
     def __repr__(self) -> str:
         view_label = "view" if self.is_active else "changing to view"
@@ -187,12 +187,15 @@ class PbftCore:
         """
         self._require_no_execution()
         is_waiting = self.primary in slow_peers or len(slow_peers) >= self.config.witness
-        if not self._is_recovering and self._hold.skips(is_waiting):
+        is_recovering = self._is_recovering()
+        if not is_recovering and self._hold.skips(is_waiting):
             return Effects()
 
         self._ticks += 1
-        if self._is_recovering:
-            self._is_recovering = False
+        if is_recovering:
+            self._owes_checkpoint = False
+            for slot in self._committed_by_own_vote():
+                slot.is_committed = True
             self._execute_next()
             return self._effects()
 
@@ -214,7 +217,7 @@ class PbftCore:
     def step(self, message: object) -> Effects:
         """Handle a received message. An invalid message never raises an exception; it sets `Effects.refused`."""
         self._require_no_execution()
-        if self._is_recovering:
+        if self._is_recovering():
             # A NEW-VIEW could discard the batches that the first tick has to execute again.
             return self._refuse(Refusal.RECOVERING)
         fault = fault_of(message, self.config)
@@ -497,11 +500,14 @@ class PbftCore:
 
     def _try_to_commit(self, slot: Slot) -> None:
         """Mark a prepared slot as committed if it has 2f + 1 matching COMMITs, with its own (section 4.2)."""
-        if slot.is_committed or not slot.is_prepared or slot.digest is None:
-            return
-        if len(self._matching(slot.commits, slot.digest)) >= self._commits_needed():
+        if self._becomes_committed(slot):
             slot.is_committed = True
             self._execute_next()
+
+    def _becomes_committed(self, slot: Slot) -> bool:
+        if slot.is_committed or not slot.is_prepared or slot.digest is None:
+            return False
+        return len(self._matching(slot.commits, slot.digest)) >= self._commits_needed()
 
     def _execute_next(self) -> None:
         """Hand the next committed batch to the service, or fetch the batch if it is missing.
@@ -922,12 +928,23 @@ class PbftCore:
                 slot.is_prepared = certificate is not None and certificate.view == self.view and self.is_active
                 if slot.is_prepared:
                     slot.commits[self.replica_id] = Ballot(slot.digest, b"")
-                    # In a cluster of one, no further vote will arrive to complete the quorum.
-                    slot.is_committed = self._commits_needed() == 1
         if not self.is_active:
             # Earlier releases did not store the message.
             self._view_changes.add(view_change or self._own_view_change())
         self._outbox.clear()
+
+    def _is_recovering(self) -> bool:
+        """Return True until the first tick after a restart, if the log has batches to execute again."""
+        return self._owes_checkpoint or bool(self._committed_by_own_vote())
+
+    def _committed_by_own_vote(self) -> list[Slot]:
+        """Return the slots that a restart has left uncommitted, although they need no further vote.
+
+        The constructor cannot commit them: a subclass's rule methods may read what its own constructor has yet to set.
+        """
+        if self._commits_needed() > 1:
+            return []
+        return [slot for slot in self.log if self._becomes_committed(slot)]
 
     def _refuse(self, reason: Refusal) -> Effects:
         self.refusals[reason] += 1

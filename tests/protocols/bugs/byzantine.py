@@ -56,7 +56,7 @@ class LosesCheckpoint(PbftCore):
 
     def __init__(self, *arguments: Any) -> None:
         super().__init__(*arguments)
-        self._is_recovering = any(slot.is_committed for slot in self.log)
+        self._owes_checkpoint = False
 
     def _execute_next(self) -> None:
         slot = self.log.get(self.executed + 1)
