@@ -108,8 +108,9 @@ def node(
         from ..runtime.cluster import open_replica
         from ..runtime.keyvalue import KeyValueStore
         from ..runtime.logs import write_logs
+        from ..runtime.working_folder import working_folder
 
-        home = Path.cwd()
+        home = working_folder()
         environment = dict(os.environ)
         instance = KeyValueStore() if machine is None else machine_maker(machine)()
         write_logs(log_kind, log_level)
@@ -139,9 +140,14 @@ def node(
 
 def _start_again(home: Path, environment: dict[str, str]) -> None:
     """Replace this process by a new one, which releases the port of the metrics and resets the machine's modules."""
+    from ..runtime.errors import reason_of
+    from ..runtime.logs import Log
 
     def replace_process() -> None:
-        os.chdir(home)
+        try:
+            os.chdir(home)  # The machine may have left it.
+        except OSError as error:  # A node with absolute paths does not need it.
+            Log().info("cannot enter the working folder", extra={"folder": str(home), "reason": reason_of(error)})
         os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
 
     for number in (signal.SIGINT, signal.SIGTERM):

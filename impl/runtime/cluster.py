@@ -24,6 +24,7 @@ from .protocol import Consensus, Raft, Replicated, ServiceClient
 from .replica import Replica
 from .storage.backups import read_backup
 from .storage.files import make_folder, replace
+from .working_folder import working_folder
 
 if TYPE_CHECKING:
     from .keys import Credentials
@@ -219,7 +220,7 @@ def open_client(
     cluster = read_cluster(file)
     if cluster.protocol not in BYZANTINE:
         client = Client(cluster.nodes, cluster=cluster.cluster, tls=tls, timeout=timeout)
-        client.follow_nodes(partial(_changed_nodes, file.absolute(), cluster.cluster, dict(cluster.nodes)))
+        client.follow_nodes(partial(_changed_nodes, working_folder() / file, cluster.cluster, dict(cluster.nodes)))
         return client
     from .byzantine import make_client
     from .keys import borrow_credentials

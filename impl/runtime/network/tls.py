@@ -12,6 +12,7 @@ from typing import Any
 
 from ..errors import ServiceError, reason_of
 from ..logs import Log
+from ..working_folder import working_folder
 from .expiry import Expiry
 
 REFUSAL_SECONDS = 10.0
@@ -52,7 +53,7 @@ class ReloadingContext(ssl.SSLContext):
 
     def __init__(self, protocol: int, tls: Tls) -> None:
         self.log = Log()
-        self._paths = [Path(file).absolute() for file in (tls.certificate, tls.key, tls.authority)]
+        self._paths = [working_folder() / file for file in (tls.certificate, tls.key, tls.authority)]
         self._versions = self._read_versions()
         self._current, self.expiry = self._load(self)
         self._problem = ""
