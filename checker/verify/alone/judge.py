@@ -40,7 +40,7 @@ class Judge:
         self.followed = FOLLOWED_MODULES[folder.protocol]
         self.actions = Counter[str]()
         """The steps of each action, in the runs that conform."""
-        path = folder.module(self.followed)
+        path = self.followed_path = folder.module(self.followed)
         self._path = Path(__file__).with_name(f"{module_name}.tla")
         self._module = self._extend_copy(folder, path) if folder.is_copy else load_module(self._path, [folder.path])
         self._mapping = replace(

@@ -8,9 +8,11 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace as with_fields
 from typing import Any
 
-from ....model.diagnostics import TraceError
+from ....model.diagnostics import TraceError, place_object
 from ....model.gc_pause import gc_paused
+from ....model.source import Span
 from ....model.structs import replace, values_of
+from ...conformance.diagnosis.refusal import Refusal
 from ...conformance.reports.answer import trace_answer
 from ...page.answer import Answer
 from ...page.run import ShownRun
@@ -19,7 +21,7 @@ from ...results.check_result import Counterexample, Fingerprints, Stats, Step, V
 from ...targets.code_models import ALONE
 from ...targets.protocol_folders import ProtocolFolder
 from ..display import snapshot, value_of
-from ..errors import CodeError, failure_span, failure_text
+from ..errors import CodeError, failure_span, failure_text, line_span
 from ..report import Exercised, Report, refusal_text
 from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
@@ -39,6 +41,12 @@ EMPTY_TABLE = Fingerprints(bits=64, table_bytes=0, calculated=0.0, observed=None
 """This stage stores no states. Its JSON has `fingerprints` all the same, for programs that expect a model's finding."""
 
 
+def _place_of(refusal: Refusal) -> Span | None:
+    """Return the false guard, or else the action that has another effect."""
+    action = refusal.step.action if refusal.step else None
+    return refusal.place or (action.span if action else None)
+
+
 class Alone(Report):
     """The test of one core alone. Its methods raise Unsupported if it does not fit a user's core or specification."""
 
@@ -49,6 +57,8 @@ class Alone(Report):
         self._make_core = subclass.make_core if subclass else None
         self._judge = Judge(folder, self._harness_class.MODULE)
         self._answer: Answer | None = None
+        self._refused_at: Span | None = None
+        """The formula that refuses a step, or else the first line of its module. The text has its own excerpts."""
         bound = f"one core among made-up peers; steps in a run: {self._harness_class.MOVES}"
         self.result = replace(self.result, bounds=(bound,))
         if self._make_core is not None:
@@ -147,11 +157,14 @@ class Alone(Report):
         module = self._judge.followed
         self.result = replace(self.result, violated=module)
         self._headline = f"the code takes a step that {module} does not allow"
+        self._refused_at = line_span(str(self._judge.followed_path), 1)
         try:
             refused = self._judge.validate(run, explained=True)
         except TraceError as error:
             self._explanation = str(error)
             return
+        if refused.refusals:
+            self._refused_at = _place_of(refused.refusals[0]) or self._refused_at
         self._explanation = refusal_text(refused)
         self._answer = trace_answer(refused, links_events=False)
         unnamed = self._headline
@@ -161,7 +174,10 @@ class Alone(Report):
             self._headline += f"; it differs from {refused.refused.title}"
 
     def json(self) -> dict[str, object]:
-        return super().json() | {"fingerprints": values_of(EMPTY_TABLE)}
+        report = super().json() | {"fingerprints": values_of(EMPTY_TABLE)}
+        if self.result.verdict is Verdict.ACTION:
+            report["violated_at"] = place_object(self._refused_at)
+        return report
 
     def _notes(self) -> Iterator[str]:
         if self.result.violated is not None:
