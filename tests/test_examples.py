@@ -17,6 +17,7 @@ EXAMPLES = Path(__file__).parent.parent / "docs" / "examples"
 HONEST = ("ada", "ben", "cyd")
 SEEDED_BUG = """
 import pytest
+from .support import needs
 from pysyncobj import SyncObj
 
 
@@ -74,6 +75,7 @@ def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
     assert len(heard) == 8 and not any("money" in answer for answer in heard)
 
 
+@needs("pysyncobj")
 def test_the_recipe_for_pysyncobj(tmp_path: Path) -> None:
     """The recipe passes with leader changes, and fails if PySyncObj votes without comparing logs."""
     shutil.copytree(EXAMPLES / "pysyncobj", tmp_path, dirs_exist_ok=True)

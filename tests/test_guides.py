@@ -46,6 +46,12 @@ LONG = [
     "docs/test-code/real-processes.md",
 ]
 """The guides that take too long for the gate."""
+EXTRAS = {
+    "docs/run/deploy.md": ["gunicorn"],
+    "docs/test-code/deterministic-simulation.md": ["cloudpickle", "greenlet"],
+    "docs/test-code/twins.md": ["cloudpickle", "greenlet"],
+}
+"""The modules that a guide needs beyond the extra `test`."""
 
 
 @pytest.mark.parametrize(
@@ -57,6 +63,8 @@ LONG = [
     ],
 )
 def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
+    for module in EXTRAS.get(page, ()):
+        pytest.importorskip(module)
     if page == "docs/run/change-a-rule.md":  # its searches take minutes without optimisation
         monkeypatch.delenv(FLAGS_VARIABLE)
     text = "".join((ROOT / one).read_text(encoding="utf-8") for one in (page, *SEQUELS.get(page, ())))

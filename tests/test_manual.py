@@ -15,6 +15,8 @@ from comitia.checker.commands.cli import SUBCOMMANDS
 from comitia.impl.pbft import ClientCore, PbftCore
 from comitia.impl.raft import RaftCore
 
+from .support import needs
+
 ROOT = Path(__file__).resolve().parents[1]
 MAPS = [ROOT / folder / "README.md" for folder in ("specs", "model", "checker", "impl", "tests")]
 SECTIONS = sorted({page.parent for page in ROOT.glob("docs/*/*.md")})
@@ -129,6 +131,7 @@ def test_each_raft_action_is_reported_by_a_method_of_its_row():
 
 
 @pytest.mark.full
+@needs("sphinx")
 def test_the_site_builds_without_a_warning_and_loads_nothing_from_the_network(tmp_path):
     subprocess.run([sys.executable, "-m", "sphinx", "-qW", "-c", "docs", ".", tmp_path], cwd=ROOT, check=True)
     assert all(f'id="comitia-{name}"' in read(tmp_path / "docs/reference/commands.html") for name in SUBCOMMANDS)

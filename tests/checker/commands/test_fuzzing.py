@@ -188,6 +188,7 @@ def error_of(target: Target) -> SpecError | None:
 @pytest.mark.sampled(6)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_mutant_gives_a_verdict_or_an_error_message(seed: int, tmp_path: Path, mutants: int) -> None:
+    refusals = 0
     for number in range(mutants):
         target = mutant(seed, number, tmp_path)
         try:
@@ -201,6 +202,8 @@ def test_a_mutant_gives_a_verdict_or_an_error_message(seed: int, tmp_path: Path,
         if error is not None:
             fault = fault_of(error)
             assert fault is None, f"mutant {number} of seed {seed}: {fault}\n{error}\n{shown(target)}"
+            refusals += 1
+    assert refusals
 
 
 EXTREMES = {

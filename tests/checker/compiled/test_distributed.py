@@ -14,10 +14,11 @@ from comitia.checker.compiled.external.sharing import unshared_folder
 from comitia.checker.control.interface import Checkpointing
 
 from ...benchmarks.scale import ISOLATED, mpiexec
+from ...support import needs
 from .ranks import check_on_ranks, run_on_ranks
 from .support import PLAIN, VIOLATED, mail_model
 
-pytestmark = pytest.mark.usefixtures("compiler", "namespaces")
+pytestmark = [pytest.mark.usefixtures("compiler", "namespaces"), needs("mpi4py")]
 
 
 @pytest.fixture(scope="module")

@@ -14,12 +14,11 @@ from comitia.checker.compiled.optimise.layouts import WORD_BITS, Array, BitSet, 
 from comitia.checker.control.interface import Options
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
-from comitia.model.diagnostics import UnsupportedModelError
 from comitia.model.types import Type, join, type_of, universe
 from comitia.model.values import core
 from comitia.model.values.base import FALSE, TRUE, Value, model_value
 from comitia.model.values.core import function, record, sequence
-from hypothesis import given
+from hypothesis import assume, given
 from hypothesis import strategies as st
 
 from ..interpreted.models import problem
@@ -177,24 +176,31 @@ def test_an_unassigned_variable_is_not_read_as_a_packed_value(first: int, tmp_pa
     )
 
 
-@pytest.mark.usefixtures("compiler")
-@pytest.mark.parametrize("claim", ["x < 2 ^ 61", r"x \in 0..2 ^ 70", r"x \in 2 ^ 65..2 ^ 66"])
-def test_integers_wider_than_a_word_are_not_packed(claim: str, tmp_path: Path) -> None:
-    for start in ("1", "2 ^ 65"):
-        body = f"""---- MODULE Large ----
+def large_integers(folder, start, claim):
+    body = f"""---- MODULE Large ----
 EXTENDS Integers
 VARIABLE x
 Init == x = {start}
 Next == x' \\in {{x, {start} + 1}}
 Claim == {claim}
 ===="""
-        config = "INIT Init\nNEXT Next\nINVARIANT Claim\nCHECK_DEADLOCK FALSE\n"
-        model = problem(tmp_path, config, body.replace("\\\\", "\\"))
-        expected = InterpretedEngine().check(model, options=OPTIONS)
-        found = CompiledEngine().check(model, options=OPTIONS)
-        # These two errors mean that the compiled engine does not support the model, so there is nothing to compare.
-        if not isinstance(found.error, (UnsupportedModelError, EngineLimit)):
-            assert verdict_trace_and_counts(found) == verdict_trace_and_counts(expected)
+    return problem(folder, "INIT Init\nNEXT Next\nINVARIANT Claim\nCHECK_DEADLOCK FALSE\n", body)
+
+
+@pytest.mark.usefixtures("compiler")
+@pytest.mark.parametrize(("start", "claim"), [("1", r"x \in 0..2 ^ 70"), ("2 ^ 65", r"x \in 2 ^ 65..2 ^ 66")])
+def test_integers_wider_than_a_word_are_refused(tmp_path, start, claim):
+    found = CompiledEngine().check(large_integers(tmp_path, start, claim), options=OPTIONS)
+    assert isinstance(found.error, EngineLimit)
+
+
+@pytest.mark.usefixtures("compiler")
+def test_integers_that_nearly_fill_a_word_keep_their_values(tmp_path):
+    model = large_integers(tmp_path, "2 ^ 59", r"x \in 0..2 ^ 59")
+    expected = InterpretedEngine().check(model, options=OPTIONS)
+    assert expected.violated == "Claim"
+    found = CompiledEngine().check(model, options=OPTIONS)
+    assert verdict_trace_and_counts(found) == verdict_trace_and_counts(expected)
 
 
 # --- encoding --------------------------------------------------------------------------------------------------------
@@ -221,8 +227,7 @@ def test_distinct_values_of_a_type_have_distinct_encodings(some: list[Value]) ->
     layouts = Layouts()
     layouts.add_variable(0, t)
     layout = layouts.variables.get(0)
-    if layout is None:
-        return
+    assume(layout is not None)
     assert layout.bits <= WORD_BITS and layouts.all[layout.number] is layout
     assert [one.number for one in layouts.all] == list(range(len(layouts.all)))
     everything = set(universe(t, 400) or ()) | set(some)

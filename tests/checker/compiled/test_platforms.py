@@ -29,6 +29,7 @@ FULL = pytest.mark.full
 @pytest.fixture
 def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """Hide the system's compilers, and require that zig never builds its whole standard library."""
+    pytest.importorskip("ziglang")
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
     monkeypatch.delenv("HOME", raising=False)
     monkeypatch.chdir(tmp_path)

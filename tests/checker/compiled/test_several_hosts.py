@@ -19,10 +19,11 @@ from pathlib import Path
 import pytest
 from comitia.checker.runs.checkpoints.header import FILE, read_header
 
+from ...support import needs
 from .ranks import RANK_PROGRAM, check_on_ranks
 from .support import VIOLATED, mail_model
 
-pytestmark = [pytest.mark.full, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("compiler"), needs("mpi4py")]
 
 HOSTS = {"one": "10.3.0.1", "two": "10.3.0.2", "three": "10.3.0.3"}
 BRIDGE = "10.3.0.254"

@@ -6,6 +6,8 @@ from types import ModuleType
 import comitia
 import pytest
 
+from ...support import needs
+
 APP = """
 import asyncio, contextlib, socket, time
 import fastapi, httpx, uvicorn
@@ -49,6 +51,7 @@ if __name__ == "__main__":
 
 
 @pytest.mark.parametrize("command", ["python app.py", "python -m uvicorn app:app --host 0.0.0.0"])
+@needs("fastapi", "httpx", "uvicorn")
 def test_fastapi_answers_httpx_on_a_reused_connection(command):
     Path("app.py").write_text(APP)
     seen = {}

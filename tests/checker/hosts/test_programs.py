@@ -9,6 +9,7 @@ from pathlib import Path
 import comitia
 import pytest
 
+from ...support import needs
 from .support import COUNTER, MAPPING, SPEC
 
 KINDS = """
@@ -82,6 +83,7 @@ if __name__ == "__main__":
 """
 
 
+@needs("aiohttp")
 def test_transports_executors_and_aiohttp_work_and_hosts_share_nothing():
     Path("kinds.py").write_text(KINDS)
     Path("registry.py").write_text("NAMES = []")
@@ -138,6 +140,7 @@ asyncio.run(main())
 
 
 @pytest.mark.parametrize("fault", ["pause", "partition"])
+@needs("aiohttp")
 def test_a_request_is_served_after_its_client_has_given_up(fault):
     Path("late.py").write_text(LATE)
     fields = {"spec": None, "invariants": [bool], "progress": lambda states: states["b"] > 0, "faults": [fault]}

@@ -16,6 +16,7 @@ from comitia.checker.interactive.server import ExplorerServer
 from comitia.checker.page.options import DiagramOptions
 from comitia.checker.targets.catalog import find_target
 
+from ...support import needs
 from ...tools.browser import chromium, write_page
 
 HOSTILE = "</script><img src=x onerror=alert(1)><!--'"
@@ -320,6 +321,7 @@ def edit_while_exploring(page, expect, ring):
     expect(page.locator("#stale")).to_be_empty()
 
 
+@needs("playwright")
 def test_the_pages_in_a_browser(ring):
     from playwright.sync_api import expect
 

@@ -15,6 +15,8 @@ from comitia.checker.symbolic import audit, solver
 from comitia.checker.symbolic.anysize import schedule, search, terms
 from comitia.model.gc_pause import gc_paused
 
+from ...support import needs
+
 pytestmark = pytest.mark.usefixtures("without_cross_check")
 
 MODULE = r"""---- MODULE M ----
@@ -157,6 +159,7 @@ def test_unused_terms_are_freed_during_a_proof(prove, monkeypatch):
 
 
 @pytest.mark.parametrize("by_z3", [False, True])
+@needs("cvc5")
 def test_each_method_gives_the_same_answers_in_workers(prove, monkeypatch, by_z3):
     monkeypatch.setattr(schedule, "ROUNDS", [(1000, by_z3)])
     monkeypatch.setattr(schedule, "LEAN_ROUNDS", [])
@@ -164,6 +167,7 @@ def test_each_method_gives_the_same_answers_in_workers(prove, monkeypatch, by_z3
 
 
 @pytest.mark.parametrize("any_size", [False, True])
+@needs("cvc5")
 def test_a_recheck_needs_the_second_solver_to_agree(prove, monkeypatch, any_size):
     confirmed = prove(any_size=any_size, recheck=True, seed=1)
     assert confirmed and confirmed.details["rechecked"] and prove(any_size=any_size)

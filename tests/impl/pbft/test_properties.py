@@ -31,7 +31,7 @@ from comitia.impl.pbft.messages import (
     ViewChange,
 )
 from comitia.impl.pbft.view_change import make_plan
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from ...sampling import sample_size
@@ -148,6 +148,7 @@ STEPS: st.SearchStrategy[Step] = st.one_of(
     st.tuples(st.just("restart"), st.none()),
 )
 RUNS = st.lists(STEPS, max_size=25)
+FIRST_AGREEMENT = Agreement(0, 1, BATCHES[1])
 
 
 class Replica:
@@ -223,6 +224,7 @@ def test_nothing_grows_beyond_its_bounds(steps: list[Step]) -> None:
 
 @settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
+@example([("agree", FIRST_AGREEMENT), ("restart", None), ("agree", Agreement(0, 1, BATCHES[2]))])
 def test_it_votes_once_for_each_number_in_a_view_and_never_in_a_view_that_it_has_left(steps: list[Step]) -> None:
     votes: dict[tuple[type, int, int], bytes] = {}
     asked = 0
@@ -241,10 +243,12 @@ def test_it_votes_once_for_each_number_in_a_view_and_never_in_a_view_that_it_has
             if isinstance(content, ViewChange):
                 assert content.view >= asked
                 asked = content.view
+    assert votes or steps[:1] != [("agree", FIRST_AGREEMENT)]
 
 
 @settings(max_examples=sample_size(100), deadline=None)
 @given(RUNS)
+@example([("agree", FIRST_AGREEMENT), ("agree", Agreement(0, 2, BATCHES[1]))])
 def test_numbers_are_executed_in_order_and_no_request_twice(steps: list[Step]) -> None:
     replica = Replica()
     executed = 0
@@ -266,6 +270,7 @@ def test_numbers_are_executed_in_order_and_no_request_twice(steps: list[Step]) -
                     for one in effects.apply.requests:
                         assert one.timestamp > timestamps.get(one.client, 0)
                         timestamps[one.client] = one.timestamp
+    assert executed or steps[:1] != [("agree", FIRST_AGREEMENT)]
 
 
 def mangled(value: Any, path: list[int], junk: Any) -> Any:

@@ -29,7 +29,7 @@ from comitia.impl.runtime.members.tendermint import TENDERMINT
 from comitia.impl.runtime.processes import free_addresses
 from comitia.impl.runtime.traces.pbft_tracing import TracedCore
 from comitia.impl.tendermint.messages import Prevote
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from .support import Counter, run, until
@@ -203,6 +203,7 @@ def test_what_is_encoded_comes_back(message):
 
 
 @given(st.binary(max_size=60))
+@example(encode(messages.Status(1, True, 2, 3)))
 def test_any_bytes_are_a_value_or_refused(content):
     try:
         value = decode(content)

@@ -59,6 +59,7 @@ def test_mutated_corpus(corpus: list[Path]) -> None:
     """A truncated module, or one with a few tokens deleted, either parses or raises ParseError."""
     rng = random.Random(1)
     small = [path for path in corpus if path.stat().st_size < 20_000]
+    refusals = 0
     for _ in range(MUTANTS):
         source = read(rng.choice(small))
         text = source.text
@@ -71,6 +72,8 @@ def test_mutated_corpus(corpus: list[Path]) -> None:
         except ParseError as error:
             assert error.span is not None, text
             assert str(error)
+            refusals += 1
+    assert refusals
 
 
 def without_tokens(source: Source, rng: random.Random) -> str:

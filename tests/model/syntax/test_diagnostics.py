@@ -49,6 +49,7 @@ def test_swapping_tokens_never_crashes_the_parser(seed: int) -> None:
     """After two random words are swapped, the module either parses or raises a ParseError with a location."""
     rng = random.Random(seed)
     words = SAMPLE.split(" ")
+    errors = []
     for _ in range(60):
         mixed = list(words)
         one, other = rng.randrange(len(words)), rng.randrange(len(words))
@@ -56,5 +57,6 @@ def test_swapping_tokens_never_crashes_the_parser(seed: int) -> None:
         try:
             parser.parse_module(Source("M.tla", " ".join(mixed)))
         except ParseError as error:
-            assert error.span is not None
-            assert str(error)
+            errors.append(error)
+    assert errors
+    assert all(error.span is not None and str(error) for error in errors)

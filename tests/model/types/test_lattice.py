@@ -10,7 +10,7 @@ from comitia.model.types.lattice import belongs, join, join_all, leq, meet, with
 from comitia.model.types.text import show
 from comitia.model.types.types import IntType, Reason, Type
 from comitia.model.types.widening import limit_depth, widen
-from hypothesis import given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from ...sampling import sample_size
@@ -81,9 +81,10 @@ def test_join_is_monotone(a: Type, b: Type, c: Type) -> None:
 @given(VALUE_LISTS, TYPES, TYPES)
 def test_inclusion_is_sound(values: list[Any], a: Type, b: Type) -> None:
     a = join_all([a, *map(exact_type, values[:2])])
-    for larger in (b, join(a, b)):
-        if leq(a, larger):
-            assert all(belongs(value, larger) for value in values if belongs(value, a))
+    members = [value for value in values if belongs(value, a)]
+    assert members
+    assert all(belongs(value, join(a, b)) for value in members)
+    assert all(belongs(value, b) for value in members) or not leq(a, b)
 
 
 @many
@@ -147,10 +148,10 @@ def test_a_depth_limit_loses_no_values(values: list[Any], depth: int) -> None:
 def test_a_universe_is_complete(values: list[Any]) -> None:
     t = join_all(map(exact_type, values))
     every = universe(t, 64)
-    if every is not None:
-        assert len(set(every)) == len(every) <= 64
-        assert set(values) <= set(every)
-        assert all(belongs(value, t) for value in every)
+    assume(every is not None)
+    assert len(set(every)) == len(every) <= 64
+    assert set(values) <= set(every)
+    assert all(belongs(value, t) for value in every)
 
 
 @many

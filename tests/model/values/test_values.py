@@ -128,9 +128,12 @@ def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
     try:
         result = ordered(frozenset(values))
     except EvaluationError:
-        return
-    for before, after in itertools.pairwise(result):
-        assert compare(before, after) < 0 < compare(after, before)
+        with pytest.raises(EvaluationError):
+            list(itertools.starmap(compare, itertools.combinations(values, 2)))
+    else:
+        assert len(result) == len(set(values)) and set(result) == set(values)
+        for before, after in itertools.pairwise(result):
+            assert compare(before, after) < 0 < compare(after, before)
 
 
 @given(VALUES)
