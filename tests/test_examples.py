@@ -13,11 +13,12 @@ from pathlib import Path
 
 from comitia.impl.runtime.processes import free_addresses
 
+from .support import needs
+
 EXAMPLES = Path(__file__).parent.parent / "docs" / "examples"
 HONEST = ("ada", "ben", "cyd")
 SEEDED_BUG = """
 import pytest
-from .support import needs
 from pysyncobj import SyncObj
 
 
