@@ -4,12 +4,14 @@ import json
 import shutil
 from collections import Counter
 from random import Random
+from types import SimpleNamespace
 
 import comitia
 import pytest
 from comitia.checker.histories import checking, mapping
 from comitia.checker.histories.checking import HistoryChecker
-from comitia.checker.histories.pruning import PRUNABLE, object_digest, unseen_writes
+from comitia.checker.histories.pruning import PRUNABLE, merge_unseen_writes, object_digest, unseen_writes
+from comitia.checker.histories.search import Call
 
 OBJECTS = mapping.specs_folder() / "objects"
 SIMILAR_VALUES = [None, "NoValue", "", 1, "1", True, 1.0, [], [1], {"#set": [1, 2]}, {"#set": [2, 1]}]
@@ -111,6 +113,31 @@ def test_unseen_writes_cost_no_steps(spec, tmp_path):
     ]
     short, long = (comitia.linearize(saved(tmp_path, sequential(calls)), spec) for calls in (stale, unseen + stale))
     assert (long.verdict, long.steps, long.operations["info"]) == ("not linearizable", short.steps, 60)
+
+
+def test_exactly_the_unseen_calls_are_dropped_or_merged():
+    actions = [
+        ("Write", {"v": 1}),  # seen by a read
+        ("Put", {"v": 2}),  # seen by a successful cas
+        ("Write", {"v": 3}),  # seen by an unknown cas that is seen itself
+        ("Cas", {"old": 3, "new": 4}),
+        ("Write", {"v": 5}),  # seen only by an unknown cas that nobody sees
+        ("Cas", {"old": 5, "new": 6}),
+        ("Read", {}),
+        ("Delete", {}),
+        ("Read", {"v": 1}),
+        ("Get", {"v": 4}),
+        ("Cas", {"old": 2, "new": 7}),
+        ("Write", {"v": 8}),
+        ("Write", {"v": 9}),
+        ("Append", {"v": 1}),
+    ]
+    effects = SimpleNamespace(action_of=actions.__getitem__)
+    unknown = [Call(effect, effect, None) if effect % 2 else Call(effect, effect, 99, True) for effect in range(8)]
+    *known, append = (Call(effect, effect, 99) for effect in range(8, len(actions)))
+    assert unseen_writes(unknown + known, effects) == set(unknown[4:6])
+    assert unseen_writes([*unknown, *known, append], effects) == set()
+    assert [call.effect for call in merge_unseen_writes(known, effects)] == [8, 9, 10, 11, 11]
 
 
 def test_a_long_history_gets_a_minimal_explanation(tmp_path):

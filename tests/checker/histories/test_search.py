@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from functools import partial
-from itertools import combinations, permutations, repeat
+from itertools import combinations, permutations, product, repeat
 from random import Random
 
 import pytest
@@ -77,6 +77,59 @@ def test_verdicts_and_minimal_parts_on_random_machines(request):
             cut = [call._replace(is_optional=(call.returned or 0) > end) for call in calls if call.called < end]
             assert all(brute_force(only(cut, set(part) - {at}), initial, step) for at in part), seed
     assert cases / 10 < refused < cases / 2
+
+
+def first_unexplained(calls, initial, step):
+    """Follow all pairs of a state and the calls taken. Return the call whose return ends them, and their states."""
+    reached = {(state, frozenset()) for state in initial}
+    for end, returning in sorted((call.returned, at) for at, call in enumerate(calls) if call.returned is not None):
+        pending = [at for at, call in enumerate(calls) if call.called < end <= (call.returned or end)]
+        queue = list(reached)
+        for state, taken in queue:
+            new = {(after, taken | {at}) for at in {*pending} - taken for after in step(calls[at].effect, state)}
+            queue += new - reached
+            reached |= new
+        states = {state for state, _ in reached}
+        is_optional = calls[returning].is_optional
+        reached = {(state, taken - {returning}) for state, taken in reached if is_optional or returning in taken}
+        if not reached:
+            return returning, states
+    return None, set()
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_longer_histories_with_optional_and_repeated_unknown_calls(seed):
+    random = Random(seed)
+    for _ in range(60):
+        step, initial = random_machine(random), random.sample(range(STATES), random.randint(1, 2))
+        calls = [
+            Call(call.effect, call.called + start, call.returned and call.returned + start, random.random() < 0.15)
+            for start in (0, 12)
+            for call in random_calls(random)
+        ]
+        stuck, states = first_unexplained(calls, initial, step)
+        for is_frugal in (False, True):
+            search = Search(calls, initial, step, is_frugal=is_frugal)
+            assert search.run(0).is_linearizable is None
+            outcome = search.run(1)
+            assert outcome.steps == 1
+            while outcome.is_linearizable is None:
+                outcome = search.run(50)
+            assert (outcome.is_linearizable, outcome.stuck) == (stuck is None, stuck)
+            assert set(outcome.states) <= states and bool(outcome.states) == bool(states)
+
+
+def test_each_unknown_call_takes_effect_once_and_not_before_it_is_made():
+    def step(effect, state):
+        """Count up for the effect 0. Any other effect reads its own number."""
+        return [state + 1] if effect == 0 else [state] * (state == effect)
+
+    for starts, read, is_frugal in product(combinations((0, 1, 2, 5, 6), 3), range(1, 5), (False, True)):
+        calls = [*(Call(0, start, None) for start in starts), Call(read, 3, 4)]
+        outcome = Search(calls, [0], step, is_frugal=is_frugal).run(100)
+        available = sum(start < 4 for start in starts)
+        assert outcome.is_linearizable == (read <= available)
+        assert outcome.is_linearizable or set(outcome.states) == set(range(available + 1))
 
 
 # Each of these applies a call to a state, and returns (state, output), or None if the call is impossible.

@@ -5,14 +5,15 @@ from unittest.mock import DEFAULT, Mock
 import pytest
 from comitia.checker.compiled.driver.process import OverBudget, SearchProcess
 from comitia.checker.compiled.external.search import ExternalSearch
-from comitia.checker.control.interface import DEPTH_FIRST, Interrupted, Limits, Options
-from comitia.checker.results.check_result import Verdict
+from comitia.checker.control.interface import DEPTH_FIRST, Interrupted, Limits, Options, SearchFailed
+from comitia.checker.results.check_result import CheckResult, Counterexample, Stats, Verdict, Violation
 from comitia.checker.runs import compiled_attempt, run, temporal
 from comitia.checker.runs.compiled import Attempts, AutoEngine, CompiledEngine
-from comitia.checker.runs.findings import NOT_CONFIRMED
+from comitia.checker.runs.findings import NOT_CONFIRMED, Findings
 from comitia.checker.runs.handover import CompilerHandover
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.plan import HandedOver, Plan
+from comitia.model.structs import replace
 
 from ..interpreted.models import problem
 
@@ -132,3 +133,35 @@ def test_an_interrupt_between_two_temporal_properties(tmp_path, monkeypatch):
     monkeypatch.setattr(temporal, "temporal_violations", only_first)
     model = problem(tmp_path, "INIT Init NEXT Flip PROPERTY Grows Shrinks", MODULE)
     assert result_of(InterpretedEngine(), model).violated == "Grows"
+
+
+@pytest.mark.parametrize("keeps_going", [False, True])
+@pytest.mark.parametrize("may_replay", [False, True])
+@pytest.mark.parametrize("ending", [Verdict.PASS, Verdict.INVARIANT, Verdict.ERROR])
+def test_earlier_findings_are_merged_into_any_result(keeps_going, may_replay, ending):
+    own, kept, later, replayed = (Violation(Verdict.INVARIANT, name, Counterexample(())) for name in "abcd")
+    result = CheckResult(ending, Stats(), "test", has_exited=True, is_postcondition=True)
+    if ending is Verdict.INVARIANT:
+        result = replace(result, violated="a", violations=(own,))
+    if ending is Verdict.ERROR:
+        result = replace(result, error=SearchFailed("lost"))
+    findings = Findings(keeps_going=keeps_going)
+    assert findings.apply(result, may_replay=may_replay) == result
+
+    findings.expect(("invariant", 0), None)
+    failed = findings.apply(result, may_replay=may_replay)
+    assert failed == result if result.violations else (failed.verdict, failed.error.message) == ("error", NOT_CONFIRMED)
+    assert len(failed.warnings) == (ending is Verdict.ERROR)
+
+    findings.expect(("invariant", 0), lambda: (replayed,))
+    findings.expect(("invariant", 0), None)
+    findings.keep([kept])
+    findings.keep([later, kept])
+    merged = findings.apply(result, may_replay=may_replay)
+    expected = (*result.violations, kept, later, *[replayed] * may_replay)
+    assert merged.violations == (expected if keeps_going else expected[:1])
+    if ending is Verdict.PASS:
+        assert (merged.verdict, merged.violated, merged.counterexample) == ("invariant", "b", kept.counterexample)
+        assert (merged.has_exited, merged.is_postcondition, len(merged.warnings)) == (False, False, keeps_going)
+    else:
+        assert replace(merged, violations=result.violations) == result

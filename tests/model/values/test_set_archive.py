@@ -2,22 +2,21 @@
 
 from __future__ import annotations
 
-import operator
 import sqlite3
 from random import Random
 
 import pytest
-from comitia.model.diagnostics import EvaluationError, InputError
+from comitia.model.diagnostics import InputError
 from comitia.model.values import record
 from comitia.model.values.base import Value, model_value
-from comitia.model.values.core import differ, sequence
+from comitia.model.values.core import sequence
 from comitia.model.values.groups import field_of
 from comitia.model.values.persistent_sequences import PersistentSequence
 from comitia.model.values.persistent_sets import PersistentSet
+from comitia.model.values.set_archive import Archive
 
 from ...checker.conformance.support import small_archives
-
-ORDERS = {"<": operator.lt, ">": operator.gt, "\\leq": operator.le, "\\geq": operator.ge}
+from .support import ERROR, ORDERS, passes
 
 
 def _message(n: int) -> Value:
@@ -26,24 +25,6 @@ def _message(n: int) -> Value:
 
 def _key(element: Value) -> int | None:
     return field_of(element, "n")
-
-
-def _outcome(element: Value, tests: list[tuple[str, Value, str]]) -> bool | None:
-    """Evaluate a conjunction. Return None for an error."""
-    for field, wanted, relation in tests:
-        value = field_of(element, field)
-        if value is None or (relation in ORDERS and not type(value) is type(wanted) is int):
-            return None
-        options = wanted if relation == "\\in" else [wanted]
-        if ORDERS[relation](value, wanted) if relation in ORDERS else value in options:
-            continue
-        try:
-            for one in () if relation in ORDERS else options:
-                differ(value, one)
-        except EvaluationError:
-            return None
-        return False
-    return True
 
 
 def _tests(random: Random, n: int) -> list[tuple[str, Value, str]]:
@@ -78,18 +59,32 @@ def test_each_lookup_finds_archived_elements(seed: int) -> None:
                     assert changed is None or (set(changed), len(changed)) == (plain ^ earlier, len(plain ^ earlier))
                 case 5:
                     tests = _tests(random, n)
-                    assert not stored.decides_for(old, tests) or None not in {_outcome(one, tests) for one in plain}
+                    assert not stored.decides_for(old, tests) or ERROR not in {passes(one, tests) for one in plain}
                 case _:
                     tests = _tests(random, n)
                     first = tests[: step % 3]
                     is_decided = first and stored.decides(first, tests[len(first) :])
                     found = list(stored.candidates(tests))
-                    assert {one for one in plain if _outcome(one, tests) is not False} <= set(found) <= plain
+                    assert {one for one in plain if passes(one, tests) is not False} <= set(found) <= plain
                     assert len(found) == len(set(found))
-                    assert not is_decided or all(_outcome(one, first) for one in found)
+                    assert not is_decided or all(passes(one, first) is True for one in found)
             versions.append((plain | {new}, stored.with_element(new)))
         for plain, stored in versions:
             assert (stored.expand(), len(stored), hash(stored)) == (plain, len(plain), hash(plain))
+
+
+def test_a_block_is_found_by_each_key_whenever_it_was_stored() -> None:
+    with small_archives():
+        archive = Archive()
+        assert archive.load_with_key(hash, 1) == {}
+        for newest in (1, 2, 4, 5):
+            assert archive.store({_message(newest): 10 - newest, newest: 0}) == [_message(newest)]
+            assert archive.load_with_key(_key, newest) == {_message(newest): 10 - newest}
+            assert archive.load_with_key(_key, newest) == archive.load_with_key(_key, 3) == {}
+        assert archive.newest == 9
+        assert archive.load_with_key(hash, hash(_message(2))) == {_message(2): 8}
+        assert archive.load_passing([("n", 1, "\\leq")]) == {_message(1): 9}
+        assert archive.load_all() == {_message(4): 6}
 
 
 def test_only_recent_elements_and_late_duplicates_are_in_memory() -> None:
