@@ -10,8 +10,9 @@ were written for the checked model. If they do not suit the other one, its hunt 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable
+from contextlib import closing
+from typing import TYPE_CHECKING
 
 from ..model.diagnostics import ConfigError, SpecError, UnsupportedError, quantity
 from ..model.platforms import IS_POSIX, needs_posix
@@ -29,7 +30,11 @@ from .lemmas import with_violated_lemmas, without_lemmas
 from .report.checked import SAFETY_ONLY, UNDESCRIBED_SCOPE, specifications_of
 from .results.check_result import Checked, CheckResult, Verdict
 from .runs.compiled import CompiledEngine
+from .runs.hunted import refutes
 from .targets.catalog import CatalogHunt, CatalogModel, Suite, Target
+
+if TYPE_CHECKING:
+    from .hunts_ahead import HuntsAhead
 
 
 class Configuration(Struct):
@@ -131,59 +136,91 @@ class Hunts:
 
         A further call begins with the hunt that has failed.
         """
+        if len(self._model.hunts) - self._finished < 2 or not self._may_fork():
+            return self._take_in_turn(searched, observer, loaded, checks_lemmas, lambda _number: None)
+
+        with closing(self._ahead(observer, checks_lemmas)) as ahead:
+            try:
+                result = self._take_in_turn(searched, observer, loaded, checks_lemmas, ahead.result)
+            except Interrupted as interrupt:
+                ahead.close()
+                if (found := self._found_ahead(ahead, searched, loaded)) is not None:
+                    return replace(found, is_interrupted=True)
+                raise Interrupted(_with_unconfirmed(interrupt.result, ahead.unconfirmed())) from interrupt
+            # A hunt that ends in an error without a counterexample, as for lack of memory, stops the check too.
+            if result.error is not None and not refutes(result):
+                cause = Notice(WarningKind.STOPPED_WITH_FINDING, str(result.error))
+                if (found := self._found_ahead(ahead, searched, loaded)) is not None:
+                    warnings = warning_tuple(*found.warnings, cause)
+                    return replace(found, warnings=warnings, is_interrupted=result.is_interrupted)
+            return result
+
+    def _take_in_turn(
+        self,
+        searched: CheckResult,
+        observer: Observer | None,
+        loaded: Callable[[Problem], None],
+        checks_lemmas: bool,
+        sample_of: Callable[[int], Sample | None],
+    ) -> CheckResult:
+        """Take the results of the hunts in order. Run each one for whose number `sample_of` returns None."""
         # Loading a hunt's model replaces the process-wide order of strings. Restore it unless the hunt gives the
         # result.
         order = current_order()
-        with self._ahead(observer, checks_lemmas=checks_lemmas) as sample_of:
-            for hunt in self._model.hunts[self._finished :]:
-                stage = f"hunt {self._finished + 1} of {len(self._model.hunts)}"
+        for hunt in self._model.hunts[self._finished :]:
+            stage = f"hunt {self._finished + 1} of {len(self._model.hunts)}"
+            try:
                 if isinstance(observer, StageObserver):
                     observer.stage(stage if checks_lemmas else f"{stage}, without lemmas")
-                try:
-                    sample = sample_of(self._finished)
+                sample = sample_of(self._finished)
+                if sample is None:
+                    configuration = self._configuration(hunt)
+                    problem, hunted = self._hunt(configuration, self._workers, observer, checks_lemmas)
+                    sample = self._sample(configuration, problem, hunted)
                     if sample is None:
-                        configuration = self._configuration(hunt)
-                        problem, hunted = self._hunt(configuration, self._workers, observer, checks_lemmas)
-                        sample = self._sample(configuration, problem, hunted)
-                        if sample is None:
-                            loaded(problem)
-                            return _combine(searched, hunted, configuration)
-                    self._note_sample(sample)
-                except LeftOut as reason:
-                    self._note_omission(self._configurations[hunt], reason)
-                except KeyboardInterrupt as interrupt:
-                    order.select()
-                    raise Interrupted(_unfinished(searched, stage)) from interrupt
-                order.select()  # the values in `searched` are still to be printed
-                self._finished += 1
+                        loaded(problem)
+                        return _combine(searched, hunted, configuration)
+                self._note_sample(sample)
+            except LeftOut as reason:
+                self._note_omission(self._configurations[hunt], reason)
+            except KeyboardInterrupt as interrupt:
+                order.select()
+                raise Interrupted(_unfinished(searched, stage)) from interrupt
+            order.select()  # the values in `searched` are still to be printed
+            self._finished += 1
         checked = searched.checked and self._with_summary(searched.checked)
         return replace(
             searched, checked=checked, warnings=warning_tuple(*searched.warnings, *dict.fromkeys(self._warnings))
         )
 
-    @contextmanager
-    def _ahead(self, observer: Observer | None, *, checks_lemmas: bool) -> Iterator[Callable[[int], Sample | None]]:
-        """Yield a function that waits for a hunt in another process. It returns None if this one must run the hunt."""
-        hunts = self._model.hunts
-        steps = {number: hunts[number].steps for number in range(self._finished, len(hunts))}
-        if len(steps) < 2 or not self._may_fork():
-            yield lambda _number: None
-            return
-        from .hunts_ahead import HuntsAhead
+    def _ahead(self, observer: Observer | None, checks_lemmas: bool) -> HuntsAhead[Sample]:
+        """Prepare to run the remaining hunts in other processes."""
+        from .hunts_ahead import Finding, HuntsAhead
 
-        def sample(number: int, workers: int, progress: Observer) -> Sample | None:
+        hunts = self._model.hunts
+
+        def sample(number: int, workers: int, progress: Observer) -> Sample | Finding | None:
             configuration = self._configuration(hunts[number])
-            self._options = replace(self._options, shortens=False)  # only in the child, which drops its finding
+            self._options = replace(self._options, shortens=False)  # only in the child: the repetition shortens
             try:
-                return self._sample(configuration, *self._hunt(configuration, workers, progress, checks_lemmas))
+                problem, hunted = self._hunt(configuration, workers, progress, checks_lemmas)
             except LeftOut:
                 return None
+            return Finding.of(hunted) if refutes(hunted) else self._sample(configuration, problem, hunted)
 
-        with closing(HuntsAhead(steps, sample, self._workers, observer)) as ahead:
-            try:
-                yield ahead.result
-            except Interrupted as interrupt:
-                raise Interrupted(_with_unconfirmed(interrupt.result, ahead.unconfirmed())) from interrupt
+        steps = {number: hunts[number].steps for number in range(self._finished, len(hunts))}
+        return HuntsAhead(steps, sample, self._workers, observer)
+
+    def _found_ahead(
+        self, ahead: HuntsAhead[Sample], searched: CheckResult, loaded: Callable[[Problem], None]
+    ) -> CheckResult | None:
+        """Return the first finding of another process as the result of a stopped check, if there is one."""
+        if (first := ahead.first_finding()) is None:
+            return None
+        number, finding = first
+        configuration = self._configuration(self._model.hunts[number])
+        loaded(self._load(configuration.target))
+        return _combine(searched, finding.result(), configuration)
 
     def _may_fork(self) -> bool:
         """Test whether several hunts may run at a time. They could not share a limit on memory, or MPI's state."""
@@ -284,7 +321,7 @@ def _unfinished(searched: CheckResult, stage: str) -> CheckResult:
 
 
 def _with_unconfirmed(stopped: CheckResult, numbers: list[int]) -> CheckResult:
-    """Name the hunts whose outcome in a child process the stop has kept from being reported."""
+    """Name the hunts whose error or warning in a child process the stop has kept from being reported."""
     texts = [f"hunt {number + 1} may have found a violation; check again, and let it finish" for number in numbers]
     doubts = [Notice(WarningKind.STOPPED_WITH_FINDING, text) for text in texts]
     return replace(stopped, warnings=warning_tuple(*stopped.warnings, *doubts))

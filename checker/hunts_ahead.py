@@ -1,28 +1,46 @@
 """Runs several hunts at a time, each in a forked process, ahead of the loop that takes their results in order.
 
-Loading and translating a hunt's model takes one processor, and often longer than the walks do. A child reports only a
-hunt that has found nothing. The caller repeats any other hunt itself, with the same seed. So a counterexample, an error
-or a warning never depends on which child was faster.
+Loading and translating a hunt's model takes one processor, and often longer than the walks do. The caller takes a
+child's word only for a hunt that has found nothing. It repeats any other hunt itself, with the same seed. So a
+counterexample, an error or a warning never depends on which child was faster.
+
+A child still sends its counterexample. That counts if the check is stopped before the caller has repeated the hunt.
 """
 
 from __future__ import annotations
 
 import mmap
+import pickle
 from collections.abc import Callable, Mapping
 from functools import partial
 from math import ceil
 from typing import Generic, TypeVar
 
 from ..model.diagnostics import SpecError
+from ..model.structs import Struct
 from ..model.warning_kinds import Notice
 from .control.forks import run_each
 from .control.interface import Observer
 from .control.notices import listening
-from .results.check_result import Stats
+from .results.check_result import CheckResult, Stats
 
 T = TypeVar("T")
 MOST_AT_ONCE = 4
 """Each hunt holds a model in memory, and starts several compilers."""
+
+
+class Finding(Struct):
+    """The result of a hunt with a counterexample. It stays pickled, as its values need their order of strings."""
+
+    pickled: bytes
+
+    @classmethod
+    def of(cls, hunted: CheckResult) -> Finding:
+        return cls(pickle.dumps(hunted))
+
+    def result(self) -> CheckResult:
+        """Rebuild the result. The hunt's model must be the one that was loaded last."""
+        return pickle.loads(self.pickled)
 
 
 class SharedProgress:
@@ -43,13 +61,13 @@ class SharedProgress:
 class HuntsAhead(Generic[T]):
     """The children for the hunts whose numbers are the keys of `steps`. They start with the first call of `result`.
 
-    `hunt` takes a hunt's number, its workers and its observer, and returns None unless the hunt has found nothing.
+    `hunt` takes a hunt's number, its workers and its observer, and returns None after a failure that is no Finding.
     """
 
     def __init__(
         self,
         steps: Mapping[int, int],
-        hunt: Callable[[int, int, Observer], T | None],
+        hunt: Callable[[int, int, Observer], T | Finding | None],
         workers: int,
         observer: Observer | None,
     ) -> None:
@@ -57,7 +75,7 @@ class HuntsAhead(Generic[T]):
         self._observer = observer
         self._progress = {number: SharedProgress() for number in steps}
         self._awaited = min(steps)
-        self._results: dict[int, T | None] = {}
+        self._results: dict[int, T | Finding | None] = {}
         checks = {}
         for number, progress in self._progress.items():
             # A hunt with most of the steps would otherwise end alone, on a fraction of the processors.
@@ -72,12 +90,20 @@ class HuntsAhead(Generic[T]):
             ended, finished = child
             self._results[ended] = finished.result
         result = self._results.get(number)
-        if result is None:
+        if result is None or isinstance(result, Finding):
             self.close()  # a finding usually ends the check, and its repetition needs the processors
+            return None
         return result
 
+    def first_finding(self) -> tuple[int, Finding] | None:
+        """Return the number and the finding of the first hunt that has one, and is still to be repeated."""
+        for number, result in sorted(self._results.items()):
+            if isinstance(result, Finding) and number >= self._awaited:
+                return number, result
+        return None
+
     def unconfirmed(self) -> list[int]:
-        """Return the hunts that have ended with a finding, an error or a warning, and that are still to be repeated."""
+        """Return the hunts that have ended with an error or a warning, and that are still to be repeated."""
         return sorted(number for number, result in self._results.items() if result is None and number >= self._awaited)
 
     def close(self) -> None:
@@ -88,12 +114,12 @@ class HuntsAhead(Generic[T]):
             self._observer.progress(self._progress[self._awaited].stats())
 
 
-def _undisturbed(hunt: Callable[[], T | None]) -> T | None:
-    """Return the result of a hunt, or None after an error or a warning, which the parent must give."""
+def _undisturbed(hunt: Callable[[], T | Finding | None]) -> T | Finding | None:
+    """Return the result of a hunt, or None if the parent must give an error or a warning. A finding is never lost."""
     warnings: list[Notice] = []
     try:
         with listening(warnings.append):
             result = hunt()
     except SpecError:
         return None
-    return None if warnings else result
+    return None if warnings and not isinstance(result, Finding) else result

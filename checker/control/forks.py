@@ -19,7 +19,7 @@ from contextlib import redirect_stderr, suppress
 from multiprocessing import Pipe, get_context, parent_process
 from multiprocessing.connection import wait
 from threading import Thread
-from typing import Generic, NamedTuple, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from ...model.platforms import END_CHILD, IS_POSIX
 from .interrupts import leave_signals_to_parent
@@ -41,7 +41,7 @@ class Finished(NamedTuple, Generic[T]):
 
 
 class Stopped(Finished[T]):
-    """The end of a check that has exceeded its wall time."""
+    """The end of a check that has exceeded its wall time. `result` is what it has returned on being interrupted."""
 
 
 def run_one(check: Check[T], cpu_seconds: float | None = None) -> Finished[T]:
@@ -75,7 +75,10 @@ def run_each(
                 key, oldest = next(iter(running.items()))
                 timeout = min(oldest.start + wall_seconds - time.monotonic(), MAX_WAIT_SECONDS)
                 if timeout <= 0 and not wait([oldest.reader], 0):
-                    yield key, Stopped(None, running.pop(key).stop())
+                    child = running.pop(key)
+                    answer = _answer_of(child) if child.interrupt() else None
+                    seconds = child.kill()
+                    yield key, Stopped(_unless_failed(answer), seconds)
                     continue
 
             if report is not None:
@@ -85,18 +88,26 @@ def run_each(
             if not ready:
                 continue
             key = next(key for key, child in running.items() if child.reader is ready[0])
-            try:
-                answer = running[key].reader.recv()
-            except EOFError:
-                # The child has died without an answer, for example at its limit of CPU time.
-                answer = None
+            answer = _answer_of(running[key])
             seconds = running.pop(key).reap()
-            if isinstance(answer, str):
-                raise AssertionError(f"a check in a worker process failed:\n{answer}")
-            yield key, Finished(answer, seconds)
+            yield key, Finished(_unless_failed(answer), seconds)
     finally:
         for child in running.values():
-            child.stop()
+            child.interrupt()
+            child.kill()
+
+
+def _answer_of(child: _ForkedChild | _SpawnedChild) -> Any:
+    try:
+        return child.reader.recv()
+    except (EOFError, OSError):
+        return None  # The child has died before or within its answer, for example at its limit of CPU time.
+
+
+def _unless_failed(answer: Any) -> Any:
+    if isinstance(answer, str):
+        raise AssertionError(f"a check in a worker process failed:\n{answer}")
+    return answer
 
 
 def _send_answer(check: Check[object], send: Callable[[object], None]) -> None:
@@ -135,11 +146,15 @@ class _ForkedChild:
         self.start = time.monotonic()
         writer.close()
 
-    def stop(self) -> float:
-        """End the process, even if it ignores the request or is inside a solver. Return its CPU time."""
+    def interrupt(self) -> bool:
+        """Ask the check to end, and wait for a while. Return whether it has answered or ended."""
         with suppress(ProcessLookupError):
             os.kill(self._pid, END_CHILD)
-            self.reader.poll(GRACE_SECONDS)
+        return self.reader.poll(GRACE_SECONDS)
+
+    def kill(self) -> float:
+        """End the process, even if it ignores the request or is inside a solver. Return its CPU time."""
+        with suppress(ProcessLookupError):
             os.kill(self._pid, signal.SIGKILL)
         return self.reap()
 
@@ -163,7 +178,7 @@ def _limit_cpu_time(seconds: float) -> None:
 
 
 class _SpawnedChild:
-    """A new interpreter that runs one check. `stop` and `reap` return its wall time."""
+    """A new interpreter that runs one check. `kill` and `reap` return its wall time."""
 
     def __init__(self, check: Check[object]) -> None:
         self.reader, writer = Pipe(duplex=False)
@@ -172,7 +187,10 @@ class _SpawnedChild:
         self.start = time.monotonic()
         writer.close()
 
-    def stop(self) -> float:
+    def interrupt(self) -> bool:
+        return False  # Windows has no signal that asks a process to end
+
+    def kill(self) -> float:
         self._process.terminate()
         return self.reap()
 

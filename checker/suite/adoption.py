@@ -220,7 +220,7 @@ def _check_each(
     checks = {key: partial(_check, drafts[key], model, request) for key, model in enumerate(models)}
     for key, end in run_each(checks, workers, cpu_seconds=None, wall_seconds=seconds):
         draft = drafts[key]
-        if end.result is not None:
+        if end.result is not None and not isinstance(end, Stopped):
             yield draft, end.result
             continue
         result = f"no result within {seconds:g} s" if isinstance(end, Stopped) else "no result; memory may have run out"

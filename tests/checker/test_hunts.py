@@ -1,8 +1,10 @@
 """Tests the hunts that follow the complete search of a suite's model."""
 
 import json
+import signal
 import tomllib
 from pathlib import Path
+from types import SimpleNamespace
 
 import comitia
 import pytest
@@ -11,9 +13,12 @@ from comitia.checker import hunts, hunts_ahead
 from comitia.checker.api import Request, run_check
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain.compilers import CompilerMissing
-from comitia.checker.control.forks import Finished
+from comitia.checker.control import forks
+from comitia.checker.control.forks import Finished, run_one
 from comitia.checker.control.interface import Interrupted
+from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.targets.catalog import find_target
+from comitia.model.diagnostics import MemoryExhausted
 
 MODULE = r"""---- MODULE Vote ----
 EXTENDS Naturals, FiniteSets
@@ -191,14 +196,65 @@ def test_an_interrupted_hunt_is_no_pass(compiler, workers):
     assert "hunt 1 of 2 did not finish" in interrupt.value.result.warnings[-1]
 
 
-def test_a_stop_names_a_later_hunt_that_has_a_finding(monkeypatch):
-    def stop_after_a_finding_of_the_second(*arguments, **options):
+@pytest.fixture
+def slow_first_hunt(compiler, monkeypatch):
+    """Let the second of two hunts find a violation. Return a function that sets how the wait for the first ends."""
+    add_hunts("a", "a, b, c, d")
+    Path("vote/Vote.cfg").write_text(CONFIG.replace("Margin = 1", "Margin = 0"))
+    monkeypatch.setattr(hunts.Hunts, "_may_fork", lambda self: True)
+
+    def end_with(ending):
+        def run_second(checks, *arguments, **options):
+            yield 1, run_one(checks[1])
+            yield 0, ending()
+
+        monkeypatch.setattr(hunts_ahead, "run_each", run_second)
+
+    return end_with
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("name", ["SIGALRM", "SIGINT", "SIGTERM"])
+def test_a_stop_reports_the_violation_of_a_later_hunt(slow_first_hunt, name):
+    slow_first_hunt(lambda: signal.raise_signal(getattr(signal, name)))
+    result = run("check", "vote/wide", "--stop-after=600", "--expect=no-violation", "--json=a.json", "--html=a.html")
+    assert result.exit_code == 12, result.output
+    assert "found by sampling: 4 nodes, ties" in result.stdout
+    assert run("replay", "vote/wide", "a.json").exit_code == 12
+
+
+@pytest.mark.pinned
+def test_a_lack_of_memory_keeps_the_violation_of_a_later_hunt(slow_first_hunt, monkeypatch):
+    def die():
+        exhausted = CheckResult(Verdict.ERROR, Stats(), "compiled", error=MemoryExhausted())
+        monkeypatch.setattr(hunts.CompiledEngine, "check", lambda *_: exhausted)
+        return Finished(None, 0.0)
+
+    slow_first_hunt(die)
+    result = comitia.check("vote/wide", workers=2)
+    assert (result.exit_code, result.violated, len(result.trace[-1].state["vote"])) == (12, "OneWinner", 4)
+    assert "memory" in result.warnings[-1]
+
+
+@pytest.mark.pinned
+def test_a_stopped_suite_reports_the_violation_of_a_later_hunt(slow_first_hunt, monkeypatch):
+    # The suite's clock jumps past the limit once the finding is there.
+    slow_first_hunt(lambda: (Path("found").touch(), signal.pause()))
+    monkeypatch.setattr(forks, "MAX_WAIT_SECONDS", 0.05)
+    monkeypatch.setattr(forks, "time", SimpleNamespace(monotonic=lambda: 1000.0 * Path("found").exists()))
+    result = run("test", "vote/wide", "--stop-after=600")
+    assert result.exit_code == 1
+    assert "found by sampling" in result.stdout
+
+
+def test_a_stop_names_a_later_hunt_that_has_failed(monkeypatch):
+    def stop_after_a_failure_of_the_second(*arguments, **options):
         yield 1, Finished(None, 0.0)
         raise KeyboardInterrupt
 
     add_hunts("a", "a, b")
     monkeypatch.setattr(hunts.Hunts, "_may_fork", lambda self: True)
-    monkeypatch.setattr(hunts_ahead, "run_each", stop_after_a_finding_of_the_second)
+    monkeypatch.setattr(hunts_ahead, "run_each", stop_after_a_failure_of_the_second)
     with pytest.raises(Interrupted) as interrupt:
         run_check(find_target("vote/wide"), Request(workers=2))
     assert interrupt.value.result.warnings[-1].startswith("hunt 2 may have found a violation")
