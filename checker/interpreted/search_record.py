@@ -131,6 +131,14 @@ class SearchRecord(Struct, frozen=False):
             parent = self.parents[parent]
         return behaviour(self.program, visits[::-1])
 
+    def states_to(self, number: int) -> list[State]:
+        """Return the states from an initial one to the stored state `number`."""
+        states: list[State] = []
+        while number >= 0:
+            states.append(self.states[number])
+            number = self.parents[number]
+        return states[::-1]
+
     def forget(self) -> tuple[Violation, ...]:
         """Free the memory of all states, and keep the statistics. Return the violations, which are removed too."""
         self.identity = Exact()  # this makes room for the counterexamples

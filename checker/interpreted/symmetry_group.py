@@ -119,6 +119,8 @@ class Decision(Struct):
     """True if a sample of the unreduced model has already been checked, without a violation."""
     renames_atoms: bool = False
     """True if the liveness check must rename its predicates along the edges. The group then has `full_sets`."""
+    suspects: tuple[Mapping, ...] = ()
+    """The assumed permutations that are still to be tested in deep states, which only the search can find."""
 
     @property
     def is_proved(self) -> bool:

@@ -19,6 +19,7 @@ from ..compiled.driver import process
 from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
 from ..compiled.driver.budget import resident_bytes
 from ..compiled.driver.callbacks import HostCallbacks
+from ..compiled.driver.replay import states_of
 from ..compiled.driver.work import measuring
 from ..compiled.mode import Feature
 from ..control.interface import DEPTH_FIRST, Limits
@@ -115,6 +116,8 @@ class CompiledSearch(CompiledAttempt):
                 verdict = violations[0].verdict
             else:
                 verdict = self._finish_walks(walks, answer, search.stats)
+        if verdict is Verdict.PASS:
+            run.deepest_path = states_of(answer.path, SearchRecord(run.program))
         return self._build_result(search, verdict, violations, graph)
 
     def _checkpoint_arguments(self) -> process.CheckpointArguments | None:
@@ -178,6 +181,7 @@ class CompiledSearch(CompiledAttempt):
             answering=callbacks.answer,
             saving=saving,
             is_depth_first=options.search == DEPTH_FIRST,
+            sends_deepest_path=run.tests_deepest_path,
             pause_at=run.first_early_check if recomputes and run.checks_early else 0,
         )
 

@@ -72,6 +72,8 @@ class InterpretedSearch(EngineSearch):
                     search.checkpoints.save(search, is_last=True)
                 raise
 
+        if verdict is Verdict.PASS and run.tests_deepest_path:
+            run.deepest_path = search.states_to(len(search.states) - 1)
         result = run.result(verdict, search.stats, violations)
         if run.options.record_graph and recording is not None:
             result = replace(result, graph=state_graph(search, recording))

@@ -5,14 +5,18 @@ states is explored again without merging, breadth-first and by random walks (`in
 
 The interpreter does this whichever engine has searched, so that the verdict does not depend on the engine. A long
 compiled search also gets walks in proportion to its size; see `side_hunt.BudgetedHunt`.
+
+An assumed SYMMETRY is also tested on the path to the deepest state of the search, which such a sample seldom reaches.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ..analysis.reachable import searched
 from ..analysis.repeatable import unrepeatable_uses
 from ..compiled.optimise.effects import Dependence, dependence_of_search
-from ..interpreted.program import Program
+from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.symmetry_group import Decision
 from ..interpreted.unreduced import PROVED_STATES, SYMMETRY_STATES, VIEW_STATES, UnreducedSample
@@ -36,7 +40,20 @@ def hidden_violation(searching: Program, engine: str, symmetry: Decision) -> Che
         budget = SYMMETRY_STATES
     # If the model reads TLCGet("level"), a walk would reach states at other levels than a breadth-first search does.
     walk_budget = 0 if dependence is Dependence.LEVEL else budget
-    sample = UnreducedSample(program, search_budget=budget, walk_budget=walk_budget)
+    return _finding_of(UnreducedSample(program, search_budget=budget, walk_budget=walk_budget), engine)
+
+
+def violation_beside(path: Sequence[State], searching: Program, engine: str, symmetry: Decision) -> CheckResult | None:
+    """Return a violation or error in a step from a state of `path`. Raise Refuted if the symmetry is wrong there."""
+    from ..symmetry.refutation import PathSample
+
+    program = searching.with_repeatable_steps()
+    return _finding_of(PathSample(program, group=symmetry.group, suspects=symmetry.suspects, behaviour=path), engine)
+
+
+def _finding_of(sample: UnreducedSample, engine: str) -> CheckResult | None:
+    """Run a sample, and return its violation or error."""
+    program = sample.program
     with program.registers.aside():
         try:
             verdict = sample.run()

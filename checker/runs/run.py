@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
 from ...model import exit_codes
@@ -57,7 +57,7 @@ from ..control.notices import listening
 from ..interpreted.failures import false_assumption
 from ..interpreted.generate.namespace import SharedConstants
 from ..interpreted.open_model import OpenModel
-from ..interpreted.program import Program
+from ..interpreted.program import Program, State
 from ..interpreted.quantifiers import constant_truth, instances
 from ..interpreted.reduction import Identity, OrbitView, SymmetricView, View, orbit_table
 from ..interpreted.search_record import SearchRecord
@@ -85,6 +85,7 @@ from .results import (
 if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
     from ..interpreted.simulation import RandomBehaviours
+    from ..symmetry.refutation import Refuted
 
 RESUMED_WITH_TRUST = old_warning(
     "the checkpoint was made with the whole SYMMETRY; for a reliable verdict, check without --resume"
@@ -133,8 +134,15 @@ class Engine:
         observer: Observer | None = None,
         options: Options = Options(),  # noqa: B008
     ) -> CheckResult:
-        run = Run(problem, observer, options, self.make_search)
-        return _conclude(run, lambda: run.check(limits))
+        refutations: list[Refuted] = []
+        while True:
+            run = Run(problem, observer, options, self.make_search, tuple(refutations))
+            result = _conclude(run, partial(run.check, limits))
+            if run.refuted is None:
+                return result
+            # Search again without that part of the SYMMETRY. The user's checkpoint belongs to the first search.
+            refutations.append(run.refuted)
+            options = replace(options, checkpointing=None)
 
     def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult:
         run = Run(problem, observer, Options(vacuity=False), self.make_search)
@@ -219,9 +227,19 @@ class Run(OpenModel):
     """Temporal properties are checked during the search: first at 20,000 states, then at each tenfold increase."""
 
     def __init__(
-        self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch = EngineSearch
+        self,
+        problem: Problem,
+        observer: Observer | None,
+        options: Options,
+        make_search: MakeSearch = EngineSearch,
+        refutations: Sequence[Refuted] = (),
     ) -> None:
         self.options = options
+        self._refutations = refutations
+        self.refuted: Refuted | None = None
+        """Set if a deep state refutes the SYMMETRY after the search. A further run gets it among its `refutations`."""
+        self.deepest_path: Sequence[State] = ()
+        """The states up to the last one found. The engine sets this after a pass, if `tests_deepest_path` is True."""
         self.checkpointing = options.checkpointing
         self._implications: list[Implication] = []
         super().__init__(problem, lambda _: Program(problem, coverage=self._make_coverage()))
@@ -295,6 +313,10 @@ class Run(OpenModel):
 
             if (hidden := hidden_violation(self.program, self.search.name, self.symmetry)) is not None:
                 self.hunted.record(lambda: hidden)
+        if self.deepest_path and not self.hunted.refutes():
+            self._test_deepest_path()
+        if self.refuted is not None:
+            return replace(result, verdict=Verdict.INCOMPLETE)
         if self.hunted.refutes():
             # The search has missed a violation, so its warnings about what never happens are unreliable. Drop them.
             return replace(result, warnings=warning_tuple(*self._all_warnings()))
@@ -305,6 +327,27 @@ class Run(OpenModel):
             # The proof does not cover a failure that depends on the order of a set; see `symmetry.proof`.
             return self.options.tests_reduction and self.options.symmetry != TRUST
         return self.tests_reduction and (self.problem.view is not None or not self.symmetry.is_sampled)
+
+    @cached_property
+    def tests_deepest_path(self) -> bool:
+        """True if this run tests an assumed SYMMETRY on the path to its deepest state, before it passes."""
+        if not (self.tests_reduction and self.symmetry.suspects) or self.options.search == DEPTH_FIRST:
+            return False
+        from ..symmetry.refutation import is_repeatable
+
+        return is_repeatable(self.program)
+
+    def _test_deepest_path(self) -> None:
+        from ..symmetry.refutation import Refuted
+        from .reductions import violation_beside
+
+        try:
+            hidden = violation_beside(self.deepest_path, self.program, self.search.name, self.symmetry)
+        except Refuted as refuted:
+            self.refuted = Refuted(refuted.permutation, refuted.formula)  # a traceback would keep the states alive
+            return
+        if hidden is not None:
+            self.hunted.record(lambda: hidden)
 
     @cached_property
     def tests_reduction(self) -> bool:
@@ -624,7 +667,8 @@ class Run(OpenModel):
             return Decision(declared)
         from ..symmetry.decision import Examination
 
-        return Examination(self.program, declared, atoms(self.obligations()), self.temporal_obstacle).decide(policy)
+        examination = Examination(self.program, declared, atoms(self.obligations()), self.temporal_obstacle)
+        return examination.decide(policy, self._refutations)
 
     def temporal_obstacle(self, sets: Sequence[frozenset[Value]]) -> str | None:
         """Say why the liveness check cannot rename its predicates by all permutations of these sets, or return None."""

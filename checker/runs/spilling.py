@@ -226,6 +226,7 @@ class Spilling:
             resumed,
             BLOCK_STATES,
             saves_at_end,
+            run.tests_deepest_path,
         )
 
     def _publish(self, saved: Saved) -> None:

@@ -5,8 +5,8 @@ A declared group is split into *factors*, which move disjoint sets of values. Ea
 | | without temporal properties | with them |
 |---|---|---|
 | it has a proof | proved | proved, unless it moves temporal predicates that cannot be renamed |
-| a sample refutes it, or it moves a constant | dropped | dropped |
-| neither | assumed | dropped |
+| a sample refutes it, or it moves a constant, or may move one that is too large to evaluate | dropped | dropped |
+| neither | assumed, until a deep state refutes it | dropped |
 
 If no predicate of a temporal formula tells a state from its permutations, the reduced graph has the same sequences of
 truth values as the whole one, so the verdict is exact. A quantifier, as in `WF_vars(Step(n))` for each n, gives
@@ -25,11 +25,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
-from itertools import islice, pairwise
+from itertools import combinations, islice, pairwise
 from math import factorial, prod
+from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
 from ...model.structs import replace
+from ...model.values import show
 from ...model.values.base import ModelValue, Value, model_value
 from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.reachable import nodes_of
@@ -38,8 +40,11 @@ from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES, permuted
 from ..interpreted.symmetry_group import MAX_POINTS, MAX_SET, QUANTIFIED, Decision, Group, Mapping
 from ..liveness.formula import Atom
-from .proof import Constant, Doubt, Prover
+from .proof import Constant, Doubt, LargeConstant, Prover
 from .sorts import atoms_within
+
+if TYPE_CHECKING:
+    from .refutation import Refuted
 
 MAX_CAUSES = 3
 """The most expressions that a warning names."""
@@ -68,26 +73,28 @@ class Examination:
         """The declared factors that have no proof, each with the first obstacle."""
         self._is_sampled = False
 
-    def decide(self, policy: str) -> Decision:
+    def decide(self, policy: str, refutations: Iterable[Refuted] = ()) -> Decision:
         """Apply a value of `--symmetry`. Call this only once.
 
         TRUST keeps the rejected factors, and only warns. AUTO also adds proved symmetries that were not declared.
+        `refutations` come from the deep states of earlier searches.
         """
         factors = self._factors
         for factor in factors:
             self._try_to_prove(factor, may_rename=policy != TRUST and bool(self._declared.full_sets))
         self._try_to_refute(factors)
         # A sample can miss the state in which a constant matters. It runs first, since a refutation names a formula.
-        singled_out = self._find_moved_constants()
-        if singled_out:
-            self._rejected |= singled_out
-            self._try_to_refute(factors)
+        singled_out = self._find_moved_constants(Prover.asymmetries)
+        self._reject(singled_out)
+        rejected_quickly = set(self._rejected)
+        self._reject(self._find_moved_constants(Prover.large_asymmetries))
+        self._reject(dict(map(self._refuted_factor, refutations)))
 
         consequence = "may give a wrong verdict" if policy == TRUST else "is not used"
         name = self._problem.symmetry.name if self._problem.symmetry else ""
         warnings = [
             Notice(
-                _warning_kind(policy, moves_constant=factor in singled_out),
+                _warning_kind(policy, moves_constant=factor in singled_out, is_late=factor not in rejected_quickly),
                 f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}",
                 name,
             )
@@ -99,7 +106,7 @@ class Examination:
         applied = [factor for factor in factors if factor not in self._rejected]
         if policy == AUTO:
             applied += self._further_factors(_product(applied))
-        decision = self._decision(applied, warnings)
+        decision = replace(self._decision(applied, warnings), suspects=_with_swaps(self._suspects()))
         if policy == AUTO and not applied:
             decision = replace(decision, doubt=self._why_none())
         return decision
@@ -168,31 +175,46 @@ class Examination:
 
     def _try_to_refute(self, factors: Sequence[Group]) -> None:
         """Test the factors that have no proof. Start again after a refutation, since the group is then smaller."""
-        while assumed := [factor for factor in self._doubts if factor not in self._rejected]:
+        while suspects := self._suspects():
             from .refutation import Refuted, sample_symmetry
 
             group = _product(factor for factor in factors if factor not in self._rejected)
-            suspects = [mapping for mapping in _product(assumed).generators if any(self._prover.asymmetries(mapping))]
-            if not suspects:
-                return
             try:
                 self._is_sampled = sample_symmetry(self._program, group, suspects)
                 return
             except Refuted as refuted:
-                (factor,) = (factor for factor in assumed if refuted.permutation in factor.generators)
-                causes = self._causes(refuted.permutation, refuted.formula.expr)
-                values = Group([refuted.permutation])
-                self._rejected[factor] = f"{refuted.formula.name} tells the values {values} apart, through {causes}"
+                factor, reason = self._refuted_factor(refuted)
+                self._rejected[factor] = reason
 
-    def _find_moved_constants(self) -> dict[Group, str]:
+    def _suspects(self) -> tuple[Mapping, ...]:
+        """Return the generators of the assumed factors that some expression may not respect."""
+        assumed = _product(factor for factor in self._doubts if factor not in self._rejected)
+        return tuple(mapping for mapping in assumed.generators if any(self._prover.asymmetries(mapping)))
+
+    def _refuted_factor(self, refuted: Refuted) -> tuple[Group, str]:
+        """Return the factor of a refuted permutation, and the reason to reject it."""
+        (factor,) = (factor for factor in self._doubts if refuted.permutation.keys() <= factor.points)
+        causes = self._causes(refuted.permutation, refuted.formula.expr)
+        return factor, f"{refuted.formula.name} tells the values {Group([refuted.permutation])} apart, through {causes}"
+
+    def _reject(self, reasons: dict[Group, str]) -> None:
+        """Reject some factors, and test the others again in the smaller group."""
+        if reasons:
+            self._rejected |= reasons
+            self._try_to_refute(self._factors)
+
+    def _find_moved_constants(self, asymmetries: Callable[[Prover, Mapping], Iterable[Doubt]]) -> dict[Group, str]:
         """Return the assumed factors that move a constant which the model reads, each with the reason to reject it."""
         reasons: dict[Group, str] = {}
         for factor in self._doubts:
             if factor in self._rejected:
                 continue
-            doubts = (doubt for generator in factor.generators for doubt in self._prover.asymmetries(generator))
-            if constant := next((doubt for doubt in doubts if isinstance(doubt, Constant)), None):
+            doubts = (doubt for generator in factor.generators for doubt in asymmetries(self._prover, generator))
+            constant = next((doubt for doubt in doubts if isinstance(doubt, Constant | LargeConstant)), None)
+            if isinstance(constant, Constant):
                 reasons[factor] = f"{constant} singles out some of its values"
+            elif constant is not None:
+                reasons[factor] = f"the constant {constant} may single out some of its values"
         return reasons
 
     def _causes(self, permutation: Mapping, formula: ir.Expr) -> str:
@@ -281,10 +303,19 @@ class Examination:
         return replacement_advice(self._program) or "no model values were proved to be interchangeable"
 
 
-def _warning_kind(policy: str, *, moves_constant: bool) -> WarningKind:
+def _warning_kind(policy: str, *, moves_constant: bool, is_late: bool) -> WarningKind:
+    if is_late:
+        return WarningKind.TRUSTED_DESPITE_LARGE_CONSTANT if policy == TRUST else WarningKind.DROPPED_AFTER_LONGER_TEST
     if policy == TRUST:
         return WarningKind.TRUSTED_DESPITE_CONSTANT if moves_constant else WarningKind.TRUSTED_SYMMETRY
     return WarningKind.DROPPED_FOR_CONSTANT if moves_constant else WarningKind.DROPPED_SYMMETRY
+
+
+def _with_swaps(generators: Sequence[Mapping]) -> tuple[Mapping, ...]:
+    """Add the swaps that the generators give. A search keeps the first values, which a few generators barely move."""
+    sets = [sorted(values, key=show) for values in Group(generators).full_sets]
+    swaps = [{first: second, second: first} for values in sets for first, second in combinations(values, 2)]
+    return (*generators, *(swap for swap in swaps if swap not in generators))
 
 
 def _mixes_types(factor: Group) -> bool:

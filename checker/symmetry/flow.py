@@ -20,7 +20,7 @@ just for its merges, and its own sort is discarded.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ...model.semantics import ir
@@ -87,9 +87,18 @@ class Flow:
     A constant expression that is a key of `values` gets the sort of that value, and its parts are skipped.
     """
 
-    def __init__(self, program: AnalysedProblem, roots: Iterable[ir.Node], values: Mapping[ir.Node, Value]) -> None:
+    def __init__(
+        self,
+        program: AnalysedProblem,
+        roots: Iterable[ir.Node],
+        values: Mapping[ir.Node, Value],
+        wanted: Container[ir.Node] = (),
+    ) -> None:
         self._program = program
         self._values = values
+        self._wanted = wanted
+        self.results: dict[ir.Node, list[Sort]] = defaultdict(list)
+        """The sort of each use of an expression in `wanted`."""
         self._top_level: dict[ir.Definition, _Closure] = defaultdict(lambda: _Closure({}))
         self._nodes_left = MAX_NODES
         self.variables: dict[ir.Variable, Sort] = defaultdict(Sort)
@@ -116,6 +125,8 @@ class Flow:
         else:
             sort = self._apply_rule(node, scope)
             self._mark_domain(node, sort)
+        if node in self._wanted:
+            self.results[node].append(sort)
 
         # Within ENABLED, an expression that replaces a variable of an instantiated module is assigned like one.
         for variable in getattr(node, "stands_for", ()):

@@ -28,17 +28,20 @@ set of model values.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from functools import cache, cached_property
 from typing import TYPE_CHECKING
 
-from ...model.diagnostics import SpecError
+from ...model.diagnostics import EvaluationError, SpecError
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator
 from ...model.structs import Struct
+from ...model.values import TRUE
 from ...model.values.base import ModelValue, Value
 from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ...model.values.order import NewString, frozen_strings
+from ...model.values.sets import TooManyElements
 from ...model.values.steps import TooCostly, step_limit
 from ..analysis.reachable import definition_of, nodes_of, searched
 from ..analysis.repeatable import effect_uses
@@ -58,6 +61,9 @@ if TYPE_CHECKING:
 MAX_ELEMENTS = 2_000
 MAX_STEPS = 20_000
 """A constant expression that exceeds these limits is judged by its parts."""
+MAX_LARGE_ELEMENTS = 100_000
+MAX_LARGE_STEPS = 500_000
+"""The limits of a second try, before such *large* constants cost a set its symmetry. They share these steps."""
 
 
 class Doubt(Struct):
@@ -77,6 +83,10 @@ class Doubt(Struct):
 
 class Constant(Doubt):
     value: Value
+
+
+class LargeConstant(Doubt):
+    """A constant expression with an Ordering in it, whose value is unknown."""
 
 
 class Ordering(Doubt):
@@ -119,9 +129,12 @@ class Prover:
         self._program = program
         self._points = {point for mapping in generators for point in mapping}
         self._constant_value = cache(self._compute_constant)
+        self._large_values = cache(self._compute_large)
         self._is_moved = cache(lambda value: any(permuted(value, mapping) != value for mapping in generators))
         self._values: dict[ir.Node, Value] = {}
         """The constant expressions that are judged by their values."""
+        self._large: dict[ir.Expr, None] = {}
+        """The constant expressions with doubts that have no value within the limits. Each precedes its parts."""
 
         problem = program.problem
         formulas = formulas_of(problem)
@@ -132,6 +145,7 @@ class Prover:
         self._doubts = self._scan(formulas, self._evaluate_declared)
         if self._doubts:
             self._doubts = self._scan(formulas, self._evaluate)
+        self._formulas = formulas
         if problem.view is not None:
             self._doubts.append(View(problem.view.expr, problem.view.expr))
 
@@ -143,8 +157,45 @@ class Prover:
 
     def asymmetries(self, permutation: Mapping) -> Iterator[Doubt]:
         """Yield the expressions that may not be equivariant under a permutation."""
+        return self._remaining(self._doubts, permutation)
+
+    def large_asymmetries(self, permutation: Mapping) -> Iterator[Constant | LargeConstant]:
+        """Yield the large constants that a permutation moves, and then those that it may move."""
+        suspects = [node for node in self._large if self._may_move(node, permutation)]
+        if not suspects:
+            return
+        values = self._large_values(tuple(suspects))
+        unknown: list[ir.Node] = []
+
+        def evaluate(node: ir.Node) -> Value | None:
+            if node not in self._large:
+                return self._values.get(node)
+            if node not in suspects:
+                return TRUE  # like its real value, this one is not moved
+            if node not in values:
+                unknown.append(node)
+            return values.get(node)
+
+        for doubt in self._remaining(self._scan(self._formulas, evaluate), permutation):
+            if isinstance(doubt, Constant):
+                yield doubt
+        for node in reversed(tuple(unknown)):
+            if self._has_ordering(self._scan([node], evaluate), permutation):
+                yield LargeConstant(node, node)
+
+    def _may_move(self, constant: ir.Node, permutation: Mapping) -> bool:
+        """Test whether a large constant may hold a moved value, and may depend on the order of such values."""
+        sorts = None if self.flow is None else self.flow.results.get(constant)
+        if sorts is not None and atoms_within(sorts).isdisjoint(permutation):
+            return False
+        return self._has_ordering(self._scan([constant], self._values.get), permutation)
+
+    def _has_ordering(self, doubts: Iterable[Doubt], permutation: Mapping) -> bool:
+        return any(isinstance(doubt, Ordering) for doubt in self._remaining(doubts, permutation))
+
+    def _remaining(self, doubts: Iterable[Doubt], permutation: Mapping) -> Iterator[Doubt]:
         moves = cache(lambda value: permuted(value, permutation) != value)
-        for doubt in self._doubts:
+        for doubt in doubts:
             match doubt:
                 case Constant():
                     if moves(doubt.value):
@@ -242,7 +293,7 @@ class Prover:
         from .flow import Flow
 
         try:
-            return Flow(self._program, formulas_of(self._program.problem), self._values)
+            return Flow(self._program, formulas_of(self._program.problem), self._values, self._large)
         except (Inconclusive, RecursionError):
             return None
 
@@ -312,6 +363,8 @@ class Prover:
         value = self._constant_value(node)
         if value is not None:
             self._values[node] = value
+        elif isinstance(node, ir.Expr) and self._is_pure(node):
+            self._large[node] = None
         return value
 
     def _compute_constant(self, node: ir.Node) -> Value | None:
@@ -325,6 +378,17 @@ class Prover:
         except (TooCostly, LargeEnumeration, NewString, SpecError, *EVALUATION_FAILURES):
             return None
 
+    def _compute_large(self, constants: Sequence[ir.Expr]) -> dict[ir.Node, Value | None]:
+        """Evaluate large constants, and leave out those that are too large. None stands for an evaluation error."""
+        program = Program(self._program.problem)
+        values: dict[ir.Node, Value | None] = {}
+        with frozen_strings(), enumerating_at_most(MAX_LARGE_ELEMENTS), step_limit(MAX_LARGE_STEPS):
+            for node in reversed(constants):  # a part comes first, since the whole may use up the steps
+                with suppress(TooCostly, LargeEnumeration, NewString, SpecError, *EVALUATION_FAILURES):
+                    value = _value_if_defined(program, node)
+                    values[node] = None if value is None else permuted(value, {})
+        return values
+
     def _is_pure(self, node: ir.Node) -> bool:
         """Test whether a closed expression has no effect, and nothing that ENABLED treats as a variable."""
         if any(effect_uses(self._program, [node])):
@@ -335,6 +399,16 @@ class Prover:
     def _evaluator(self) -> Program:
         """A program that shares no constants with the search, so that the limits apply alike in every run."""
         return Program(self._program.problem)
+
+
+def _value_if_defined(program: Program, constant: ir.Expr) -> Value | None:
+    r"""Evaluate a constant. Return None if it is undefined, like `CHOOSE n \in Node : FALSE`."""
+    try:
+        return program.evaluate(constant)
+    except TooManyElements:
+        raise
+    except EvaluationError:
+        return None
 
 
 def _deciding_children(node: ir.Node) -> Sequence[ir.Node]:

@@ -2,11 +2,14 @@
 
 A reduction keeps safety properties if a state and its permutation agree on the invariants and constraints, and have the
 same successors *up to a permutation*. That is weaker than what `proof` shows: an action may CHOOSE any unused value.
+
+The sample before the search stays near the initial states. After a pass, `PathSample` follows the search to its depth.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import cached_property
 from random import Random
 from typing import NamedTuple
@@ -16,12 +19,15 @@ from ...model.problem import NamedExpr
 from ...model.semantics import ir
 from ...model.structs import field
 from ...model.values.order import NewString, frozen_strings
+from ...model.values.steps import TooCostly, step_limit
 from ..analysis.reachable import nodes_of, searched
 from ..analysis.repeatable import deciding_uses
+from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Found, Program, State
 from ..interpreted.reduction import Identity, Image, orbit_table
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.search import all_found
+from ..interpreted.search import Stop, all_found
+from ..interpreted.search_record import NO_LABEL
 from ..interpreted.symmetry_group import Group, Mapping
 from ..interpreted.unreduced import STEPS_PER_STATE, SYMMETRY_STATES, UnreducedSample
 from ..results.check_result import Verdict
@@ -29,6 +35,8 @@ from ..results.check_result import Verdict
 THOROUGH_STATES = 20
 THOROUGH_PERMUTATIONS = 4
 """The first states are each compared with several of their permutations, and later ones with one."""
+PATH_STEPS = 100_000
+"""The evaluation steps for testing the path to the deepest state."""
 
 
 class Refuted(Exception):
@@ -45,7 +53,7 @@ def sample_symmetry(searching: Program, group: Group, suspects: Sequence[Mapping
 
     Return whether the sample ran to its end without meeting a violation or an error. The search reports those.
     """
-    if not _is_repeatable(searching):
+    if not is_repeatable(searching):
         return False
     program = Program(searching.problem, beside=searching)
     sample = _PermutedSample(
@@ -66,7 +74,7 @@ def sample_symmetry(searching: Program, group: Group, suspects: Sequence[Mapping
     return not sample.findings
 
 
-def _is_repeatable(program: Program) -> bool:
+def is_repeatable(program: Program) -> bool:
     """Test whether the model can be evaluated ahead of its search, without changing what that does or prints."""
     formulas = list(searched(program.problem))
     for use in deciding_uses(program, formulas):
@@ -109,22 +117,32 @@ class _PermutedSample(UnreducedSample, frozen=False):
         generated = list(all_found(successors, state))
         count = THOROUGH_PERMUTATIONS if index < THOROUGH_STATES else 1
         for permutation in self._random.sample(self.suspects, min(count, len(self.suspects))):
-            image = self._permute(state, permutation)
-            if image == state or (state, image) in self._compared:
-                continue
-            self._compared.add((state, image))
-            formula = self._false_predicate(image)
-            if formula is None:
-                image_steps = self._steps(image, all_found(successors, image))
-                formula = self._differing_formula(self._steps(state, generated), image_steps, permutation)
-            if formula is not None:
-                raise Refuted(permutation, formula)
+            self._compare(state, generated, permutation, successors)
 
         def repeat_successors(_state: State, found: Found) -> None:
             for successor in generated:
                 found(successor)
 
         super()._expand_small(index, repeat_successors)
+
+    def _compare(
+        self,
+        state: State,
+        generated: Iterable[tuple[State, int]],
+        permutation: Mapping,
+        successors: Callable[..., None],
+    ) -> None:
+        """Raise Refuted if a state, whose successors are `generated`, behaves unlike its image."""
+        image = self._permute(state, permutation)
+        if image == state or (state, image) in self._compared:
+            return
+        self._compared.add((state, image))
+        formula = self._false_predicate(image)
+        if formula is None:
+            image_steps = self._steps(image, all_found(successors, image))
+            formula = self._differing_formula(self._steps(state, generated), image_steps, permutation)
+        if formula is not None:
+            raise Refuted(permutation, formula)
 
     def inspect_violation(self) -> None:
         """Raise Refuted if a permutation of the state that has violated an invariant satisfies them all."""
@@ -196,3 +214,52 @@ class _PermutedSample(UnreducedSample, frozen=False):
         definitions = [node for node in nodes_of(self.program, next_state) if isinstance(node, ir.Definition)]
         bodies = {definition.name: definition.body for definition in definitions}
         return [NamedExpr(label.name or "Next", bodies.get(label.name, next_state)) for label in self.program.labels]
+
+
+class PathSample(_PermutedSample, frozen=False):
+    """A sample of the states of one behaviour, from the last to the first, as far as PATH_STEPS reach.
+
+    All successors of each state are checked, also those that the search has skipped. A violation among them is real.
+    `run` raises Refuted if a state behaves unlike one of its images.
+    """
+
+    behaviour: Sequence[State] = ()
+
+    def _explore(self) -> bool:
+        assert self.problem.next is not None
+        self.predicates = compile_predicates(self.program)
+        successors = self.program.compile_next(self.problem.next)
+        self.generated_by = [0] * len(self.program.labels)
+        for index, state in enumerate(self.behaviour):
+            self._store(state, index - 1, NO_LABEL)
+        try:
+            with suppress(TooCostly), step_limit(PATH_STEPS):
+                for index in reversed(range(len(self.behaviour))):
+                    self.level = index + 1
+                    self._expand(index, successors)
+        except (Stop, *EVALUATION_FAILURES):
+            self._find_labels(successors)
+            raise
+        return False
+
+    def _expand_small(self, index: int, successors: Callable[..., None]) -> None:
+        UnreducedSample._expand_small(self, index, successors)
+        self._compare_with_images(self.states[index], successors)
+
+    def _compare_with_images(self, state: State, successors: Callable[..., None]) -> None:
+        generated = list(all_found(successors, state))
+        for permutation in self.suspects:
+            try:
+                self._compare(state, generated, permutation, successors)
+            except EVALUATION_FAILURES as failure:
+                # The image may be unreachable, so only a search can tell whether this error is real.
+                assert self.problem.next is not None
+                raise Refuted(permutation, NamedExpr("an evaluation error", self.problem.next)) from failure
+
+    def _find_labels(self, successors: Callable[..., None]) -> None:
+        """Find the actions that lead to the current state. Only a counterexample needs them."""
+        assert self.current is not None
+        for index in range(1, self.current + 1):
+            self.level = index
+            steps = all_found(successors, self.states[index - 1])
+            self.labels[index] = next(label for successor, label in steps if successor == self.states[index])

@@ -34,7 +34,7 @@ FORMULAS_OF = proof.formulas_of
 BUGS = {
     "any-maximum": mock.patch.object(proof, "chooses_extremum", lambda choose: hasattr(choose.body, "bounds")),
     "constants-ignored": mock.patch.object(proof, "permuted", lambda value, _: value),
-    "constants-assumed": mock.patch.object(decision.Examination, "_find_moved_constants", lambda _: {}),
+    "constants-assumed": mock.patch.object(decision.Examination, "_find_moved_constants", lambda *_: {}),
     "fairness-ignored": mock.patch.object(proof, "formulas_of", lambda model: FORMULAS_OF(replace(model, fairness=[]))),
     "names-ignored": mock.patch.dict(operators.SIGNATURES, {("TLC", "ToString"): lambda _: sorts.Sort()}),
     "parts-ignored": mock.patch.object(sorts, "sorts_within", lambda outer: {sort.root() for sort in outer}),

@@ -61,7 +61,10 @@ class Answer(Struct, eq=True):
     """The kind of the error, which `what` describes."""
     what: str = ""
     path: Steps = ()
-    """The behaviour that leads to the violation or error, in the form of `Found.path`."""
+    """The behaviour that leads to the violation or error, in the form of `Found.path`.
+
+    After a pass it leads to the last state that was found, if the search was asked for that.
+    """
     violations: tuple[Found, ...] = ()
     """The violations after which the search went on."""
     memory_bytes: int = 0

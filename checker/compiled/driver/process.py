@@ -190,6 +190,7 @@ class SearchProcess:
         saving: CheckpointArguments | None = None,
         pause_at: int = 0,
         is_depth_first: bool = False,
+        sends_deepest_path: bool = False,
     ) -> None:
         self.records_graph = records_graph
         self.answering = answering
@@ -212,6 +213,7 @@ class SearchProcess:
             "milliseconds_left": _milliseconds(seconds_left),
             "pause_at": pause_at,
             "depth_first": is_depth_first,
+            "sends_deepest_path": sends_deepest_path,
             "fingerprint": fingerprint,
             "queue_bytes": memory.queue,
             "early_queue_bytes": memory.early_queue,

@@ -90,7 +90,7 @@ def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | N
 
     # Here the path ends with the state that was being expanded. Otherwise it ends with the one that was being checked.
     if answer.found in ("deadlock", "enumeration"):
-        states = _states_of(answer.path, search)
+        states = states_of(answer.path, search)
         follow(search, states, [ordinal for ordinal, _ in answer.path], len(states), unrepeatable)
         search.current = len(search.states) - 1 if states else None
         search.level = len(states)
@@ -109,7 +109,7 @@ def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | N
 
 def _follow_to_check(search: SearchRecord, reported: Found, unrepeatable: Unrepeatable | None) -> None:
     """Replay a counterexample, and set up `search` as if it were checking the invariants on the last state."""
-    states = _states_of(reported.path, search)
+    states = states_of(reported.path, search)
     labels = follow(search, states, [ordinal for ordinal, _ in reported.path], len(states) - 1, unrepeatable)
     search.level = len(states) - 1
     search.current = len(search.states) - 1 if len(states) > 1 else None
@@ -117,7 +117,7 @@ def _follow_to_check(search: SearchRecord, reported: Found, unrepeatable: Unrepe
     search.is_checking = True
 
 
-def _states_of(path: Steps, search: SearchRecord) -> list[State]:
+def states_of(path: Steps, search: SearchRecord) -> list[State]:
     """Decode the states of a path, and generate those of which the child has sent only the position."""
     problem = search.problem
     assert problem.init is not None and problem.next is not None

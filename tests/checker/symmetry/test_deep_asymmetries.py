@@ -1,0 +1,145 @@
+"""A SYMMETRY gives no pass if it is wrong only in states that the first sample cannot reach."""
+
+from contextlib import nullcontext
+
+import comitia
+import pytest
+from comitia.checker.symmetry import proof, refutation
+
+from ...campaigns.disk_search import on_disk
+from ...support import run
+from ..interpreted.models import write_model
+
+MODULE = r"""---- MODULE Upgrade ----
+EXTENDS Naturals, FiniteSets, TLC
+CONSTANTS Node, Stages
+VARIABLES stage, ready, removed
+N == Cardinality(Node)
+Numbering(S) == CHOOSE f \in [S -> 1..Cardinality(S)] : \A x, y \in S : x # y => f[x] # f[y]
+Rank == CHOOSE f \in [Node -> 1..N] : \A x, y \in Node : x # y => f[x] # f[y]
+RECURSIVE Nth(_, _)
+Nth(S, i) == LET x == CHOOSE x \in S : TRUE IN IF i = 0 THEN x ELSE Nth(S \ {x}, i - 1)
+Init == stage = 0 /\ ready = {} /\ removed = {}
+Ready(n) == n \notin ready /\ ready' = ready \cup {n} /\ UNCHANGED <<stage, removed>>
+Advance == stage < Stages /\ ready = Node /\ stage' = stage + 1 /\ ready' = {} /\ UNCHANGED removed
+RollBack == stage > 0 /\ removed = {} /\ stage' = 0 /\ ready' = {} /\ UNCHANGED removed
+Remove(n) == stage = Stages /\ removed = {} /\ (GUARD) /\ removed' = {n} /\ UNCHANGED <<stage, ready>>
+Next == Advance \/ RollBack \/ \E n \in Node : Ready(n) \/ Remove(n)
+Stays == \A n \in removed : CONDITION
+All == Permutations(Node)
+====
+"""
+CONFIG = """INIT Init NEXT Next INVARIANT Stays SYMMETRY All CHECK_DEADLOCK FALSE
+CONSTANTS Node = {n1, n2, n3, n4, n5} Stages = 10"""
+NAMED = 'ToString(n) # "n3"'
+NTH = "n # Nth(Node, (stage + 2) % N)"
+LAST_IS_READY = "ready = {Nth(Node, stage - 6)}"
+
+
+@pytest.fixture(autouse=True)
+def small_sample(monkeypatch):
+    """Save the time of a sample that would not reach the last stage anyway."""
+    monkeypatch.setattr(refutation, "SYMMETRY_STATES", 20)
+
+
+def write(folder, condition, guard="ready = {}"):
+    return write_model(folder, CONFIG, MODULE.replace("CONDITION", condition).replace("GUARD", guard))
+
+
+def check(folder, condition, guard="ready = {}", engine="interpreted", **options):
+    return comitia.check(write(folder, condition, guard), engine=engine, **options)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("elements", [10, 10_000])
+@pytest.mark.parametrize("ranking", ["Rank", "Numbering(Node)", r"[m \in Node |-> Rank[m]]"])
+def test_a_large_constant_that_orders_the_values_drops_their_set(tmp_path, monkeypatch, ranking, elements):
+    monkeypatch.setattr(proof, "MAX_LARGE_ELEMENTS", elements)
+    result = check(tmp_path, f"{ranking}[n] # 3")
+    assert result.violated == "Stays"
+    assert ("may single out" if elements == 10 else "singles out") in result.warnings[0]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    "condition", [r'[m \in Node |-> ToString(<<m>>)][n] # "<<n3>>"', r"[i \in Nat |-> Nth(Node, i % N)][stage + 2] # n"]
+)
+def test_a_constant_of_new_strings_or_of_infinite_size_drops_its_set(tmp_path, condition):
+    result = check(tmp_path, condition)
+    assert result.violated == "Stays"
+    assert "may single out" in result.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("condition", "elements"),
+    [
+        (r"n \in DOMAIN Rank", 10_000),
+        (r"stage + Cardinality(DOMAIN Rank) > 0", 10),
+        (r"n = IF stage < 0 THEN CHOOSE m \in Node : FALSE ELSE n", 10),
+        (r"n = Nth(removed, 0)", 10),
+    ],
+)
+def test_a_harmless_choice_keeps_the_symmetry(tmp_path, monkeypatch, condition, elements):
+    monkeypatch.setattr(proof, "MAX_LARGE_ELEMENTS", elements)
+    result = check(tmp_path, condition)
+    assert (result.verdict, result.distinct) == ("pass", 76)
+    assert not [warning for warning in result.warnings if "SYMMETRY" in warning]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("condition", [NAMED, NTH, r"n # Nth(Node, stage - 8) \/ Assert(FALSE, n)"])
+def test_a_deep_violation_is_found(tmp_path, condition):
+    result = check(tmp_path, condition)
+    assert result.verdict == ("assert" if "Assert" in condition else "invariant")
+    assert len(result.trace) == 62
+
+
+@pytest.mark.pinned
+def test_a_violation_beside_the_path_has_its_actions(tmp_path):
+    result = check(tmp_path, f"ready # {{}} \\/ {NTH}", "TRUE")
+    assert "hides this counterexample" in result.warnings[-1]
+    assert [step.action for step in result.trace[1:7]] == [*["Ready"] * 5, "Advance"]
+
+
+@pytest.mark.pinned
+def test_a_set_that_a_deep_state_refutes_is_dropped(tmp_path):
+    result = check(tmp_path, "FALSE", LAST_IS_READY)
+    assert (result.violated, len(result.trace)) == ("Stays", 63)
+    assert "is not used for Node: Remove tells the values {n1, n5} apart" in result.warnings[0]
+    assert check(tmp_path, "FALSE", LAST_IS_READY, symmetry="trust").verdict == "pass"
+
+
+def test_an_error_in_a_permuted_state_is_left_to_the_unreduced_search(tmp_path):
+    result = check(tmp_path, "TRUE", f"{LAST_IS_READY} /\\ <<>>[stage]")
+    assert result.verdict == "error"
+    assert "an evaluation error tells the values" in result.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("condition", "guard", "is_on_disk"),
+    [(NAMED, "ready = {}", False), ("FALSE", LAST_IS_READY, False), ("FALSE", LAST_IS_READY, True)],
+)
+def test_the_compiled_engine_finds_a_deep_violation(compiler, tmp_path, condition, guard, is_on_disk):
+    with on_disk(40) if is_on_disk else nullcontext():
+        compiled = check(tmp_path, condition, guard, engine="compiled")
+    interpreted = check(tmp_path, condition, guard)
+    assert compiled.violated == "Stays"
+    assert (compiled.distinct, compiled.trace) == (interpreted.distinct, interpreted.trace)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("version", "exit_code"), [(3, 0), (4, 1)])
+@pytest.mark.parametrize(
+    ("condition", "guard", "policy"),
+    [
+        ("Rank[n] > 0", "ready = {}", "check"),
+        ("Rank[n] > 0", "ready = {}", "trust"),
+        ("n \\in Node", LAST_IS_READY, "check"),
+    ],
+)
+def test_a_harmless_asymmetry_fails_no_suite_of_0_7_0(tmp_path, version, exit_code, condition, guard, policy):
+    write(tmp_path, condition, guard)
+    entry = f'[[model]]\nname = "m"\nmodule = "Upgrade.tla"\nsymmetry = "{policy}"\ndistinct = 76\n'
+    (tmp_path / "models.toml").write_text(f"warnings_version = {version}\n{entry}")
+    result = run("test", str(tmp_path), "--strict", "--engine=interpreted")
+    assert result.exit_code == exit_code, result.output
