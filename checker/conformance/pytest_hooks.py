@@ -18,7 +18,7 @@ import re
 import shutil
 import warnings
 import zlib
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -100,6 +100,8 @@ def _settings(
     For each setting, the marker that names the trace (`own`) wins, and then the closest. Paths are relative to
     `folder`.
     """
+    from .spec_lookup import target_from
+
     markers = [] if test is None else list(test.iter_markers(MARKER))
     if own is not None:
         markers.insert(0, own)
@@ -112,10 +114,13 @@ def _settings(
     if keywords:
         raise pytest.UsageError(f"the marker `{MARKER}` takes no {', '.join(keywords)}: {MARKER_HELP}")
 
-    if spec is not None and (folder / spec).exists():
-        spec = str(folder / spec)
-    spec = spec or config.getoption("comitia_spec") or _spec_of_configuration(config)
-    if not spec:
+    if spec:
+        target = target_from(folder, os.fspath(spec))
+    elif option := config.getoption("comitia_spec"):
+        target = option
+    elif setting := config.getini("comitia_spec"):
+        target = target_from(config.rootpath, setting)
+    else:
         raise pytest.UsageError(f"no specification is given: use @pytest.mark.{MARKER}(spec=…) or --comitia-spec")
 
     if mapping is None:
@@ -123,13 +128,7 @@ def _settings(
         mapping = None if option is None else Path(option)
     else:
         mapping = folder / mapping
-    return Settings(str(spec), mapping, bool(strict or config.getoption("comitia_strict")))
-
-
-def _spec_of_configuration(config: pytest.Config) -> str | None:
-    name = config.getini("comitia_spec")
-    path = config.rootpath / name
-    return str(path) if name and path.exists() else name
+    return Settings(target, mapping, bool(strict or config.getoption("comitia_strict")))
 
 
 def _judge(config: pytest.Config, settings: Settings) -> Judge:
@@ -145,6 +144,16 @@ def _judge(config: pytest.Config, settings: Settings) -> Judge:
             except ValueError:
                 raise pytest.UsageError(f"comitia_hint_seconds is not a number: {seconds}") from None
     return judges[settings]
+
+
+def _find_runs(judge: Judge, arguments: Iterable[str], origin: str) -> list[Path]:
+    """Find the runs that an option or a test names, which is their `origin`. Raise UsageError if that fails."""
+    from ...model.diagnostics import SpecError
+
+    try:
+        return judge.traces(arguments)
+    except SpecError as error:
+        raise pytest.UsageError(f"{origin}: {error}") from None
 
 
 def _require(item: pytest.Item, judge: Judge, judgement: Judgement, *more: str) -> None:
@@ -255,7 +264,8 @@ class TraceItem(pytest.Item):
 def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config, items: list[pytest.Item]) -> None:
     arguments = config.getoption("comitia_traces")
     if arguments:
-        for path in _judge(config, _settings(config, None, config.rootpath)).traces(arguments):
+        judge = _judge(config, _settings(config, None, config.rootpath))
+        for path in _find_runs(judge, arguments, "--comitia-traces"):
             items += TraceFile.from_parent(session, path=path.absolute()).collect()
 
 
@@ -269,7 +279,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         for marker in test.iter_markers(MARKER):
             if marker.args:
                 judge = _judge(metafunc.config, _settings(metafunc.config, test, folder, marker))
-                paths = judge.traces(str(folder / name) for name in marker.args)
+                paths = _find_runs(judge, (str(folder / name) for name in marker.args), test.nodeid)
                 traces += [(path, marker) for path in paths]
         if not traces:
             raise pytest.UsageError(f"{test.nodeid}: no traces: use @pytest.mark.{MARKER}('runs', …)")

@@ -9,6 +9,7 @@ A target has one of these forms:
 
 from __future__ import annotations
 
+import os
 from importlib.resources import files
 from pathlib import Path
 
@@ -49,10 +50,24 @@ def find_module(target: str, spec: str, specs: Path) -> Path:
     return in_catalog
 
 
+def target_from(base: Path, target: str) -> str:
+    """Return a target that names what `target` would name for a command that runs in the folder `base`.
+
+    If it names nothing there, it stays relative to the working directory.
+    """
+    folder, module = _split_target(target, SPECS, str(base))
+    if folder is not None:
+        return target if folder.parent == SPECS else str(folder / module)
+    file = _with_extension(base / target)
+    return str(file) if is_file(file) else target
+
+
+def _with_extension(path: Path) -> Path:
+    return path.with_name(path.name + ".tla") if path.suffix != ".tla" and path.name else path
+
+
 def _find_file(target: str, specs: Path) -> Path:
-    path = Path(target)
-    if path.suffix != ".tla" and path.name:
-        path = path.with_name(path.name + ".tla")
+    path = _with_extension(Path(target))
     if is_file(path):
         return path
     choices = sorted({path.parent.name for path in specs.glob(f"*/*{SUFFIX}")})
@@ -81,20 +96,21 @@ def general_target(target: str) -> str | None:
     return next((f"{target}/{path.name.removesuffix(SUFFIX)}" for path in mappings), None)
 
 
-def _split_target(target: str, specs: Path) -> tuple[Path | None, str]:
+def _split_target(target: str, specs: Path, base: str = "") -> tuple[Path | None, str]:
     """Split `target` into the folder of a suite or a bundled protocol, if it names one, and the name after it.
 
     `raft` gives `(specs/raft, "")`, `raft/RaftGeneral` gives `(specs/raft, "RaftGeneral")`, and the path of a module
-    gives `(None, "")`.
+    gives `(None, "")`. The user's files are looked up in `base` first.
     """
     if target.endswith(".tla"):
         return None, ""
     head, _, tail = target.rpartition("/")
     for name, rest in ((target, ""), (head, tail)):
-        folder = suite_folder(name)
+        folder = suite_folder(os.path.join(base, name)) if base and name else None
+        folder = folder or suite_folder(name)
         if folder is None and name.isalnum() and is_folder(specs / name):
             folder = specs / name
         # A file `TARGET.tla` takes precedence over a user's suite, but not over a bundled protocol.
-        if folder is not None and (folder.parent == specs or not is_file(Path(f"{target}.tla"))):
+        if folder is not None and (folder.parent == specs or not is_file(Path(base, f"{target}.tla"))):
             return folder, rest
     return None, ""

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
+from comitia.checker.conformance.spec_lookup import SPECS, find_module, target_from
 
 from .support import COURIER, event, trace_of
 
@@ -45,6 +47,60 @@ def test_a_folder_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None
 def test_a_folder_without_traces_fails(folder: pytest.Pytester) -> None:
     folder.mkdir("void")
     folder.runpytest("--comitia-traces", "void", "--comitia-spec", "Courier.tla").assert_outcomes(failed=1)
+
+
+def test_a_folder_without_logs_is_a_usage_error(folder):
+    folder.mkdir("void")
+    folder.makefile(".trace.toml", Courier='[log]\nfiles = "*.log"\n[events]\nopen = "Open"')
+    result = folder.runpytest("--comitia-traces", "void", "--comitia-spec", "Courier.tla")
+    assert result.ret == pytest.ExitCode.USAGE_ERROR
+    result.stderr.fnmatch_lines(["ERROR: --comitia-traces: * there is no log in the folder void"])
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("target", "names"),
+    [
+        ("raft", "raft/__init__.py"),
+        ("raft", "raft"),
+        ("raft", "raft.tla"),
+        ("raft", "models.toml"),
+        ("raft/RaftGeneral", "raft/RaftGeneral"),
+        ("raft", "raft/models.toml raft/Raft.tla"),
+        ("mine/Lock", "mine/models.toml mine/Lock.tla"),
+        ("Lock", "Lock.tla Lock/main.go"),
+        ("Lock", "Lock.tla Lock/models.toml"),
+        ("specs/Lock.tla", "specs/Lock.tla"),
+    ],
+)
+def test_a_target_means_what_it_does_for_a_command_in_its_folder(target, names, tmp_path, monkeypatch):
+    project = tmp_path / "project"
+    for name in names.split():
+        (project / name).parent.mkdir(parents=True, exist_ok=True)
+        (project / name).touch()
+    monkeypatch.chdir(project)
+    expected = find_module(target, "", SPECS).resolve()
+    monkeypatch.chdir(tmp_path)
+    assert find_module(target_from(project, target), "", SPECS).resolve() == expected
+
+
+@pytest.mark.pinned
+def test_a_source_folder_does_not_hide_a_protocol(folder):
+    folder.mkpydir("raft")
+    folder.makeini("[pytest]\ncomitia_spec = raft")
+    Path("runs/bad.ndjson").unlink()
+    folder.makepyfile(
+        """
+        import pytest
+
+        @pytest.mark.comitia("runs", spec="raft")
+        def test_marker(comitia_trace): pass
+        """
+    )
+    result = folder.runpytest("--comitia-traces", "runs")
+    result.assert_outcomes(failed=1, errors=1)
+    result.stdout.fnmatch_lines(["*the protocol raft has no module Courier*"] * 2)
+    result.stdout.no_fnmatch_line("*unknown specification*")
 
 
 def test_a_marker_without_a_fixture_gives_a_warning(folder):
