@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import os
 import re
 import sys
 import zlib
@@ -12,12 +13,14 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from importlib import import_module
 from pathlib import Path
+from tempfile import SpooledTemporaryFile
 from typing import Any
 
 from ....model.diagnostics import InputError, TraceError
 from ....model.files import decode
 from ....model.source import Source, Span
 from ....model.warning_kinds import Notice, old_warning
+from .size_limit import HELD_BYTES, SizeLimit, drain
 
 STANDARD_INPUT = "-"
 COMPRESSION = re.compile(rb"(?P<gzip>\x1f\x8b)|(?P<bz2>BZh[1-9][1\x17])|(?P<lzma>\xfd7zXZ)")
@@ -26,14 +29,13 @@ WIDE_TEXT = re.compile(rb"\xff\xfe|\xfe\xff|.{0,3}\0", re.DOTALL)
 """Matches the start of UTF-16 and UTF-32, which cannot be split into lines before they are decoded."""
 HOLE = bytes(4)
 """The start of a log that was truncated under its writer. No encoding begins like this."""
-MAX_UNPACKED = 2**30
-"""Maximum number of bytes that are held in memory as one piece."""
-MAX_LINE_BYTES = MAX_UNPACKED
 BLOCK_BYTES = 1 << 18
 ZEROS = re.compile("\0+")
 DECORATION = re.compile("\x1b\\[[0-9;:?]*[A-Za-z]|\x1b\\(B")
 """Matches a terminal's colour or cursor code."""
 BYTE_ORDER_MARK = "\ufeff"
+_LONG_LINE_ERRORS: dict[tuple[Path, int, int, int], InputError] = {}
+"""The error of each version of a file with too long a line. It saves each further reader a scan."""
 
 
 class Chunk(Source):
@@ -112,35 +114,51 @@ def recordings(path: Path, is_document: Callable[[bytes], object] = lambda _: Fa
     origin = None if str(path) == STANDARD_INPUT else path
     name = "<stdin>" if origin is None else str(origin)
     warnings: list[Notice] = []
-    buffer = bytearray()
+    limit = SizeLimit(name)
     skipped = 0
-    line_bytes = 0
-    is_whole = None  # decided once the first block has been read
-    for block in _blocks(origin, name, warnings):
-        end = end_of_lines(block)
-        if end:
-            line_bytes = 0
-        line_bytes += len(block) - end - block.count(0, end)  # The zeros of a truncated log belong to no line.
-        if line_bytes > MAX_LINE_BYTES and not is_whole:
-            raise long_line_error(name, skipped + buffer.count(b"\n") + 1)
-        if len(buffer) >= BLOCK_BYTES:
-            if is_whole is None:
-                is_wide = WIDE_TEXT.match(buffer) and not buffer.startswith(HOLE)
-                is_whole = bool(is_wide or is_document(bytes(buffer)))
-            if end and not is_whole:
-                recording = piece(bytes(buffer) + block[:end], name, origin, skipped, [])
-                buffer = bytearray()
+    is_decided = False  # True once the first block has shown whether the file is one piece
+    # A long piece must not fill the memory before it is refused. So a file is measured ahead. A pipe cannot be read
+    # twice, so its piece waits on disk.
+    is_file = origin is not None and os.path.isfile(origin)
+    is_measured = False
+    with io.BytesIO() if is_file else SpooledTemporaryFile(HELD_BYTES) as buffer:
+        for block in _blocks(origin, name, warnings):
+            is_full = buffer.tell() >= BLOCK_BYTES
+            if is_full and not is_decided:
+                start = drain(buffer)
+                buffer.write(start)
+                is_wide = WIDE_TEXT.match(start) and not start.startswith(HOLE)
+                limit.is_whole = bool(is_wide or is_document(start))
+                is_decided = True
+            limit.add(block)
+            if is_file and not is_measured and buffer.tell() > HELD_BYTES:
+                _measure_ahead(path, is_whole=limit.is_whole)
+                is_measured = True
+
+            if is_full and not limit.is_whole and (end := end_of_lines(block)):
+                buffer.write(block[:end])
                 block = block[end:]
+                recording = piece(drain(buffer), name, origin, skipped, [])
                 skipped += len(recording.source.lines) - 1
                 yield recording
-        buffer += block
-        if len(buffer) > MAX_UNPACKED:
-            raise InputError(f"{name} is too large: at most {MAX_UNPACKED:,} unpacked bytes are read in one piece")
-    yield piece(bytes(buffer), name, origin, skipped, warnings)
+            buffer.write(block)
+        yield piece(drain(buffer), name, origin, skipped, warnings)
 
 
-def long_line_error(name: str, line: int) -> InputError:
-    return InputError(f"line {line} of {name} is too long", expected=f"at most {MAX_LINE_BYTES:,} bytes")
+def _measure_ahead(path: Path, *, is_whole: bool) -> None:
+    """Raise InputError if a piece of the file exceeds the limit."""
+    status = path.stat()
+    version = (path, status.st_ino, status.st_size, status.st_mtime_ns)
+    if version in _LONG_LINE_ERRORS:
+        raise _LONG_LINE_ERRORS[version]
+    limit = SizeLimit(str(path), is_whole=is_whole)
+    for block in _blocks(path, str(path), []):
+        try:
+            limit.add(block)
+        except InputError as error:
+            if not is_whole:  # A document that is too large may still be read line by line.
+                _LONG_LINE_ERRORS[version] = error
+            raise
 
 
 def end_of_lines(data: bytes) -> int:

@@ -14,20 +14,24 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from io import BufferedReader
 from pathlib import Path
-from typing import cast
+from tempfile import SpooledTemporaryFile
+from typing import IO, cast
 
 from ....model.diagnostics import InputError
 from ..mapping import Mapping
 from ..trace import Trace, TraceReader
-from .files import COMPRESSION, MAX_LINE_BYTES, STANDARD_INPUT, Recording, end_of_lines, long_line_error, piece
+from .files import COMPRESSION, STANDARD_INPUT, Recording, end_of_lines, piece
 from .reader import LogReader
 from .rotation import has_skipped_file
+from .size_limit import HELD_BYTES, SizeLimit, drain
 from .table import Log
 
 POLL_SECONDS = 0.2
 """Seconds to wait before polling a file that has not grown."""
 CHUNK_BYTES = 1 << 20
 """Number of bytes per read. A line may span several reads."""
+TAIL_BYTES = 1 << 12
+"""Number of bytes at the end of an unfinished line that are looked at again with the next chunk."""
 IDLE = b""
 """The chunk which says that a file has no more data for now."""
 UNSUPPORTED_STARTS = (b"\xff\xfe", b"\xfe\xff")
@@ -89,15 +93,16 @@ def _recordings(path: Path, is_complete: Callable[[], bool]) -> Iterator[Recordi
     try:
         files = [_read_standard_input()] if str(path) == STANDARD_INPUT else _files(path)
         for chunks in files:
-            buffer = _LineBuffer(path)
-            for chunk in chunks:
-                whole_lines = buffer.add(chunk)
-                if whole_lines:
-                    yield buffer.decode(whole_lines)
-                if is_complete() and not buffer.partial_line.strip():
-                    return
-            if buffer.partial_line:
-                yield buffer.decode(buffer.partial_line)
+            with SpooledTemporaryFile(HELD_BYTES) as line_start:
+                buffer = _LineBuffer(path, line_start)
+                for chunk in chunks:
+                    whole_lines = buffer.add(chunk)
+                    if whole_lines:
+                        yield buffer.decode(whole_lines)
+                    if is_complete() and buffer.is_blank:
+                        return
+                if last_line := buffer.take_partial_line():
+                    yield buffer.decode(last_line)
     except OSError as error:
         raise InputError(f"cannot read {path}: {error.strerror}") from error
 
@@ -105,21 +110,39 @@ def _recordings(path: Path, is_complete: Callable[[], bool]) -> Iterator[Recordi
 class _LineBuffer:
     """Cuts the chunks of one file into whole lines, and numbers the lines."""
 
-    def __init__(self, path: Path) -> None:
-        self.partial_line = b""
+    def __init__(self, path: Path, line_start: IO[bytes]) -> None:
         self._path = path
+        self._limit = SizeLimit(str(path))
+        self._line_start = line_start
+        """A temporary file for the start of a long line, which may yet exceed the limit."""
+        self._line_tail = b""
+        """The rest of the line that has not ended yet."""
         self._lines_decoded = 0
+
+    @property
+    def is_blank(self) -> bool:
+        return not (self._line_start.tell() or self._line_tail.strip())
 
     def add(self, chunk: bytes) -> bytes:
         """Return the lines that `chunk` completes. Raises InputError unless the file is plain text."""
-        data = self.partial_line + chunk
-        is_first_line = self._lines_decoded == 0
-        if is_first_line and (data.startswith(UNSUPPORTED_STARTS) or COMPRESSION.match(data)):
+        data = self._line_tail + chunk
+        is_file_start = self._lines_decoded == 0 and not self._line_start.tell()
+        if is_file_start and (data.startswith(UNSUPPORTED_STARTS) or COMPRESSION.match(data)):
             raise InputError(f"{self._path} cannot be validated while it is written", expected="plain UTF-8 text")
-        whole_lines, self.partial_line = _split(data, is_idle=chunk == IDLE)
-        if len(self.partial_line.strip(b"\0")) > MAX_LINE_BYTES:
-            raise long_line_error(str(self._path), self._lines_decoded + 1)
+        self._limit.add(chunk)
+
+        may_be_object = chunk == IDLE and data.rstrip().endswith(b"}")
+        if may_be_object or end_of_lines(data):
+            data = drain(self._line_start) + data
+        whole_lines, rest = _split(data, may_be_object=may_be_object)
+        self._line_start.write(rest[:-TAIL_BYTES])
+        self._line_tail = rest[-TAIL_BYTES:]
         return whole_lines
+
+    def take_partial_line(self) -> bytes:
+        line = drain(self._line_start) + self._line_tail
+        self._line_tail = b""
+        return line
 
     def decode(self, lines: bytes) -> Recording:
         recording = piece(lines, str(self._path), self._path, skipped=self._lines_decoded, warnings=[])
@@ -127,10 +150,10 @@ class _LineBuffer:
         return recording
 
 
-def _split(data: bytes, *, is_idle: bool) -> tuple[bytes, bytes]:
+def _split(data: bytes, *, may_be_object: bool) -> tuple[bytes, bytes]:
     """Split `data` after its last whole line. If no more data is available, a whole JSON object needs no line end."""
     end = end_of_lines(data)
-    if is_idle and data.rstrip().endswith(b"}"):
+    if may_be_object:
         with suppress(ValueError, RecursionError):
             json.loads(data[end:])
             end = len(data.rstrip())

@@ -6,10 +6,11 @@ import gzip
 import io
 import json
 import sys
+import tracemalloc
 from pathlib import Path
 
 import pytest
-from comitia.checker.conformance.logs import files
+from comitia.checker.conformance.logs import files, live, size_limit
 from comitia.checker.conformance.logs.files import Recording
 from comitia.checker.conformance.logs.json_lines import JsonLines
 from comitia.checker.conformance.result import Verdict
@@ -59,10 +60,11 @@ def test_the_intact_events_are_validated(data: bytes, events: int, warning: str 
 def test_an_oversized_gzip_file_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = tmp_path / "run.ndjson.gz"
     path.write_bytes(gzip.compress(TEXT.encode()) + gzip.compress(TEXT.encode()))
-    monkeypatch.setattr(files, "MAX_UNPACKED", 2 * len(TEXT.encode()) - 1)
+    monkeypatch.setattr(files, "BLOCK_BYTES", 64)
+    monkeypatch.setattr(size_limit, "MAX_UNPACKED", 2 * len(TEXT.encode()) - 1)
     with pytest.raises(InputError, match="is too large"):
         files.read_recording(path)
-    monkeypatch.setattr(files, "MAX_UNPACKED", 2 * len(TEXT.encode()))
+    monkeypatch.setattr(size_limit, "MAX_UNPACKED", 2 * len(TEXT.encode()))
     assert files.read_recording(path).source.text == 2 * TEXT
 
 
@@ -114,7 +116,7 @@ def test_the_event_count_reveals_missing_lines(count: int) -> None:
 
 
 def test_an_oversized_line_is_refused_unless_it_is_a_document_or_a_hole(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(files, "MAX_LINE_BYTES", 2**19)
+    monkeypatch.setattr(size_limit, "MAX_LINE_BYTES", 2**19)
     path = tmp_path / "run.log"
     path.write_bytes(b"first\n" + b"x" * 2**20)
     with pytest.raises(InputError, match=r"line 2 of .* is too long"):
@@ -122,3 +124,54 @@ def test_an_oversized_line_is_refused_unless_it_is_a_document_or_a_hole(tmp_path
     assert len(files.read_recording(path).source.lines) == 2
     path.write_bytes(bytes(2**20) + b"last\n")
     assert next(files.recordings(path)).source.text.strip() == "last"
+
+
+@pytest.fixture(params=["file", "gzip", "stdin", "follow", "document", "piped document"])
+def read_pieces(request, tmp_path, monkeypatch):
+    """Return a function that stores some bytes, and returns an iterator of their pieces. The limit is 4 MiB."""
+    monkeypatch.setattr(size_limit, "MAX_UNPACKED", 2**22)
+    monkeypatch.setattr(size_limit, "MAX_LINE_BYTES", 2**22)
+    monkeypatch.setattr(files, "HELD_BYTES", 2**18)
+    monkeypatch.setattr(live, "HELD_BYTES", 2**18)
+    monkeypatch.setattr(live, "CHUNK_BYTES", 2**16)
+
+    def read_pieces(data):
+        path = tmp_path / "run.log"
+        path.write_bytes(gzip.compress(data, 1) if request.param == "gzip" else data)
+        if request.param in ("stdin", "follow", "piped document"):
+            monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BufferedReader(io.BytesIO(data))))
+            path = Path("-")
+        if request.param == "follow":
+            return live._recordings(path, lambda: False)
+        return files.recordings(path, lambda _: read_pieces.is_whole)
+
+    read_pieces.is_whole = "document" in request.param
+    return read_pieces
+
+
+def test_an_oversized_piece_is_refused_before_it_is_in_memory(read_pieces) -> None:
+    pieces = read_pieces(b"first\r\nsecond\r" + b"x" * (2**22 + 1) + b"\nlast\n")
+    tracemalloc.start()
+    try:
+        with pytest.raises(InputError, match="too large" if read_pieces.is_whole else r"line 3 of .* is too long"):
+            list(pieces)
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak < 2**21
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("end", ["", "\r\nlast\n"])
+def test_a_piece_at_the_limit_is_read(read_pieces, end) -> None:
+    line = "0123456789abcdef" * 2**18
+    text = line if read_pieces.is_whole else f"first\n{line}{end}"
+    is_intact = "".join(piece.source.text for piece in read_pieces(text.encode())) == text.replace("\r", "")
+    assert is_intact  # pytest would take minutes to compare such texts.
+
+
+def test_a_long_object_needs_no_line_end_when_the_file_is_idle() -> None:
+    line = json.dumps({"text": "x" * 2 * live.TAIL_BYTES}).encode()
+    buffer = live._LineBuffer(Path("run.log"), io.BytesIO())
+    assert [buffer.add(chunk) for chunk in (line[:-1], live.IDLE, b"}", live.IDLE)] == [b"", b"", b"", line]
+    assert buffer.is_blank
