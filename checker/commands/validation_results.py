@@ -113,8 +113,9 @@ def _outcome(judgement: Judgement) -> Outcome:
         text=judgement.text,
         place=judgement.place,
         seconds=judgement.seconds,
-        warnings=(*judgement.warnings, judgement.remark_title) if judgement.remark else judgement.warnings,
+        warnings=judgement.warnings,
         scope=str(judgement.exercised),
+        remarks=judgement.remarks,
     )
 
 

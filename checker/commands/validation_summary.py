@@ -69,8 +69,10 @@ class Summary:
     """The distinct lines that say which invariants and properties were checked."""
     _broken: dict[str, list[_Breach]] = field(default_factory=dict)
     """For the name of each broken rule, a breach for each trace that breaks it."""
-    _remarks: int = 0
+    _reordered: int = 0
     """The number of runs that conform, but not in the order of their timestamps."""
+    _coarse: int = 0
+    """The number of runs that conform, but whose timestamps are too coarse to order their events."""
     _announced: str = ""
     """The start of the next report, which is already printed."""
 
@@ -89,13 +91,22 @@ class Summary:
         self._add_to_totals(judgement)
         if judgement.verdict is not Verdict.CONFORMS:
             self._print_failure(judgement)
-        elif judgement.remark:
-            self._remarks += 1
+        else:
+            self._print_success(judgement)
+        self._announced = ""
+
+    def _print_success(self, judgement: Judgement) -> None:
+        has_coarse_times = bool(judgement.data.get("coarse_times"))
+        self._coarse += has_coarse_times
+        if judgement.data.get("time_order"):
+            self._reordered += 1
             self._print(judgement.title)
-            self._print(judgement.remark if self._remarks <= MAX_REPORTS else judgement.remark_title)
+            self._print(judgement.remark if self._reordered <= MAX_REPORTS else judgement.remark_title)
+        elif has_coarse_times and self._coarse == 1:  # The other runs have the same logger, so the total is enough.
+            self._print(judgement.title)
+            self._print(judgement.remark)
         elif self.total <= MAX_LINES:
             self._print(judgement.title)
-        self._announced = ""
 
     def _add_to_totals(self, judgement: Judgement) -> None:
         verdict = judgement.verdict
@@ -203,8 +214,10 @@ class Summary:
         count = self._verdicts[verdict]
         singular, plural = WORDS.get(verdict, (str(verdict), str(verdict)))
         text = f"{count} {singular if count == 1 else plural}"
-        if verdict is Verdict.CONFORMS and self._remarks:
-            text += f" ({self._remarks} not in the order of the timestamps)"
+        if verdict is Verdict.CONFORMS and self._reordered:
+            text += f" ({self._reordered} not in the order of the timestamps)"
+        if verdict is Verdict.CONFORMS and self._coarse:
+            text += f" ({self._coarse} with timestamps in whole seconds)"
         return text
 
     def _print(self, text: str) -> None:

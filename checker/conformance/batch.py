@@ -32,6 +32,7 @@ from .judgement import Judgement, error_judgement
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.foreign import is_foreign
 from .logs.live import live_run
+from .logs.missing_runs import missing_runs_account, runs_without_log
 from .logs.runs import joined, read_batches
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
@@ -41,7 +42,7 @@ from .replay.coverage import with_exercised
 from .replay.search import Search
 from .replay.segments import Run
 from .reports.json_data import broken_objects, result_object
-from .reports.text import STATE_HEADING, continued_report, provisional_report, text_report, time_order_report
+from .reports.text import STATE_HEADING, continued_report, provisional_report, text_report, time_remarks
 from .result import EXIT_CODES, Result, Verdict
 from .spec_lookup import SPECS, find_module, general_target, names_protocol
 from .trace import Event
@@ -109,9 +110,11 @@ class Judge:
     """The error of each module that could not be loaded."""
     _strays: dict[Path, list[Path]] = field(default_factory=dict)
     """The first run under a folder, or else the first of all → the files under that folder that belong to no run."""
+    _missing_runs: dict[Path, list[Path]] = field(default_factory=dict)
+    """The first run under a folder → the folders under that folder that look like runs, but have no log."""
 
     def traces(self, arguments: Iterable[str]) -> list[Path]:
-        """Find the runs as `traces_of` does, and note the remaining files for the strict account."""
+        """Find the runs as `traces_of` does, and note the remaining files and folders for the account."""
         arguments = list(arguments)
         log = self.log()
         if log is None:
@@ -119,10 +122,16 @@ class Judge:
         else:
             paths = list(traces_of(arguments, log))
 
-        if self.is_strict:
-            for folder in filter(_is_folder, _expand_patterns(arguments)):
-                first = next((path for path in paths if folder in path.parents), paths[0])
-                self._strays.setdefault(first.absolute(), []).extend(outside_runs(folder, paths, log))
+        for folder in filter(_is_folder, _expand_patterns(arguments)):
+            inner_runs = [path for path in paths if folder in path.parents]
+            if not (inner_runs or self.is_strict):
+                continue
+            first = (inner_runs or paths)[0].absolute()
+            strays = outside_runs(folder, paths, log)
+            if self.is_strict:
+                self._strays.setdefault(first, []).extend(strays)
+            if missing := runs_without_log(folder, inner_runs, strays, log):
+                self._missing_runs[first] = sorted({*self._missing_runs.get(first, ()), *missing})
         return paths
 
     def __call__(self, path: Path, announce: Callable[[str], None] | None = None) -> Judgement:
@@ -284,6 +293,8 @@ class Judge:
         return self._judgement(path, follow(lambda _: validator, traces))
 
     def _judgement(self, path: Path, result: Result) -> Judgement:
+        if missing := self._missing_runs.get(path.absolute()):
+            result = result.with_gaps(missing_runs_account(missing, self.log()))
         data = result_object(result)
         text = text_report(result)
         exercised = result.exercised
@@ -316,7 +327,7 @@ class Judge:
             coverage={name: with_exercised(module, exercised) for name, module in result.coverage.items()},
             unread=result.trace.warnings,
             has_derived_events=bool(log and log.states) and STATE in result.account.used("lines"),
-            remark=time_order_report(result),
+            remarks=time_remarks(result),
         )
 
     def _validator(self, spec: str) -> Validator:

@@ -12,6 +12,7 @@ from ...model.diagnostics import SpecError, TraceError
 from ...model.warning_kinds import Notice, old_warning
 from ..results.escaping import printable
 from ..results.exercised import Exercised
+from ..results.outcome import Remark
 from .reports.json_data import error_object
 from .result import Verdict
 
@@ -39,8 +40,8 @@ class Judgement:
     page: dict[str, Any] | None = None
     """The data for the HTML page, if it was requested."""
     has_derived_events: bool = False
-    remark: str = ""
-    """Says where a run that conforms fails in the order of its timestamps. Unlike a warning, it never fails a suite."""
+    remarks: tuple[Remark, ...] = ()
+    """The doubts that the timestamps raise about a run that conforms."""
 
     @property
     def rules(self) -> list[str]:
@@ -55,6 +56,11 @@ class Judgement:
     def waived(self) -> list[Notice]:
         """Return a line for each waiver that the run has used."""
         return [old_warning(line) for line in self.exercised.used_waiver_lines()]
+
+    @property
+    def remark(self) -> str:
+        """Return the text of all remarks."""
+        return "\n".join(remark.text for remark in self.remarks)
 
     @property
     def remark_title(self) -> str:

@@ -104,6 +104,8 @@ class Result:
     situations: dict[str, SituationCount] = field(default_factory=dict)
     time_order: Result | None = None
     """The failure in the order of the timestamps, if the run conforms in another order."""
+    coarse_tie: tuple[Event, Event] | None = None
+    """The first two events of different nodes with the same time, if the run conforms and has only whole seconds."""
 
     @property
     def waiver_counts(self) -> dict[str, WaiverCount]:
@@ -117,6 +119,16 @@ class Result:
         """Return the run's situations and waivers. The record is empty unless all events that were read conform."""
         is_counted = self.verdict is Verdict.CONFORMS or (self.is_interrupted and self.refused is None)
         return Exercised(1, self.situations, self.waiver_counts) if is_counted else Exercised()
+
+    def with_gaps(self, account: Account) -> Result:
+        """Add an account of files that lie outside the run."""
+        return replace(
+            self,
+            trace=replace(self.trace, warnings=warning_tuple(*self.trace.warnings, *account.warnings)),
+            warnings=warning_tuple(*self.warnings, *account.warnings),
+            gaps=warning_tuple(*self.gaps, *account.gaps),
+            account=self.account | account,
+        )
 
     def with_situations(self, counter: SituationCounter) -> Result:
         return replace(self, situations=counter.totals(), warnings=warning_tuple(*self.warnings, *counter.warnings()))

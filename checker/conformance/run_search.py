@@ -33,7 +33,7 @@ from .replay.invariants import Invariants
 from .replay.search import Cut, Observer, Search, StepLimitReached
 from .replay.segments import Segments
 from .replay.sweep import matches_at_most
-from .replay.time_order import SwapDetector
+from .replay.time_order import CoarseTimeDetector, SwapDetector
 from .result import Result, Verdict, absent_events, run_result, search_result, with_earlier_findings
 from .trace import Event, Trace
 
@@ -97,6 +97,7 @@ class RunSearch:
     def attempt(self, segments: Segments, observer: Observer | None, *, is_first: bool) -> FinalOutcome | None:
         """Search the segments in turn. Return None if the caller must try again with a longer overlap."""
         swaps = SwapDetector()
+        coarse_times = CoarseTimeDetector()
         while True:
             cut = segments.fill()
             # Without a cut, this is the last segment, and all events have been bound.
@@ -108,6 +109,7 @@ class RunSearch:
             verdict = _run_search(search)
             search.on_stall = None
             swaps.add(search.events[index].event for index in search.findings.order)
+            coarse_times.add(bound.event for bound in search.events)
             if verdict is not Verdict.CONFORMS or cut is None:
                 break
             if self._furthest() is self._current:
@@ -126,6 +128,9 @@ class RunSearch:
         account = account or segments.binder.finish()
         if final_verdict is Verdict.CONFORMS and search.last is not None:
             enter_end(account, self.subject, search.last.state)
+        has_message_order = self.mapping.log is not None and bool(self.mapping.log.sending)
+        if final_verdict is Verdict.CONFORMS and not has_message_order:
+            result = replace(result, coarse_tie=coarse_times.tie)
         return FinalOutcome(run_result(result, self.subject, account, absent), search, swaps.has_swapped)
 
     def _settle_verdict(

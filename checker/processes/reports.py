@@ -120,6 +120,7 @@ def success_lines(settings: Processes, results: Sequence[RunResult], exercised: 
             yield f"  {function}: " + ", ".join(f"{count:,} {word}" for word, count in counts.items())
     yield from _error_lines(results)
     yield from exercised.lines()
+    yield from (result.remark for result in results if result.remark)
     yield from warning_lines(settings, results)
 
     yield "These runs cannot show:"

@@ -40,6 +40,8 @@ class RunResult:
     exercised: Exercised = field(default_factory=Exercised)
     warnings: tuple[str, ...] = ()
     refused_log: Path | None = None
+    remark: str = ""
+    """The doubts that the timestamps of the logs raise."""
 
     @property
     def findings(self) -> list[Finding]:
@@ -80,6 +82,7 @@ def _judge_log(settings: Processes, run: Run, judge: Judge, result: RunResult) -
         judgement = judge(log)
     result.exercised = judgement.exercised
     result.warnings = tuple(map(str, judgement.warnings))
+    result.remark = judgement.remark.replace(f"{run.folder}{os.sep}", f"seed {run.seed}, ")
     for waiver in result.exercised.waivers.values():
         if waiver.first is not None:  # The temporary file will be gone.
             waiver.first["file"] = f"seed {run.seed}, {log.name}"

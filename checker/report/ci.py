@@ -54,16 +54,21 @@ def _add_case(suite: ElementTree.Element, command: str, outcome: Outcome) -> Non
         reason.text = _xml_safe(outcome.text)
     if outcome.scope:
         ElementTree.SubElement(case, "system-out").text = _xml_safe(outcome.scope)
-    if outcome.warnings:
-        ElementTree.SubElement(case, "system-err").text = _xml_safe("\n".join(outcome.warnings))
+    if doubts := [*outcome.warnings, *(remark.title for remark in outcome.remarks)]:
+        ElementTree.SubElement(case, "system-err").text = _xml_safe("\n".join(doubts))
 
 
 def workflow_commands(outcomes: Iterable[Outcome], scope: str = "") -> Iterator[str]:
-    """Yield an `::error` for each failed test, and a `::notice` for the `scope` of all tests, or else of each."""
+    """Yield an `::error` for each failed test, and a `::warning` for each remark.
+
+    Also yield a `::notice` for the `scope` of all tests, or else for that of each.
+    """
     for outcome in outcomes:
         title = f"{outcome.name}: {outcome.verdict}"
         if outcome.has_failed:
             yield _annotation("error", _place(*outcome.place), title, outcome.text)
+        for remark in outcome.remarks:
+            yield _annotation("warning", _place(*remark.place), title, remark.text)
         if outcome.scope and not scope:
             yield _annotation("notice", _place(*outcome.place), title, outcome.scope)
     if scope:

@@ -2,11 +2,22 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from ...model.structs import Struct
 
 Status = Literal["passed", "failure", "error", "skipped"]
+
+
+class Remark(NamedTuple):
+    """A doubt about a test that passes. Unlike a warning, it never fails a suite. `place` is a file and a line."""
+
+    text: str
+    place: tuple[str, int]
+
+    @property
+    def title(self) -> str:
+        return self.text.partition("\n")[0]
 
 
 class Outcome(Struct, eq=True):
@@ -27,6 +38,7 @@ class Outcome(Struct, eq=True):
     """The report on what conforming runs have exercised: their situations and waivers."""
     exercised: dict[str, object] | None = None
     """The same as JSON data, for a test of a suite."""
+    remarks: tuple[Remark, ...] = ()
 
     @property
     def has_failed(self) -> bool:

@@ -5,8 +5,8 @@ settings come from the mapping's `[log]` table (`table.py`). A run may have seve
 files. The data passes through these stages:
 
   files      `folders.py` finds those of a run, and `rotation.py` groups them into logs.
-             `file_account.py` reports those that are missing or unread.
-  Recording  A piece of a file's text (`files.py`), perhaps unwrapped by `docker.py`.
+             `file_account.py` reports those that are missing or unread, and `missing_runs.py` the runs without any.
+  Recording  A piece of a file's text (`files.py`, `size_limit.py`), perhaps unwrapped by `docker.py`.
   fields     A dictionary for each line (`formats.py`, `json_lines.py`, `defaults.py`, `logfmt_damage.py`).
   Line       A line that is an event, with its name (`recognition.py`), node and time (`placement.py`, `times.py`).
              `reader.py` drives this stage, and `ignored.py` counts the other lines.

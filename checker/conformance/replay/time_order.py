@@ -1,7 +1,8 @@
 """Narrows the order of a run's events to that of their timestamps, as if all nodes had shared a clock.
 
 A `skew` lets the search swap events that are close in time. That can hide a node which acts before it has an answer.
-So if the matching behaviour has swapped any, the run is also judged without the skew.
+So if the matching behaviour has swapped any, the run is also judged without the skew. Events with equal times
+may be swapped without any skew, so times in whole seconds get a remark too.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from ..logs.times import SECOND
 from ..trace import Event, Trace
 
 
@@ -26,6 +28,33 @@ class SwapDetector:
             if self._latest is not None and event.time < self._latest:
                 self.has_swapped = True
             self._latest = event.time
+
+
+@dataclass
+class CoarseTimeDetector:
+    """Notices if all times are whole seconds, and two nodes share one. The events must come sorted by time."""
+
+    tie: tuple[Event, Event] | None = None
+    """The first two such events."""
+    _is_coarse: bool = True
+    _previous: Event | None = None
+
+    def add(self, events: Iterable[Event]) -> None:
+        if not self._is_coarse:
+            return
+        for event in events:
+            if event.time is None or event.time % SECOND:
+                self._is_coarse = False
+                self.tie = None
+                return
+            previous = self._previous
+            if previous is not None and previous.time == event.time and _origin(previous) != _origin(event):
+                self.tie = self.tie or (previous, event)
+            self._previous = event
+
+
+def _origin(event: Event) -> str:
+    return event.source.name if event.node is None else event.node
 
 
 @dataclass(frozen=True)

@@ -62,6 +62,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "exercised": result.exercised.data(),
         "notes": protocol_notes(result),
         "time_order": _unless_none(_time_order_object, result.time_order),
+        "coarse_times": None if result.coarse_tie is None else [tied.reference() for tied in result.coarse_tie],
         "hints": [
             {"edit": hint.edit.name.lower(), "text": hint.text, "seq": hint.seq, "carried": hint.carried}
             for hint in result.causes.hints

@@ -20,6 +20,7 @@ from ....model.values import Value, brief
 from ...explain.quoting import comment_above, truncated
 from ...interpreted.program import State
 from ...results.escaping import printable
+from ...results.outcome import Remark
 from ..binding.bound import Step
 from ..diagnosis.breach import Breach, Location
 from ..diagnosis.hints import Hint
@@ -29,7 +30,7 @@ from ..protocols.pbft_notes import pbft_notes
 from ..protocols.raft_notes import raft_notes
 from ..replay.findings import Violation
 from ..result import Result, Verdict
-from ..trace import DERIVED
+from ..trace import DERIVED, Event
 from .refusal_text import INDENT, Origins, attempt_lines, callers_suffix, event_line, formula_lines, place_suffix
 from .values import plain, state_parts
 
@@ -57,17 +58,32 @@ def provisional_report(result: Result) -> str:
     return "\n".join(map(printable, (title, *_dead_end_lines(result))))
 
 
-def time_order_report(result: Result) -> str:
-    """Return the remark on a run that conforms, but not in the order of its timestamps. Otherwise return ""."""
-    return "\n".join(map(printable, _time_order_lines(result)))
+def time_remarks(result: Result) -> tuple[Remark, ...]:
+    """Return the remarks on a run that conforms, but not in the order of its timestamps, or with too coarse ones."""
+    return tuple(
+        Remark("\n".join(map(printable, lines)), (event.source.name, event.line))
+        for event, lines in _time_notes(result)
+    )
 
 
-def _time_order_lines(result: Result) -> Iterator[str]:
-    failure = result.time_order
-    if failure is None:
-        return
-    event = failure.refused
-    assert event is not None
+def _time_notes(result: Result) -> Iterator[tuple[Event, Iterator[str]]]:
+    """Yield the event and the lines of each remark."""
+    if result.time_order is not None:
+        event = result.time_order.refused
+        assert event is not None
+        yield event, _time_order_lines(result.time_order, event)
+    if result.coarse_tie is not None:
+        first, second = result.coarse_tie
+        yield second, _coarse_time_lines(first, second)
+
+
+def _coarse_time_lines(first: Event, second: Event) -> Iterator[str]:
+    yield f"{second.where}:1: note: the timestamps are whole seconds, too coarse to order the nodes' events"
+    yield f"{INDENT}This event has the same time as {first.where}. Such events may be reordered, which can hide a bug."
+    yield f"{INDENT}Log milliseconds or finer, unless the times are the ticks of a simulator."
+
+
+def _time_order_lines(failure: Result, event: Event) -> Iterator[str]:
     name = broken_rule(failure)
     fault = "does not match" if name is None else f"breaks {name}"
     yield f"{event.where}:1: note: in the order of the timestamps, event {event.seq}, {event.title}, {fault}"
@@ -120,7 +136,8 @@ def _lines(result: Result) -> Iterator[str]:
     if result.verdict is Verdict.CONFORMS:
         order = "" if result.time_order is None else OTHER_ORDER
         yield f"{name}: {result.exercised.qualified(result.verdict)}{order}: {_statistics(result)}"
-        yield from _time_order_lines(result)
+        for _, lines in _time_notes(result):
+            yield from lines
         yield from _silent_step_lines(result)
     elif result.is_interrupted and result.refused is None:
         yield f"{name}: inconclusive: interrupted; the run conforms so far: {_statistics(result)}"

@@ -11,8 +11,10 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import comitia
 import pytest
 from click.testing import CliRunner
+from comitia.checker.commands.test import test as suite_command
 from comitia.checker.commands.validate import validate
 from comitia.checker.conformance.batch import Judge, traces_of
 from comitia.checker.conformance.judgement import Judgement
@@ -339,3 +341,69 @@ def test_no_trace_in_a_folder_is_skipped(check: Check, name: str, log: str) -> N
     assert not passes("run")
     assert log or not passes("run/*")
     assert passes("run/*.ndjson")
+
+
+def make_paths(names: str) -> None:
+    """Create empty files under `run`, and a folder for each name that ends in a slash."""
+    for name in names.split():
+        path = Path("run", name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if name.endswith("/"):
+            path.mkdir()
+        else:
+            path.touch()
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("good", "others", "missing"),
+    [
+        ("seed-1", "seed-2/", "seed-2"),
+        ("seed-1", "seed-2/core", "seed-2"),
+        ("3f9a", "b07c/core", "b07c"),
+        ("test_vote0", "test_restart0/a/", "test_restart0"),
+        ("vote", "restart/", "restart"),
+        ("vote", "restart/a.stderr", "restart"),
+        ("vote", "vote/a/settings restart/a/settings", "restart"),
+        ("small/1", "small/2/", "small/2"),
+        ("small/1", "large/1/", "large"),
+        ("seed-1", "seed-1/data/ seed-1/a/wal .git/ .seed-2/ reports/ specs/tlc.out", None),
+        ("logs", "__pycache__/ reports/junit.xml specs/Door.tla data/a/wal", None),
+        (".", "1/ data/a.stderr", None),
+    ],
+)
+@pytest.mark.parametrize("log", [LOGS, 'node = "node"\nfiles = "*.log"\n'], ids=["folders", "files"])
+def test_a_run_without_logs_is_a_gap(check: Check, log: str, good: str, others: str, missing: str | None) -> None:
+    make_paths(others)
+    logs = {f"{good}/x.log": A + LATE}
+    judgement = check(logs, f'{log}ignore_files = ["*.stderr"]')
+    if missing is None:
+        assert judgement.exit_code == 0 and not judgement.warnings, judgement.text
+    else:
+        assert judgement.exit_code == 2 and f"there is no log in {Path('run', missing)};" in judgement.text
+        assert check(logs, f'{log}ignore_files = ["{Path(missing).name}/**"]').exit_code == 0
+
+
+@pytest.mark.pinned
+def test_each_front_end_reports_a_run_without_logs(pytester: pytest.Pytester, check: Check) -> None:
+    make_paths("2/")
+    check({"1/x.log": A + LATE}, LOGS)
+    message = f"there is no log in {Path('run/2')}"
+
+    lenient = CliRunner().invoke(validate, ["run", "--spec", "Door.tla"])
+    assert lenient.exit_code == 0 and message in lenient.stderr
+
+    options = ["--comitia-traces", "run", "--comitia-spec", "Door.tla"]
+    for more, outcome in (([], "passed"), (["--comitia-strict"], "failed")):
+        result = pytester.runpytest(*options, *more, "-W", "default")
+        assert result.parseoutcomes()[outcome] == 1 and message in result.stdout.str()
+
+    # The warning is newer than this suite, so only the entry's own `strict` fails it.
+    entry = 'warnings_version = 3\nunused = ["Door.cfg"]\n[[trace]]\nname = "all"\nspec = "Door.tla"\nfiles = ["run"]\n'
+    for more, exit_code in (("", 0), ("strict = true", 1)):
+        Path("models.toml").write_text(entry + more)
+        result = CliRunner().invoke(suite_command, [".", "--strict"])
+        assert result.exit_code == exit_code and "there is no log in" in result.output, result.output
+
+    # The function takes one run, so it refuses any folder of runs.
+    assert comitia.validate("run", "Door.tla").exit_code != 0

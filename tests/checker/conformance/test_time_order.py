@@ -1,12 +1,14 @@
-"""Tests the note on a run that conforms, but not in the order of its timestamps."""
+"""Tests the notes on a run that conforms, but not in the order of its timestamps, or with too coarse ones."""
 
 import json
 import random
+import re
 from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker.commands.test import test as suite_command
 from comitia.checker.commands.validate import validate as command
 from comitia.checker.conformance.batch import Judge
 
@@ -37,6 +39,7 @@ time_format = "ms"
 order = "time"
 """
 EARLY = "a put 0; b take 1; b take 100; a put 101"
+COARSE = "a put 0; b take 1000; b take 2000; a put 2000"
 
 
 @pytest.fixture(autouse=True)
@@ -104,3 +107,39 @@ def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
             outcomes.add(bool(judgement.remark))
             assert exact(Path("run.ndjson")).exit_code == bool(judgement.remark), script
     assert outcomes == {True, False}
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("segments", [nullcontext, short_segments])
+@pytest.mark.parametrize(
+    ("script", "settings", "lines"),
+    [
+        (COARSE, "", [3, 4]),
+        (f"{COARSE}; a put 3001", "", []),
+        ("a put 0; a put 0; b take 1000; b take 1000", "", []),
+        ("a put 5; b take 5", "", []),
+        ("a put 0; b take 0", 'message = "ts"\nsending = ["put"]', []),
+    ],
+    ids=["whole seconds", "a late fraction", "no shared time", "milliseconds", "message ids"],
+)
+def test_whole_seconds_get_a_note_if_nodes_share_one(script, settings, lines, segments):
+    Path("exact.toml").write_text(f"{MAPPING}skew = 0\n{settings}")
+    with segments():
+        judgement = Judge("Stock.tla", Path("exact.toml"), is_strict=True)(write_run(script))
+    assert judgement.exit_code == 0 and not judgement.warnings, judgement.text
+    assert [event["line"] for event in judgement.data["coarse_times"] or ()] == lines
+    assert ("run.ndjson:4:1: note: the timestamps are whole seconds" in judgement.text) == bool(lines)
+
+
+def test_each_note_is_an_annotation(monkeypatch):
+    monkeypatch.delenv("GITHUB_WORKSPACE", raising=False)
+    runs = [write_run(EARLY, "early.ndjson"), write_run(COARSE, "1.ndjson"), write_run(COARSE, "2.ndjson")]
+    Path("models.toml").write_text('[[trace]]\nname = "runs"\nspec = "Stock.tla"\nfiles = ["*.ndjson"]')
+    validated = CliRunner().invoke(command, [*map(str, runs), "--spec", "Stock.tla", "--strict", "--github"])
+    tested = CliRunner().invoke(suite_command, [".", "--strict", "--github"])
+    for result in (validated, tested):
+        assert result.exit_code == 0, result.output
+        places = re.findall(r"^::warning file=(?:.*/)?(.+?),line=(\d+),", result.stderr, re.MULTILINE)
+        assert sorted(places) == [("1.ndjson", "4"), ("2.ndjson", "4"), ("early.ndjson", "3")]
+    assert validated.stdout.count("too coarse") == 1
+    assert "(2 with timestamps in whole seconds)" in validated.stdout

@@ -1,0 +1,87 @@
+"""Finds the folders of runs that have left no log, as when their servers died at the start.
+
+Runs are found through their logs, so such a folder shows only by its likeness to the runs beside it. The folders
+within a run are never considered, and neither are hidden ones.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from pathlib import Path
+
+from ....model.warning_kinds import Notice, WarningKind
+from ..account import Account
+from .folders import is_ignored
+from .table import Log
+
+NUMBER = re.compile(r"[0-9a-f]*[0-9][0-9a-f]*")
+"""Matches a counter, a part of a date, or a hash."""
+OUTPUT = re.compile(r"std(out|err)|\.(out|err|pid)$")
+"""Matches the name of a file that is made by starting a process."""
+MAX_NAMED = 5
+
+
+def runs_without_log(folder: Path, run_paths: Iterable[Path], strays: Sequence[Path], log: Log | None) -> list[Path]:
+    """Return the folders under `folder` that look like runs. `strays` are the visible files outside all runs."""
+    ways = (path for run in run_paths for path in (run, *run.parents))
+    filled = {path for path in ways if folder in path.parents and os.path.isdir(path)}
+    siblings: dict[Path, list[Path]] = {}
+    for path in sorted(filled):
+        siblings.setdefault(path.parent, []).append(path)
+    return sorted(
+        path
+        for parent, others in siblings.items()
+        for path in _missing_beside(others, _subfolders(parent) - filled, strays, log)
+    )
+
+
+def _subfolders(parent: Path) -> set[Path]:
+    """Return the visible subfolders, apart from links that lead back up."""
+    visible = (path for path in parent.iterdir() if not path.name.startswith(".") and path.name != "__pycache__")
+    return {path for path in visible if os.path.isdir(path) and not parent.resolve().is_relative_to(path.resolve())}
+
+
+def _missing_beside(
+    others: Sequence[Path], candidates: Iterable[Path], strays: Sequence[Path], log: Log | None
+) -> Iterator[Path]:
+    """Yield the candidates that are like the `others`, which hold logs."""
+    name_forms = {NUMBER.sub("0", other.name) for other in others}
+    are_numbered = all(NUMBER.search(other.name) for other in others)
+    for candidate in candidates:
+        if are_numbered and not NUMBER.search(candidate.name):
+            continue
+        files = [file.relative_to(candidate) for file in strays if candidate in file.parents]
+        is_alike = NUMBER.sub("0", candidate.name) in name_forms or _has_files_of_run(files, others)
+        if is_alike and not (log is not None and _is_excluded(candidate, files, others[0], log)):
+            yield candidate
+
+
+def _has_files_of_run(files: Collection[Path], others: Sequence[Path]) -> bool:
+    """Test for a folder without files, with the output of a process, or with a file that one of the `others` has."""
+    if not files or any(OUTPUT.search(file.name) for file in files):
+        return True
+    return any(os.path.lexists(other / file) for file in files for other in others)
+
+
+def _is_excluded(folder: Path, files: Collection[Path], other: Path, log: Log) -> bool:
+    """Test whether `ignore_files` singles out this folder. A pattern such as `*.stderr` applies to the `other` too."""
+    return any(is_ignored(folder / name, log) and not is_ignored(other / name, log) for name in (*files, log.files))
+
+
+def missing_runs_account(folders: Sequence[Path], log: Log | None) -> Account:
+    """Return an account in which these folders are gaps, with one reason for all."""
+    names = ", ".join(map(str, folders[:MAX_NAMED]))
+    if len(folders) > MAX_NAMED:
+        names += f" and {len(folders) - MAX_NAMED:,} more"
+    if log is None:
+        advice = "select the traces by a pattern"
+    else:
+        advice = f'list "{folders[0].name}/**" in `ignore_files` under [log]'
+    text = f"beside this run, there is no log in {names}; if a folder is no run, {advice}"
+
+    account = Account()
+    for folder in folders:
+        account.expect("files", str(folder), Notice(WarningKind.RUN_WITHOUT_LOG, text))
+    return account
