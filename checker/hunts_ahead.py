@@ -17,16 +17,23 @@ from math import ceil
 from typing import Generic, TypeVar
 
 from ..model.diagnostics import SpecError
-from ..model.structs import Struct
-from ..model.warning_kinds import Notice
+from ..model.structs import Struct, replace
+from ..model.values.enumeration import LargeEnumeration, enumerating_at_most
+from ..model.warning_kinds import Notice, WarningKind, warning_tuple
 from .control.forks import run_each
 from .control.interface import Observer
 from .control.notices import listening
-from .results.check_result import CheckResult, Stats
+from .interpreted.runtime import EVALUATION_FAILURES
+from .results.check_result import CheckResult, Counterexample, Stats, Step
 
 T = TypeVar("T")
 MOST_AT_ONCE = 4
 """Each hunt holds a model in memory, and starts several compilers."""
+MAX_ELEMENTS = 100_000
+"""The largest lazy set that a child expands in order to send an explanation."""
+UNEXPLAINED = Notice(
+    WarningKind.STOPPED_WITH_FINDING, "the check was stopped before it could explain the counterexample"
+)
 
 
 class Finding(Struct):
@@ -36,7 +43,12 @@ class Finding(Struct):
 
     @classmethod
     def of(cls, hunted: CheckResult) -> Finding:
-        return cls(pickle.dumps(hunted))
+        try:
+            with enumerating_at_most(MAX_ELEMENTS):
+                return cls(pickle.dumps(hunted))
+        except (LargeEnumeration, *EVALUATION_FAILURES):
+            # Pickling expands lazy values. Those of an explanation or of `--watch` may be infinite, unlike a state's.
+            return cls(pickle.dumps(_with_states_only(hunted)))
 
     def result(self) -> CheckResult:
         """Rebuild the result. The hunt's model must be the one that was loaded last."""
@@ -112,6 +124,17 @@ class HuntsAhead(Generic[T]):
     def _report(self) -> None:
         if self._observer is not None:
             self._observer.progress(self._progress[self._awaited].stats())
+
+
+def _with_states_only(hunted: CheckResult) -> CheckResult:
+    """Remove all values from a result but those of its states."""
+
+    def plain(behaviour: Counterexample) -> Counterexample:
+        return Counterexample(tuple(Step(step.state, step.action, step.span) for step in behaviour.steps))
+
+    violations = tuple(replace(violation, explanation=None) for violation in hunted.violations)
+    unexplained = replace(hunted, violations=violations, warnings=warning_tuple(*hunted.warnings, UNEXPLAINED))
+    return unexplained.with_counterexamples(plain)
 
 
 def _undisturbed(hunt: Callable[[], T | Finding | None]) -> T | Finding | None:

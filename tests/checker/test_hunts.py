@@ -223,6 +223,13 @@ def test_a_stop_reports_the_violation_of_a_later_hunt(slow_first_hunt, name):
     assert run("replay", "vote/wide", "a.json").exit_code == 12
 
 
+def test_a_stop_reports_a_violation_whose_watched_value_is_infinite(slow_first_hunt):
+    slow_first_hunt(lambda: signal.raise_signal(signal.SIGINT))
+    result = run("check", "vote/wide", r"--watch={n \in Nat : n > Cardinality(DOMAIN vote)}")
+    assert result.exit_code == 12, result.output
+    assert "before it could explain" in result.stderr
+
+
 @pytest.mark.pinned
 def test_a_lack_of_memory_keeps_the_violation_of_a_later_hunt(slow_first_hunt, monkeypatch):
     def die():
