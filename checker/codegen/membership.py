@@ -81,6 +81,7 @@ def member_by_parts(
         if bound.is_tuple or len(bound.locals) != 1:
             return call(emitter.MEMBER, element.boxed, emitter.value(node, context).boxed)
         inner = context.bind({bound.locals[0]: Evaluated(element)})
+        emitter.prepare_branches([predicate], inner)
         tests = [lambda: member_test(emitter, element, bound.set, context), lambda: emitter.test(predicate, inner)]
         return emitter.chain(tests, is_and=True)
 
@@ -95,5 +96,6 @@ def member_by_parts(
         return None  # TLC evaluates both sets of a union, so stopping at the first match could hide an error
     if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
         left, right = right, left  # if only one set of the union is lazy, TLC searches the other one first
+    emitter.prepare_branches([right], context)
     tests = [lambda side=side: member_test(emitter, element, side, context) for side in (left, right)]
     return emitter.chain(tests, is_and=False)

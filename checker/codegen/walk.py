@@ -94,10 +94,11 @@ class Walk(ABC, Generic[T]):
         """
         self.operators: frozenset[object] = frozenset()
         """The recursive operators whose bodies are being translated."""
-        self.suffix: int | None = None
-        r"""A number that is appended to the generated names of next-state values while A of `A \cdot B` is translated.
+        self.suffix = emitter.serial() if is_test else None
+        r"""A number that is appended to the generated names of next-state values, unless they belong to the real step.
 
-        A assigns the intermediate state. The suffix keeps those values apart from the ones that B assigns.
+        A test such as ENABLED takes a step of its own, and A of `A \cdot B` assigns an intermediate state. The code
+        inside them may still read the values of the enclosing step, so their names must not hide those.
         """
         self.action: ir.Definition | None = None
         """The definition after which the steps of this path are named: the last one entered while `splitting`."""
