@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker.codegen.optimisations import SWITCHES, Optimisations
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.mode import RULES, Cause, Feature, Mode
 from comitia.checker.control.combinations import conflict
@@ -133,3 +134,39 @@ def test_each_cause_and_each_feature_has_a_rule():
 def test_a_rule_with_two_facts_needs_both():
     assert Mode(Cause.WIDE).allows(Feature.DISK) and Mode(Cause.VIEW).allows(Feature.DISK)
     assert "VIEW" in Mode(Cause.WIDE | Cause.VIEW).why_not(Feature.DISK)
+
+
+ORDERED = "ANY_ORDER SKIPPING PACKING WALKS DISK DISTRIBUTING"
+IMPURE = "FAIRNESS_LABELS RECOMPUTING COMPILED_SAMPLING WALKS"
+SKIPPING = "field_prefilter early_guards choice_pruning packed_states refinement_cache merged_except fairness_labels"
+
+
+@pytest.mark.parametrize(
+    ("cause", "features", "switches"),
+    [
+        (Cause.LEVEL, IMPURE, "fairness_labels"),
+        (Cause.ORDER, f"{ORDERED} {IMPURE}", SKIPPING),
+        (Cause.NEW_STRINGS, ORDERED, SKIPPING),
+        (Cause.EXITED, "DISK DISTRIBUTING", ""),
+        (Cause.IMPURE_VIEW, "COMPILED_SAMPLING", ""),
+        (Cause.IMPURE_TEMPORAL, "EARLY_CHECKS", ""),
+        (Cause.IMPURE_CHECKS, "COMPILING DROPPING", ""),
+        (Cause.SYMMETRY, "PACKING", ""),
+        (Cause.GRAPH, "DISK", ""),
+        (
+            Cause.COVERAGE,
+            "SKIPPING SHORTCUTS PACKING EARLY_CHECKS WALKS",
+            f"{SKIPPING} invariant_cache memoisation freeing_rounds",
+        ),
+        (Cause.CONTINUE, "EARLY_CHECKS WALKS", ""),
+        (Cause.CHECKPOINTS, "FAIRNESS_LABELS", "fairness_labels"),
+        (Cause.SIMULATION, "FAIRNESS_LABELS", "fairness_labels"),
+        (Cause.DEPTH_FIRST, "WALKS DISK", ""),
+        (Cause.EXACT, "DISK", ""),
+    ],
+)
+def test_what_a_cause_switches_off(cause, features, switches):
+    mode = Mode.of({Cause.VIEW: False, cause: True})
+    assert {feature.name for feature in Feature if not mode.allows(feature)} == set(features.split())
+    left = mode.restricted(Optimisations())
+    assert {switch for switch in SWITCHES if not getattr(left, switch)} == set(switches.split())

@@ -1,0 +1,121 @@
+"""Along a trace, loops skip records by their fields and indices by their history. That changes no result."""
+
+from itertools import pairwise, product
+
+import pytest
+from comitia.checker.conformance.binding.trace_program import TraceProgram
+from comitia.checker.interpreted.open_model import OpenModel
+from comitia.checker.interpreted.program import Program
+from comitia.checker.interpreted.runtime import EVALUATION_FAILURES
+from comitia.model.values.core import written_out
+from comitia.model.values.persistent_sequences import PersistentSequence
+from comitia.model.values.persistent_sets import PersistentSet
+
+from ..codegen.support import lines
+from .support import problem_of
+
+# The log grows from 33 entries, and t changes while the log stays the same.
+MODULE = r"""EXTENDS Integers, Sequences
+VARIABLES net, log, t
+Entry(i) == [u |-> i \div 17, v |-> IF i < 34 THEN 1 ELSE i % 3]
+Init == net = [u : 0..2, v : 1..12] /\ log = [i \in 1..33 |-> Entry(i)] /\ t = 0
+Next == /\ t' = (t + 1) % 4
+        /\ log' = IF t = 3 THEN Append(log, Entry(Len(log) + 1)) ELSE log
+        /\ net' = IF t = 3 THEN net \ {Entry(Len(log) + 1)} ELSE net
+At(i) == log[i].v
+Other == [u |-> t, v |-> 2]
+"""
+CONDITIONS = [
+    *(f"$.u {relation} t" for relation in ("=", "#", "<", ">", "<=", ">=")),
+    *lines(r"""
+t = $.u /\ $.v = 2
+t < $.u
+$.u \in {t, 5} /\ $.v > 1
+$.u \notin {t, 1} \/ $.v # 2
+$.u = t \/ $.v = 2
+$.u # t /\ $.v # 2
+$.u = t => $.v # 2
+$.u = $.v + t
+$.u = t' /\ $.v = 2
+$.u = t /\ Other.v = 2 /\ $.v = 1
+$.u = t + 1 /\ $.v = 2 \div (2 - t)
+t = 1 /\ $.v = 2 \div t
+"""),
+]
+LOOPS = (r"\E m \in net : %s", r"\A m \in net : %s", r"{m \in net : %s}", r"Other \in {m \in net : %s}")
+FORMULAS = [loop % condition.replace("$", "m") for loop, condition in product(LOOPS, CONDITIONS)]
+FORMULAS += [
+    rf"{quantifier} k \in 1..Len(log) : {condition.replace('$', 'log[k]')}"
+    for quantifier, condition in product((r"\E", r"\A"), CONDITIONS)
+]
+FORMULAS += lines(r"""
+\E m \in {o \in net : o.u = t} : m.v = 2
+\E m \in {o \in net : o.u = t /\ o.v % 2 = 1} : m.v = 2
+\E o \in {Other} : \E m \in net : o.u = 3 /\ m.v = 1
+(\E m \in net : m.u = t /\ m.v = 2)'
+\E k \in 1..Len(log) : log[k].u = 2 /\ log[34 + (k % 1)].v = t
+\A k \in 1..33 : k + 1 <= Len(log) => log[k + 1].v = log[k].v /\ k < 33
+\A k \in 1..33 : k < Len(log) => log[k].v + k < 34
+\A k \in 1..33 : Len(log) > k => log[k].v + k < 34
+\A k \in 1..33 : log[k].v = log[Len(log)].v
+\A k \in 1..33 : \A j \in 1..Len(log) : log[j].v <= log[k].v
+\A k \in 1..33 : \A j \in {1, Len(log)} : log[j].v <= log[k].v
+\A k \in 1..33 : log[k].v = At(Len(log))
+\A k \in 1..33 : log[k].v + Other.u < 3
+\A k \in 1..33 : log[k].v + t' < 3
+\A k \in 1..33 : log[k].v = 1 /\ UNCHANGED log
+LET w == t + 0 IN \A k \in 1..33 : log[k].v + w < 3
+{w \in 0..3 : \A k \in 1..33 : log[k].v + w < 3}
+""")
+ACTIONS = [
+    rf"\E m \in net : {condition.replace('$', 'm')} /\ t' = m.v /\ UNCHANGED <<net, log>>"
+    for condition in [f"({condition})" for condition in CONDITIONS if "'" not in condition]
+    + lines(r"""
+$.u = t /\ t \in 1..2 /\ $.v = 2 \div t
+$.u = 7 /\ 1 \div t = 1 /\ $.v = 2
+$.u = t /\ t' = $.v /\ $.v = 2
+t' = $.v /\ $.u = t'
+$.v \in {t} /\ t \in {$.u}
+""")
+]
+
+
+def outcome(function, *arguments):
+    try:
+        return written_out(function(*arguments))
+    except EVALUATION_FAILURES:
+        return "error"
+
+
+def successors(generate, state):
+    found = []
+    generate(state, found.append)
+    return frozenset(t for (_, _, t), _ in found)
+
+
+@pytest.mark.pinned
+def test_each_loop_has_its_plain_result(tmp_path):
+    texts = FORMULAS + ACTIONS
+    named = "".join(f"F{number} == {text}\n" for number, text in enumerate(texts))
+    problem = problem_of(tmp_path, MODULE + named, "INIT Init NEXT Next")
+    with OpenModel(problem, TraceProgram).start().active() as program:
+        found = []
+        program.compile_init(problem.init)(found.append)
+        for _ in range(13):
+            program.compile_next(problem.next)(found[-1][0], found.append)
+        states = [state for state, _ in found]
+        assert [type(value) for value in states[-1]] == [PersistentSet, PersistentSequence, int]
+        copies = [tuple(map(written_out, state)) for state in states]
+
+        def results(program, states, body, *, is_action):
+            if is_action:
+                generate = program.compile_action(body)
+                return [outcome(successors, generate, state) for state in states]
+            evaluate = program.compile_value(body, action=True)
+            return [outcome(evaluate, *step) for step in pairwise(states)]
+
+        plain = Program(problem)
+        for number, text in enumerate(texts):
+            body = problem.module.definitions[f"F{number}"].body
+            expected = results(plain, copies, body, is_action=text in ACTIONS)
+            assert results(program, states, body, is_action=text in ACTIONS) == expected, text
