@@ -275,7 +275,9 @@ class Search:
             ready = (index,) if index < len(self.events) else ()
             return self._new_frame(ready, state, left=())
         candidates = [Candidate(after, taken, index, ()) for after, taken in reversed(matches)]
-        return Frame(state, ready=(index,), left=(), now=candidates, later=None)
+        frame = Frame(state, ready=(index,), left=(), now=candidates, later=None)
+        self._put_off_waivers(frame, state)
+        return frame
 
     def renew_limit(self) -> None:
         """Let the default step limit start again. A limit that the user gave covers the whole search."""
@@ -357,7 +359,11 @@ class Search:
             frame.later = self._later_candidates(ready, state, left, is_filtered)
         else:
             frame.later = None
-        if self.subject.waived and (frame.later is not None or len(matches) > 1):
+        self._put_off_waivers(frame, state)
+
+    def _put_off_waivers(self, frame: Frame, state: State) -> None:
+        """Reorder the candidates of a frame, if it may have several and the mapping has waivers."""
+        if self.subject.waived and (frame.later is not None or len(frame.now) > 1):
             candidates = chain(frame.now[::-1], frame.later or ())
             frame.now = []
             frame.later = self._waivers_last(state, candidates)
