@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from random import Random
 
 import pytest
+from comitia.checker.conformance.binding import prefix_cache
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.conformance.validation import load_validator
 from comitia.checker.interpreted.program import Program, State
-from comitia.checker.interpreted.runtime import EVALUATION_FAILURES
+from comitia.checker.interpreted.runtime import EVALUATION_FAILURES, Thunk
+from comitia.model.diagnostics import EvaluationError
 from comitia.model.source import Source
-from comitia.model.values.core import written_out
+from comitia.model.values import sequence
+from comitia.model.values.core import LONG_SEQUENCE, written_out
+from comitia.model.values.persistent_sequences import PersistentSequence
 
 MODULE = r"""---- MODULE Logs ----
 EXTENDS Integers, Sequences
@@ -77,3 +82,47 @@ def test_each_formula_has_its_plain_value(seed: int, tmp_path: Path) -> None:
             expected = [_outcome(slow, *copies) for _, copies in steps]
             assert [_outcome(fast, *shared) for shared, _ in steps] == expected, claim
             assert len(set(expected)) > 1, claim
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_only_indices_that_cannot_decide_are_skipped(seed, monkeypatch):
+    """The body for index k is `all(log[k] <= bound for log in logs)`, and is undefined beyond the end of a log."""
+    monkeypatch.setattr(prefix_cache, "MAX_ENTRIES", 2 + 4 * seed)
+    random = Random(seed)
+    cache = prefix_cache.PrefixCache(lambda indices, parity: [k for k in indices if k % 2 == parity])
+    known = [PersistentSequence.of(sequence([0] * (LONG_SEQUENCE + 2)))]
+    visited = total = 0
+    for _ in range(500):
+        prefix = random.choice(known[-6:])
+        prefix = prefix.up_to(max(LONG_SEQUENCE, min(prefix.size, LONG_SEQUENCE + 4) - random.randrange(3)))
+        known.append(prefix.with_items(random.choices([0, 0, 0, 1, 2], k=random.randrange(3))))
+        if random.random() < 0.05:
+            known.append(PersistentSequence.of(sequence([random.randrange(2), *[0] * (LONG_SEQUENCE + 2)])))
+        logs = random.choices(known[-4:], k=1 + seed % 2)
+        if random.random() < 0.05:
+            logs[0] = logs[0].expand()
+        size = min(map(len, logs)) - 1
+        bound = random.randrange(2)
+        indices = range(random.choice([0, 1, 1, 1, 1, 2]), size + random.choice([0, 1, 1, 1, 2]))
+        site, tests = random.choice([("all", ()), ("even", (0,)), ("odd", (1,))])
+        inputs = Thunk(partial(sequence, [sequence(logs), sequence([bound])]))
+
+        wanted = [k for k in indices if not tests or k % 2 == tests[0]]
+        deciding = [k for k in wanted if not 0 < k <= size or any(log[k] > bound for log in logs)]
+        seen = []
+        for k in cache.undecided(site, indices, inputs, *tests):
+            seen.append(k)
+            if k in deciding:
+                break
+        assert set(seen) <= set(wanted) and [k for k in seen if k in deciding] == deciding[:1]
+        visited += len(seen)
+        total += sum(not deciding or k <= deciding[0] for k in wanted)
+    assert visited < 0.9 * total
+
+
+def test_an_undefined_input_only_turns_the_cache_off():
+    def undefined():
+        raise EvaluationError("undefined")
+
+    indices = range(1, 99)
+    assert prefix_cache.PrefixCache(None).undecided("site", indices, Thunk(undefined)) == indices
