@@ -21,7 +21,8 @@ from .imports import ROOT, module_name
 from .sampling import FULL_EXAMPLES, GATE_EXAMPLES
 
 pytest_plugins = [
-    f"tests.plugins.{name}" for name in ("tiers", "jobs", "skips", "time_limit", "garbage", "compiler_cache")
+    f"tests.plugins.{name}"
+    for name in ("collection", "tiers", "jobs", "skips", "time_limit", "garbage", "compiler_cache")
 ]
 
 # Let a failed assertion in a shared helper show its values, as one in a test does.

@@ -12,10 +12,6 @@ ALLOCATIONS = 50_000
 """The collector's threshold. The commands raise it too."""
 
 
-def pytest_configure():
-    gc.set_threshold(ALLOCATIONS)  # collecting the tests creates many objects too
-
-
 @pytest.fixture(scope="module", autouse=True)
 def frozen_heap():
     gc.set_threshold(ALLOCATIONS)

@@ -157,6 +157,12 @@ def test_the_gate_does_not_repeat_the_tests_of_its_first_stage(tmp_path):
     assert "Job code: 0 tests took" in second.stdout
 
 
+def test_workers_that_collect_in_opposite_orders_run_each_test(tmp_path):
+    project = Project(tmp_path, "def test_first(): pass")
+    project.file.with_name("test_other.py").write_text("def test_second(): pass")
+    assert project.run("-p", "xdist.plugin", "-n", "2") == {"first", "second"}
+
+
 def test_further_seeds_run_only_on_request(tmp_path):
     project = Project(tmp_path, CASES.replace("sampled(3)", "sampled(12)").replace("range(3)", "range(12)"))
     further = project.run("--all-seeds") - project.run("--all-cases")
