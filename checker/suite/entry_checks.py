@@ -21,7 +21,7 @@ from ...model.problem import Problem
 from ...model.structs import replace
 from ...model.warning_kinds import Notice, WarningKind, kind_of, old_warning, warning_tuple
 from ..checking import Request, run_check
-from ..control.interface import Limits
+from ..control.interface import Interrupted, Limits
 from ..report.terminal import print_result
 from ..results.check_result import Checked, CheckResult, Verdict
 from ..results.exercised import Exercised
@@ -114,7 +114,13 @@ def check_model(model: CatalogModel, request: Request, *, records: bool) -> Find
 def _run_model(model: CatalogModel, request: Request) -> tuple[CheckResult, bool]:
     """Return the result of a check, and False if the model has only assumptions, and so rightly has no state."""
     loaded: list[Problem] = []
-    result = run_check(model.target(), request, loaded=loaded.append)
+    try:
+        result = run_check(model.target(), request, loaded=loaded.append)
+    except Interrupted as interrupt:
+        # A stop must not lose a violation. But it cannot confirm an expected one, whose counts may be partial.
+        if not interrupt.result.is_violated or model.verdict is not Verdict.PASS:
+            raise
+        result = interrupt.result
     # A failed Assert comes with an error, but is a verdict that an entry may expect.
     if result.error is not None and result.verdict is not Verdict.ASSERT:
         raise result.error

@@ -55,7 +55,8 @@ def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[
     checks = {key: partial(_test, case, options, threads) for key, case in cases.items()}
     for key, end in run_each(checks, options.workers, cpu_seconds=None, wall_seconds=options.stop_after):
         case = cases[key]
-        if end.result is not None:
+        # A stopped model answers only with a violation. Other entries might take a partial search for a whole one.
+        if end.result is not None and (isinstance(case.entry, CatalogModel) or not isinstance(end, Stopped)):
             yield key, end.result
         elif isinstance(end, Stopped):
             text = "stopped by --stop-after, without a result"
@@ -138,7 +139,7 @@ def _compare_with_record(case: Case, finding: Finding, options: RunOptions) -> s
 
 def _predates_dropped_symmetry(case: Case, finding: Finding) -> bool:
     """Test whether an entry's counts are from a release that applied a SYMMETRY which is now dropped."""
-    dropped = (WarningKind.DROPPED_SYMMETRY, WarningKind.DROPPED_FOR_CONSTANT)
+    dropped = (WarningKind.DROPPED_SYMMETRY, WarningKind.DROPPED_FOR_CONSTANT, WarningKind.DROPPED_AFTER_LONGER_TEST)
     kinds = map(kind_of, finding.warnings)
     return any(kind in dropped and case.warnings_version < kind.suite_version for kind in kinds)
 
