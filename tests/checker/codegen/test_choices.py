@@ -13,6 +13,7 @@ F == [D -> 0..2]
 Sum(g) == g[1] + g[2] + g[3]
 Entry(g, k) == g[k]
 First == f'[1]
+Rises(g, k) == g[k] < g[k + 1] /\ g[k] < 2
 Primed(v) == v'[1]
 Apply(Op(_), k) == Op(k)
 RECURSIVE Total(_, _), Rest(_)
@@ -21,6 +22,8 @@ Rest(k) == IF k = 0 THEN 0 ELSE f'[k] + Rest(k - 1)
 """
 ON_FUNCTIONS = lines(r"""
 $[1] > 0 /\ $[y + 1] = $[1]
+Rises($, y) /\ Total($, 1) = 0 /\ (LET g == $ IN g[3]) = 2
+(\A k \in 1..2 : $[k] = 1 /\ $ # f) /\ $[3] = 0
 \A k \in DOMAIN $ : $[k] >= f[k] /\ (k > 1 => $[k] # $[k - 1])
 \A j, k \in D : j < k => $[j] < $[k] \/ $[j] = 2
 ($[1] = 1 \/ $[2] = 1) /\ \A k \in 2..3 : $[k] = 0 \/ $[k] < 2
@@ -62,6 +65,8 @@ Cardinality($ \ {1}) = 1
 """)
 FAILING_ON_SETS = [r"(\A e \in $ : 6 \div (3 - e) > 3) /\ 1 \in $", r"Cardinality($) = 2 /\ $ \subseteq y"]
 OTHERS = lines(r"""
+f' \in F /\ (y' = 1 \/ y' = f'[2]) /\ f'[1] = 2 /\ f'[3] = 0 /\ s' = s
+f' \in F /\ y' = f'[1] + 1 /\ f'[2] = 2 /\ f'[3] = 0 /\ s' = s
 f' \in F /\ y' = f'[1] /\ f'[2] = y' /\ f'[3] = 0 /\ s' = s
 f' \in F /\ y' \in 1..2 /\ f'[1] = y' /\ f'[2] = 0 /\ s' = s
 f' \in F /\ UNCHANGED <<s, y>> /\ First = 1 /\ Primed(f) > f'[2] /\ Rest(3) = 2

@@ -13,6 +13,9 @@ Primed(u) == u'
 Apply(Op(_), u) == Op(u)
 Fold(Op(_, _), u) == Op(u, Op(u, u))
 Succ == n + 1
+Loud == Say(n)
+Above(k) == {j \in Nat : j > k}
+Over(S) == <<[k \in S |-> k + n]>>
 Step == n' - n
 Inverse(k) == [j \in 0..2 |-> k \div j]
 Partial == [j \in 0..2 |-> n \div j]
@@ -43,6 +46,12 @@ Assert(n < 0, "no") ==> error
 CASE n > 3 -> 1 ==> error
 CHOOSE k \in 1..n : k > 3 ==> error
 \* A used value is evaluated once, in the order of the operands.
+Loud + Loud ==> 1 1 2
+LET v == n + 1 IN {v + k + Skip(6, v) : k \in 1..2} ==> {7, 8}
+LET RECURSIVE R(_, _) R(k, u) == IF k = 0 THEN 0 ELSE IF k > 5 THEN u + u ELSE R(k - 1, u)
+  IN R(n, Bad) + R(6, Say(n)) ==> 1 2
+{<<j, {k + l : k \in 1..j, l \in {m \in 0..2 : m > n}}, \E k \in 1..j : k > n>> : j \in 1..2}
+  ==> {<<1, {3}, FALSE>>, <<2, {3, 4}, TRUE>>}
 Double(Say(n)) ==> 1 2
 Skip(n + 5, Say(n)) ==> 1 2
 LET v == Say(n) IN {v + k : k \in 1..2} \cup {v} ==> 1 {1, 2, 3}
@@ -86,6 +95,12 @@ LET f == [j \in 0..2 |-> n \div j] g == [j \in 1..2 |-> f[j] + f[j]] IN g[1] + S
   ==> TRUE
 <<Fact[n + 2], <<[k \in Nat |-> k + n]>>[1][4], <<[k \in Nat \ {n} |-> k]>>[1][4]>> ==> <<6, 5, 4>>
 \* A set is left unbuilt only if that hides no error.
+<<2 \in Above(n), 1 \in Above(n), Over(Above(n))[1][3], Over(<<Nat, n>>[1])[1][3], Over(Above(n)')[1][3]>>
+  ==> <<TRUE, FALSE, 4, 4, 4>>
+LET S == {n} IN \E T \in {S} : <<1, 1>> \in (T \X Nat) \cup {<<0>>} /\ [p |-> 2] \notin [p : T] \cup [q : T] ==> TRUE
+\E T \in {{n}} : n \in [T -> T] \cup {1} ==> TRUE
+\E s \in {t \in SUBSET {0, n} : \A k \in t : 1 \div (n - k) > 0} : TRUE ==> error
+<<[<<k, l>> \in {<<n, 5>>} |-> k + l]>>[1][1, 5] ==> 6
 n \in {1} \cup {Bad} ==> error
 n \in {k \in 0..1 : n \div k > 0} ==> error
 <<{1} \in {k \in SUBSET {n} : 1 \div Cardinality(k) = 1}, n \in {k \in Nat : k > n}, -n \in {k \in Nat : k < n}>>

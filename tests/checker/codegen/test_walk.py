@@ -20,7 +20,7 @@ from .support import (
 )
 
 DEFINITIONS = r"""VARIABLES x, y
-Init == x \in 1..3 /\ y \in 1..3
+Init == x \in {k \in 0..3 : k > 0} /\ y \in 1..3
 Number == 10 * x + y
 Shown == Number
 vars == <<x, y>>
@@ -40,12 +40,13 @@ Table[k \in 1..3] == k > 0 \/ k > 0
 Steps[k \in 1..3] == x' = k \/ x' = 1
 Chain[k \in 0..2] == IF k = 0 THEN x' = 3 ELSE x' = k \/ Chain[k - 1]
 At(f, k) == f[k]
-RECURSIVE Down(_), Again(_, _), Each(_, _), Count(_), Copy(_)
+RECURSIVE Down(_), Again(_, _), Each(_, _), Count(_), Copy(_), Shift(_, _)
 Down(k) == IF k = 0 THEN x' = 3 \/ y' = 3 \/ (x' = 2 /\ y' = 1) ELSE Down(k - 1)
 Again(k, A) == IF k = 0 THEN A ELSE Again(k - 1, A)
 Each(k, Op(_)) == k > 0 /\ (Op(k) \/ Each(k - 1, Op))
 Count(k) == k > 0 /\ (TRUE \/ Count(k - 1))
 Copy(k) == IF k = 0 THEN y' = x' ELSE x' \in {k, 3} /\ Copy(k - 1)
+Shift(k, Op(_)) == IF k = 0 THEN x' = Op(1) ELSE Shift(k - 1, LAMBDA j : Op(j) + 1)
 """
 # Each action has the successors of x = 1 /\ y = 2, as the digits of x' and y'.
 ACTIONS = expectations(r"""
@@ -109,8 +110,19 @@ Again(y, x' = 1 \/ x' = 3) /\ Again(1, Keep) ==> 12 32
 Again(x, Ways(x)) /\ Again(x, x < 3) /\ Count(x) /\ UNCHANGED vars ==> 12 12
 Each(y, LAMBDA k : x' = k) /\ Each(x, LAMBDA k : y' = k) ==> 21 11
 Copy(x) ==> 11 33
+Shift(2, LAMBDA k : k) /\ Keep ==> 32
+(LET k == y IN [j \in 1..3 |-> x' = j \/ x' = k])[x] /\ Keep ==> 12 22
+(LET f == IF \E k \in 1..x : k = 1 THEN [k \in 1..3 |-> k > y] ELSE <<>> IN f[3] /\ ~f[1]) /\ UNCHANGED vars ==> 12
+(LET W(k) == Ways(k) IN \A k \in {x} : W(k)) /\ UNCHANGED vars ==> 12 12
+LET Is(v, k) == v' = k IN (\A k \in {3} : Is(x, k)) /\ (\A k \in {1} : LET Be(v) == v' = k IN Be(y)) ==> 31
+LET RECURSIVE R(_) R(k) == IF k = 0 THEN 1 ELSE IF k = 1 THEN x' ELSE R(k - 1)
+  IN R(0) = 1 /\ x' = 3 /\ y' = R(2) ==> 33
+LET v == (y % 3) + 1 IN \E k \in 1..2 : (v = 3 /\ x' = k /\ Keep) \/ (x' = v /\ y' = k) ==> 12 31 22 32
 Keep /\ LET RECURSIVE Up(_) Up(k) == k <= 3 /\ (x' = k \/ Up(k + 1)) IN Up(y) ==> 22 32
 \* ENABLED takes a step of its own.
+LET RECURSIVE R(_) R(k) == IF k = 0 THEN x ELSE R(k - 1)
+  IN x' \in 1..3 /\ Keep /\ (ENABLED (x' = R(1) /\ x' > 1))' ==> 22 32
+LET Do(Op(_)) == (ENABLED (x < 3 /\ Op(x)))' IN x' \in 1..3 /\ Keep /\ Do(Inc) ==> 12 22
 x' = 3 /\ ENABLED (x' = 1 /\ x' = x) /\ ~ENABLED (y' = 1 /\ y' = y) /\ Keep ==> 32
 x' \in 1..3 /\ Keep /\ (ENABLED (x > 1 /\ x' = x - 1))' ==> 22 32
 x' \in 1..3 /\ Keep /\ Can(x < 3 /\ Inc(x))' ==> 12 22
@@ -119,6 +131,7 @@ LET v == x' IN x' = 3 /\ v = 3 /\ ENABLED (x' = 1 /\ v = 1) /\ y' = v ==> 33
 x' = 3 /\ Keep /\ [k \in 1..3 |-> ENABLED (x' = 1 /\ k = 3)][x'] ==> 32
 x' = 3 /\ Keep /\ x' \in {k \in Nat : ENABLED (x' = 1 /\ k = 3)} ==> 32
 \* Composition
+(x' = 2 /\ y' = x) \cdot (Copy(y) /\ LET v == x + 0 IN \A k \in 1..2 : x' < v + k) ==> 11
 x' = 3 /\ Keep /\ ((Inc(x) /\ Keep) \cdot (Inc(x) /\ Keep /\ ENABLED (x' = 1 /\ x = 2))) ==> 32
 (Inc(x) /\ Keep) \cdot (x' = y /\ y' = (x % 3) + 1) ==> 23
 ((x' \in 2..3 /\ y' = x) \cdot (x' = y /\ (y' = x \/ Keep))) /\ x' = x ==> 12 11 13 11

@@ -28,7 +28,10 @@ Upto(high) == {<<e>> : e \in 1..high}
 Some(Op(_)) == \E e \in DOMAIN log : Op(log[e])
 Can == \E e \in 1..2 : ENABLED (k' = e /\ k' = k)
 Residues == {e % 2 : e \in {j \in 1..3 : j <= k}}
-RECURSIVE Total(_)
+Pairs == (1..k) \X {1, 2}
+Low(x, y) == x > k => y = 1
+RECURSIVE Total(_), Maybe(_, _)
+Maybe(e, v) == IF e = 0 THEN {} ELSE {<<j, v>> : j \in 1..e} \cup {<<0, v>> : j \in {v}} \cup Maybe(e - 1, v)
 Total(e) == IF e = 0 THEN k ELSE log[e] + Total(e - 1)
 """
 FIRST_TESTS = lines(r"""
@@ -67,6 +70,8 @@ NESTS = [
     for first, second in product(GUARDS, LATER_GUARDS)
 ]
 NESTS += lines(r"""
+{<<x, y>> \in Pairs' : x # y}
+<<\A x, y \in 1..2 : Low(x, y), \A x, y \in 1..2 : ~(x > k /\ y > 1), \A x \in 2..k : FALSE>>
 \E x, y, z \in 1..3 : z > k /\ x > 1 /\ y = x /\ Say(<<x, y, z>>) = <<3, 3, 3>>
 \A x, y, z \in 1..3 : x # k => ~(y = k \/ Say(z) > 2) \/ x + y > 4
 \A x, y \in 1..3 : LET v == x + k IN v > 3 => (v + y > 5 => T[y] > 1)
@@ -85,6 +90,10 @@ CHOOSE <<x, y>> \in (1..3) \X {3, 1} : x >= k /\ y > 1
 
 # Each input of an expression varies while the others stay the same.
 MEMOISED = lines(r"""
+<<Maybe(1, k + 0), Maybe(2, log[1])>>
+\A e \in 1..2 : PrintT(<<log, log[e]>>) /\ PrintT(<<map[e].p, DOMAIN map>>)
+\A e \in 1..2 : LET Op(j) == j + e + k IN
+  PrintT(<<Some(LAMBDA v : v = Op(0) - 1), SelectSeq(log, LAMBDA v : Op(v) > 4)>>)
 <<Above(k), Above(1), Above(k)', Longer, Longer', Changed, Upto(k), Can, Residues, Residues', Total(1), Total(1)'>>
 {<<Lazily(e, k + 1), Lazily(0, e + k), Lazily(9, 1 \div (k - k))>> : e \in 0..1}
 <<Some(LAMBDA v : v = k), Some(LAMBDA v : v > k)>>

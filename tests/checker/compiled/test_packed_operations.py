@@ -10,7 +10,7 @@ from comitia.checker.interpreted.open_model import OpenModel
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.model.structs import replace
 
-from ..codegen.support import assert_same, compiled, expression_cases, interpreted, lines, plain
+from ..codegen.support import action_cases, assert_same, compiled, expression_cases, interpreted, lines, plain
 from .support import make_model
 
 pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
@@ -43,6 +43,7 @@ VARIABLES = {
     "S": ("mask", r'SetToSeq(SUBSET {"x", "y"})'),
     "Q": ("mask", "SetToSeq(SUBSET P)"),
     "M": ("mask", r"<<{}, Asks, Messages, {Ask(a, 2)}, {Ask(b, 1), [type |-> " + '"stop", hard |-> TRUE]}>>'),
+    "V": ("mask", r"<<{}, {1, 2} \X P, {<<1, a>>, <<2, c>>}, {<<2, b>>}>>"),
     "W": ("mask", "<<{}, {-1, 58, 59}, {1, 59, 60, 125}, {125}, {0, 2, 119}>>"),
     "L": (None, '<<<<>>, <<1>>, <<"x">>, <<a, b>>, <<2 ^ 40, 3>>, <<0, 0, 0, 0>>, 1..300, -1, 900, "x">>'),
 }
@@ -68,6 +69,7 @@ SCALARS = [
         r'-1..1; Nat; {-2, 0, 1}; {"x", "z"}; {a, None}; STRING; I; S; Q; {}; 1..k',
     ),
     *each(r"i \in %s", r"Int; Nat \ {0}; {-2, 57}; {-2, 58}; {0, None}; {k, 0}; W; BOOLEAN; L; (k..2) \cup {0}"),
+    *each(r"%s \in %s", "i; L", "-1..10 ^ 7; -(10 ^ 7)..1"),
     *each(r"%s \notin %s", '1; 59; 7; "x"; a; None', "I; W; Q"),
     *each(r"t \in %s", r'S; {s, "z"}; {t' "'" r', "z"}; {t' "'" r', "w"}; {mixed}'),
     *each(r"%s \in %s", "on; (mixed = None)", "BOOLEAN; {TRUE}"),
@@ -122,6 +124,9 @@ deep[k][o]
     *each(r"r \in %s", "[num : Int]; [num : Int, on : BOOLEAN, whom : P]"),
     *each(r"f \in [%s -> %s]", "-1..1; 0..2", "Nat; -1..0"),
     *each(r"%s \in %s", "g; h; deep", r'[P -> {"x"}]; [{a, b} -> SUBSET {2}]; [{1, 3} -> [{a, b} -> {1}]]; Seq(Nat)'),
+    *each(r"%s \in V", "<<k, p>>; <<i, o>>; <<2, p>>; <<s, p>>; <<k, p, 1>>; [u |-> k]"),
+    *each(r"LET e == %s IN <<e \in M, {e} \cap M>>", "Ask(p, k)"),
+    *each(r"[e \in {a, b} |-> <<g[e], [g EXCEPT ![e] = %s]>>]", "s"),
     *each(r"m \in %s", r"M; Asks; Messages \ M; [type : STRING, hard : {TRUE}]; {m', Ask(a, 1)}; I"),
     *each(r"Ask(%s, %s) \in M", "p; o; b; s", "k; i; 2; t; L"),
     *each(r"[type |-> %s, hard |-> %s] \in M", '"stop"; m.type; 1', "on; i"),
@@ -150,6 +155,48 @@ def test_operations_on_packed_values(expressions, tmp_path):
     reference = plain(cases)
     assert_same(interpreted(cases), reference)
     assert_same(compiled(cases), reference)
+
+
+ASSIGNED = r"""VARIABLES n, r, f, s, t, I, J, W, M
+Init == /\ n \in 1..3 /\ r \in {e \in [num : -1..1, who : {a, b}] : e.num = n - 2 /\ e.who = b}
+        /\ f = [e \in 2..4 |-> e - n] /\ s = "y" /\ t = (IF n = 1 THEN "x" ELSE "z")
+        /\ I = {n} /\ J = {} /\ W = {n, 70, 130} /\ M = {}
+Number == n
+Shown == <<n, r, f, s, t, I, J, W, M>>
+Records == [who : {a, b}, num : -1..0]
+RECURSIVE Grow(_)
+Grow(k) == IF k = 0 THEN W' = W \cup {64} \/ W' = W ELSE Grow(k - 1)
+"""
+ASSIGNMENTS = lines(r"""
+r' = [who |-> IF n = 1 THEN a ELSE b, num |-> -r.num]
+r' \in Records
+r' \in [num : {n - 2}, who : {b}]
+r' \in [num : {-1, 1}, who : {a, b}]
+f' = [e \in 2..4 |-> n - e + 2]
+f' = IF n = 2 THEN f ELSE [e \in 2..4 |-> f[6 - e]]
+f' = [e \in 2..4 |-> Cardinality({j \in I : j < e})]
+f' \in [2..4 -> 0..1]
+t' = s
+s' = (IF n = 2 THEN "w" ELSE "y") /\ t' \in {t, "y"}
+I' = {n, 4 - n} /\ J' = I
+I' = I \cup {1} /\ J' = I' \ {n}
+I' \subseteq {n, 3}
+W' = {n + 58, 130} \/ W' = W \ {70} \/ W' = W
+Grow(n)
+M' = {[v |-> e] : e \in I}
+M' = {[v |-> n], [v |-> 1]}
+""")
+
+
+def test_assignments_to_packed_variables(tmp_path, monkeypatch):
+    monkeypatch.setattr("comitia.checker.codegen.continuations.SHARED_WEIGHT", 0)
+    actions = []
+    for formula in ASSIGNMENTS:
+        assigned = formula.replace("Grow", "W'")
+        others = ", ".join(name for name in "nrfstIJWM" if f"{name}'" not in assigned)
+        actions.append(rf"({formula}) /\ UNCHANGED <<{others}>>")
+    cases = action_cases(tmp_path, ASSIGNED, actions, [])
+    assert_same(compiled(cases), plain(cases))
 
 
 @pytest.mark.parametrize(

@@ -24,12 +24,16 @@ Next == /\ t' = (t + 1) % 4
         /\ net' = IF t = 3 THEN net \ {Entry(Len(log) + 1)} ELSE net
 At(i) == log[i].v
 Other == [u |-> t, v |-> 2]
+Of(u) == {o \in net : o.u = u}
+Is(m, u) == m.u = u /\ m.v < 3
 """
 CONDITIONS = [
     *(f"$.u {relation} t" for relation in ("=", "#", "<", ">", "<=", ">=")),
     *lines(r"""
 t = $.u /\ $.v = 2
 t < $.u
+~($.u = t)
+~($.u # t \/ $.v # 2)
 $.u \in {t, 5} /\ $.v > 1
 $.u \notin {t, 1} \/ $.v # 2
 $.u = t \/ $.v = 2
@@ -49,6 +53,9 @@ FORMULAS += [
     for quantifier, condition in product((r"\E", r"\A"), CONDITIONS)
 ]
 FORMULAS += lines(r"""
+<<Other \in Of(t), \E m \in Of(t + 1) : m.v = 2, {m.v : m \in Of(t)}, (Other \in Of(1))'>>
+\A k \in 1..Len(log) : \A j \in 1..k : log[j].v <= log[k].v
+\A k \in 1..33 : \A j \in k..(k + 1) : j <= Len(log) => log[j].v = 1 /\ (k < 33 \/ j = k)
 \E m \in {o \in net : o.u = t} : m.v = 2
 \E m \in {o \in net : o.u = t /\ o.v % 2 = 1} : m.v = 2
 \E o \in {Other} : \E m \in net : o.u = 3 /\ m.v = 1
@@ -76,6 +83,7 @@ $.u = 7 /\ 1 \div t = 1 /\ $.v = 2
 $.u = t /\ t' = $.v /\ $.v = 2
 t' = $.v /\ $.u = t'
 $.v \in {t} /\ t \in {$.u}
+Is($, t)
 """)
 ]
 
