@@ -132,6 +132,26 @@ def test_each_unknown_call_takes_effect_once_and_not_before_it_is_made():
         assert outcome.is_linearizable or set(outcome.states) == set(range(available + 1))
 
 
+def test_a_call_is_saved_for_later_if_another_can_take_its_place():
+    write_1, change_0_to_1, read_1, write_2 = range(4)
+
+    def step(effect, state):
+        return [[1], [1] * (state == 0), [1] * (state == 1), [2]][effect]
+
+    later = [Call(read_1, 2, 3), Call(write_2, 4, 5), Call(read_1, 6, 7)]
+    for effects, returned, is_frugal in product(permutations((write_1, change_0_to_1)), (None, 9), (False, True)):
+        calls = [Call(effect, at, returned and returned + at) for at, effect in enumerate(effects)]
+        assert Search([*calls, *later], [0], step, is_frugal=is_frugal).run(100).is_linearizable
+
+
+def test_reaching_a_state_again_counts_if_it_satisfies_another_call():
+    """The states 0 and 1 both lead to 2, but only one of them satisfies the pending read."""
+    for initial, read in product(permutations((0, 1)), (0, 1)):
+        table = {("write", 0): [2], ("write", 1): [2], ("read", read): [read]}
+        calls = [Call("read", 0, 3), Call("write", 1, 2)]
+        assert Search(calls, initial, lambda *key: table.get(key, [])).run(100).is_linearizable  # noqa: B023
+
+
 # Each of these applies a call to a state, and returns (state, output), or None if the call is impossible.
 
 

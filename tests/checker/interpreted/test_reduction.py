@@ -1,6 +1,6 @@
 """Each table of seen states merges exactly the states that a renaming of model values maps to each other."""
 
-from itertools import pairwise, permutations
+from itertools import pairwise, permutations, product
 from random import Random
 
 import pytest
@@ -60,6 +60,13 @@ def test_a_table_has_one_number_for_each_orbit(group, kind):
         for state in orbit[3::2]:
             unused = len(numbers)
             assert table.number(state, unused) == numbers.setdefault(frozenset(orbit), unused)
+
+
+def test_all_functions_of_three_points(group):
+    """Swapping two points preserves both the identity and their exchange, yet these differ."""
+    table, interned = Canonical(group.sets), InternTable()
+    functions = [function(dict(zip(NODES, images, strict=True))) for images in product(NODES, repeat=3)]
+    assert len({table.number((interned[value],), unused) for unused, value in enumerate(functions)}) == 7
 
 
 @pytest.mark.parametrize("order", [[0, 1], [1, 0]])

@@ -7,6 +7,7 @@ from comitia.checker.interpreted import runtime
 from comitia.model.diagnostics import EvaluationError
 from comitia.model.values import FALSE, TRUE, LazyFunction, function, order, record
 from comitia.model.values.core import LONG_SEQUENCE
+from comitia.model.values.enumeration import LargeEnumeration, enumerating_at_most
 from comitia.model.values.persistent_sequences import PersistentSequence
 from comitia.model.values.sets import NAT, Interval, Subset, filtered
 
@@ -101,9 +102,12 @@ def test_functions():
     assert type(runtime.with_all_entries(runtime.function_of(S, failing))) is LazyFunction
 
 
-def test_an_argument_outside_the_domain_is_explained():
+def test_an_argument_outside_the_domain_is_explained(monkeypatch):
+    monkeypatch.setattr(runtime, "SHOWN_FIELDS", 2)
+    order.set_string_order("abc")
     table = [
         (record({"a": 1}), "b", "has no field `b`", "one of `a`"),
+        (record(dict.fromkeys("abc", 1)), "d", "has no field `d`", "one of `a`, `b`, …"),
         (record({"a": 1}), 1, "record", 'an element of {"a"}'),
         (seq(7), 2, "has no element 2", "an index in 1..1"),
         (seq(), 1, "has no element 1", "a sequence that is not empty"),
@@ -129,6 +133,8 @@ def test_a_loop_takes_all_elements_in_order(monkeypatch):
     monkeypatch.setattr(runtime, "CHUNK_SIZE", 2)
     assert_table(listed, (set_of(8, -1), [-1, 8]), (Interval(1, 3), [1, 2, 3]), (Subset(set_of(1)), [set_of(), {1}]))
     assert_table(listed, (NAT, ERROR), (5, ERROR))
+    with enumerating_at_most(3), pytest.raises(LargeEnumeration):
+        runtime.iterate(Subset(S))
     assert_table(runtime.iterate, (filtered(Interval(-1, 0), lambda n: runtime.divide(1, n)), ERROR))
     assert_table(runtime.repeatable, (iter(range(5)), list(range(5))), (iter(range(6)), ERROR))
     for domain in (range(9), tuple(range(9))):

@@ -1,13 +1,16 @@
-"""Continuing a search after a violation (`--continue`), and recording the state graph."""
+"""Continuing a search after a violation (`--continue`), errors, limits, and recording the state graph."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
-from comitia.checker.control.interface import Limits, Options
+import pytest
+from comitia.checker.control.interface import Checkpointing, Limits, Options
 from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.model.problem import Problem
 
 from .models import COUNTER, COUNTER_CONFIG, check, problem
+from .support import problem_of
 
 GOING_ON = Options(keep_going=True)
 
@@ -74,6 +77,58 @@ def test_a_limit_does_not_hide_earlier_violations(tmp_path: Path) -> None:
     model = problem(tmp_path, COUNTER_CONFIG + "INVARIANT Tiny")
     assert check(model, Limits(max_states=3), GOING_ON).verdict is Verdict.INVARIANT
     assert check(model, Limits(max_states=1), GOING_ON).verdict is Verdict.INCOMPLETE
+
+
+def counter(folder: Path, init: str, step: str, formula: str = "TRUE", config: str = "INVARIANT P") -> Problem:
+    body = f"EXTENDS Integers, TLC\nVARIABLE x\nInit == {init}\nNext == {step}\nP == {formula}"
+    return problem_of(folder, body, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}")
+
+
+def test_steps_into_one_state_are_different_violations(tmp_path: Path) -> None:
+    model = counter(tmp_path, "x \\in 1..2", "x' = 0 \\/ x' = 0", "[][FALSE]_x", "PROPERTY P")
+    assert found(check(model, options=Options(keep_going=True, counterexamples=3))) == [("action", "P", 2)] * 2
+
+
+@pytest.mark.parametrize(("start", "names"), [(0, ["P"]), (1, ["P", "Q"])])
+def test_with_effects_only_an_initial_state_is_tested_beyond_its_first_violation(tmp_path, start, names) -> None:
+    model = counter(
+        tmp_path, f"x = {start}", "x < 3 /\\ x' = x + 1", "TLCSet(1, x) /\\ x < 1\nQ == x < 1", "INVARIANTS P Q"
+    )
+    result = check(model, options=Options(keep_going=True, keeps_effects=True))
+    assert [violation.violated for violation in result.violations] == names
+
+
+# --- errors and limits -----------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("init", "step", "invariant", "expected"),
+    [
+        (r"x = 1 \/ x = 2 \div (x - x)", "FALSE", "TRUE", (75, [])),
+        (r"\E n \in {-2, -1, 0} : x = 0 \div n", "FALSE", "TRUE", (75, [])),
+        ("x = 0", "FALSE", r"1 \div x > 0", (75, [0])),
+        ("x = 1", r"x' = 2 \/ x' = 1 \div (x - 1)", "TRUE", (75, [1])),
+        ("x = 1", "x' = 0", r"1 \div x > 0", (76, [1, 0])),
+    ],
+)
+def test_an_error_shows_the_state_in_which_it_arose(tmp_path, init, step, invariant, expected) -> None:
+    result = check(counter(tmp_path, init, step, invariant))
+    steps = result.counterexample.steps if result.counterexample else []
+    assert (result.exit_code, [step.state["x"] for step in steps]) == expected
+
+
+@pytest.mark.parametrize("max_states", [20, 21, 40])
+def test_a_search_resumes_at_the_level_of_its_next_state(tmp_path, max_states) -> None:
+    model = counter(
+        tmp_path,
+        r"x \in 0..19",
+        r"""x < 40 /\ x' = 20 * TLCGet("level") + (x % 20)""",
+        r'TLCGet("level") = x \div 20 + 1',
+    )
+    saved = tmp_path / "saved"
+    assert check(model, Limits(max_states), Options(checkpointing=Checkpointing(saved))).verdict is Verdict.INCOMPLETE
+    result = check(model, options=Options(checkpointing=Checkpointing(saved, resume=saved)))
+    assert (result.verdict, result.stats.generated, result.stats.depth) == (Verdict.PASS, 60, 3)
 
 
 # --- the graph -------------------------------------------------------------------------------------------------------

@@ -9,7 +9,7 @@ import pytest
 from comitia.checker.liveness import formula as f
 from comitia.checker.liveness import product as products
 from comitia.checker.liveness import tableau as tableaux
-from comitia.checker.liveness.branches import Branch, branches
+from comitia.checker.liveness.branches import Branch, StreettPair, branches
 from comitia.checker.liveness.formula import Always, Eventually, Formula
 from comitia.checker.liveness.graph import BehaviourGraph, Valuation
 from comitia.checker.liveness.lasso import find_lasso
@@ -47,6 +47,29 @@ def test_the_words_of_the_branches_are_those_of_their_formula(seed: int) -> None
     for _ in range(12):
         word = random_word(random)
         assert any(accepts(branch, word) for branch in found) == holds(formula, word)
+
+
+@pytest.mark.parametrize(
+    ("branch", "is_finite"),
+    [
+        (Branch(rest=Q), True),
+        (Branch(rest=f.And((P, Eventually(Q))), is_anywhere=False), True),
+        (Branch(rest=f.Or((Always(A), Eventually(Q))), is_anywhere=False), True),
+        (Branch(rest=Always(Q)), False),
+        (Branch(rest=A), True),
+        (Branch(rest=Q, recurrent=[Q]), False),
+        (Branch(rest=Q, persistent=[Q]), False),
+        (Branch(rest=Q, pairs=[StreettPair(P, Q)]), False),
+        (Branch(), False),
+    ],
+)
+def test_a_prefix_is_enough_only_if_nothing_is_required_of_the_rest(branch: Branch, is_finite: bool) -> None:
+    word = Word((frozenset({P.atom}), frozenset({Q.atom, A.atom})), loop=1)
+    graph = graph_of(word)
+    valuation = Valuation(graph, LetterEvaluator(word.letters, graph))
+    lasso = find_lasso(product(branch, graph, valuation), graph, is_anywhere=branch.is_anywhere)
+    assert lasso.is_finite == is_finite
+    assert lasso.start + len(lasso.stem) == 1
 
 
 def test_a_response_takes_two_nodes() -> None:

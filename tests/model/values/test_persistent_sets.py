@@ -152,6 +152,7 @@ def test_sets_with_equal_hashes_differ() -> None:
     first, second, apart = empty.with_element(-1), empty.with_element(-2), PersistentSet.of(frozenset({-2}))
     assert hash(first) == hash(second)
     assert first != second == apart != first
+    assert set(first.changed_since(second)) == {-1, -2}
 
 
 def test_each_read_is_logged() -> None:

@@ -4,7 +4,7 @@ import itertools
 import operator
 
 import pytest
-from comitia.model.values import as_frozenset, is_member, ordered, set_operators
+from comitia.model.values import as_frozenset, is_member, ordered, set_operators, show
 from comitia.model.values.persistent_sets import PersistentSet
 from comitia.model.values.set_operators import (
     candidate_count,
@@ -15,7 +15,18 @@ from comitia.model.values.set_operators import (
     union_of,
     union_of_each,
 )
-from comitia.model.values.sets import INT, NAT, FunctionSet, Interval, Product, RecordSet, Subset, Union, filtered
+from comitia.model.values.sets import (
+    INT,
+    NAT,
+    FunctionSet,
+    Interval,
+    Product,
+    RecordSet,
+    Subset,
+    Union,
+    filtered,
+    is_reducible,
+)
 
 from .support import ERROR, M, outcome, seq, set_of
 
@@ -49,6 +60,7 @@ def operands():
 def test_an_operator_agrees_with_that_of_python(evaluate, reference, is_finite):
     for (a, plain_a, is_a_finite), (b, plain_b, is_b_finite) in itertools.product(operands(), repeat=2):
         result, expected = evaluate(a, b), reference(plain_a, plain_b)
+        assert is_reducible(result) or not (is_reducible(a) and is_reducible(b))
         assert {number for number in NUMBERS if is_member(number, result)} == expected
         assert outcome(ordered, result) == (ordered(expected) if is_finite(is_a_finite, is_b_finite) else ERROR)
 
@@ -85,6 +97,7 @@ def test_a_union_of_sets_of_functions(few, monkeypatch):
         result = union_of_each(parts)
         assert all(is_member(element, result) for element in expected) and not is_member(seq(7), result)
         assert ordered(result) == ordered(expected)
+        assert type(result) is frozenset or result.describe() == f"UNION {show(frozenset(parts))}"
     assert is_member(seq(7), union_of_each([FunctionSet(set_of(1), NAT)]))
     assert outcome(union_of_each, [*of_length, FunctionSet(set_of(1), set_of(1, 2, "a"))]) == ERROR
 

@@ -81,6 +81,8 @@ def test_members_other_values_and_values_of_the_wrong_kind():
         (Sequences(S), [seq(), seq(2, 1), ""], [seq(3, 1), seq(1, 3)], [1, named, "a"]),
         (Union(set_of(NAT)), [1], [-1], ["a"]),
         (S, [1], [3], ["a"]),
+        (set_of(seq(1)), [seq(1)], [seq(2), seq("a", "b")], [seq("a")]),
+        (set_of(S), [Interval(1, 2)], [T], [set_of("a", "b"), NAT]),
     ]
     for values, members, others, wrong in table:
         for candidates, expected in ((members, True), ([*others, M], False), ([*wrong, A_X], ERROR)):

@@ -1,0 +1,56 @@
+"""Temporal formulas share an atom only for equal predicates, and a form that cannot be checked is refused."""
+
+import pytest
+from comitia.checker.liveness import translation
+from comitia.model.diagnostics import UnsupportedError
+
+from ..interpreted.support import check
+
+MODULE = r"""EXTENDS Integers
+VARIABLES x, y
+Init == x = 0 /\ y = 0
+Next == x < 2 /\ x' = x + 1 /\ y' = y
+Spec == Init /\ [][Next]_x /\ WF_x(Next)
+RECURSIVE Nested(_), Later(_)
+Nested(n) == IF n = 0 THEN Next ELSE Nested(n - 1)
+Later(n) == IF n = 0 THEN <>(x = 2) ELSE Later(n - 1)
+Property == """
+
+
+def checked(folder, formula):
+    return check(folder, MODULE + formula, "SPECIFICATION Spec PROPERTY Property")
+
+
+@pytest.mark.parametrize(
+    ("holds", "fails"),
+    [
+        (r"\A n \in 0..2 : <>(x = n)", r"\A n \in 0..3 : <>(x = n)"),
+        (r"\A n \in 1..2 : \E k \in 0..n : <>[](x = n + k)", r"\A n \in 0..2 : \E k \in 0..n : <>[](x = n + k)"),
+        (
+            r"LET n == 2 IN LET k == n IN \A i \in 1..k : <>(x = i)",
+            r"(LET n == 2 IN <>(x = n)) /\ (LET n == 3 IN <>(x = n))",
+        ),
+        (r"<><<Next>>_x /\ ~<><<Next>>_y", r"<><<Next>>_x /\ <><<Next>>_y"),
+        (r"WF_x(Next) /\ <><<Next>>_x", r"WF_x(Next) /\ ~<><<Next>>_x"),
+        (r"WF_x(Nested(1))", r"[]<><<Nested(1)>>_x"),
+        (r"<>(x = 3) <=> <>(x = 4)", r"<>(x = 3) <=> <>(x = 2)"),
+        (r"IF <>(x = 3) THEN FALSE ELSE <>(x = 2)", r"IF <>(x = 2) THEN FALSE ELSE <>(x = 2)"),
+        (r"x = 2 ~> x = 2", r"x = 2 ~> x = 0"),
+    ],
+)
+def test_formulas_that_differ_in_one_place(tmp_path, holds, fails):
+    assert (checked(tmp_path, holds).verdict, checked(tmp_path, fails).verdict) == ("pass", "property")
+
+
+@pytest.mark.parametrize(
+    "formula", ["Later(1)", r"\E n \in 0..x : <>(x = n)", r"\A n \in 0..3 : <>(x = n)", r"<>(x = 1) -+-> <>(x = 2)"]
+)
+def test_an_unsupported_formula_is_refused(tmp_path, monkeypatch, formula):
+    monkeypatch.setattr(translation, "MAX_INSTANCES", 3)
+    assert checked(tmp_path, r"\A n \in 0..2 : <>(x = n)").verdict == "pass"
+    assert isinstance(checked(tmp_path, formula).error, UnsupportedError)
+
+
+def test_a_state_predicate_needs_no_further_step(tmp_path):
+    result = check(tmp_path, MODULE + "[](x = 0 => [](x # 2))", "INIT Init NEXT Next PROPERTY Property")
+    assert result.violations[0].is_of_prefix and len(result.counterexample.steps) == 3
