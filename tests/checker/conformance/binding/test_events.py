@@ -204,3 +204,10 @@ def test_a_message_is_compared_with_the_first_that_had_its_id(forgets, monkeypat
         else:
             with pytest.raises(TraceError, match="two different messages"):
                 checker.check(one)
+
+
+@pytest.mark.parametrize(("path", "unobserved"), [("x", ["f"]), ("g[a]", ["x"]), ("x + 1", ["f"]), ("x + f.a", [])])
+def test_the_account_names_the_variables_that_no_event_observes(path, unobserved, tmp_path):
+    binder = Binder(small_subject(tmp_path, SPEC, MAPPING), small_trace({"action": "Tick", "obs": {path: 1}}))
+    binder.events()
+    assert list(binder.finish().gaps) == [f"no event observes `{name}`" for name in unobserved]

@@ -5,8 +5,11 @@ from itertools import product
 
 import pytest
 from comitia.checker.conformance.binding.events import Binder
+from comitia.checker.conformance.replay.invariants import Invariants
 from comitia.checker.conformance.replay.search import Search
+from comitia.checker.conformance.replay.segments import Segments
 from comitia.checker.conformance.replay.step_cache import StepCache, Uncached
+from comitia.checker.conformance.replay.sweep import matches_at_most
 from comitia.model.values import function, sequence
 
 from ..small_specs import small_trace, small_validator
@@ -54,10 +57,14 @@ OBSERVING = [
 ]
 
 
+def unordered(*events):
+    trace = small_trace(*events)
+    return replace(trace, events=[replace(event, after=()) for event in trace.events])
+
+
 def search_of(folder, action, events):
     validator = small_validator(folder, SPEC % action, '[events]\nBoth = { sequence = ["Act", "Mark"] }')
-    trace = small_trace(*events)
-    trace = replace(trace, events=[replace(event, after=()) for event in trace.events])
+    trace = unordered(*events)
     subject = validator.subject_for(trace)
     return Search(subject, Binder(subject, trace).events(), [], None)
 
@@ -90,3 +97,27 @@ def test_an_event_that_reads_more_than_the_state_is_not_cached(tmp_path):
     for register in (0, 1):
         search.subject.program.registers.values[1] = register
         assert len(list(cache.outcomes(cache.packed([(state, ())]), (0,)))) == register
+
+
+CHECKED = r"""VARIABLES x, y
+Init == x \in 0..1 /\ y = 0
+Set == y' = 1 /\ UNCHANGED x
+Next == Set
+Inv == y = 1 => x # {bad}
+Step == [][x # {bad}]_y
+Later == [](x = {bad} => [](y = 0))"""
+
+
+@pytest.mark.parametrize("bad", [0, 1])
+@pytest.mark.parametrize("mapping", ['invariants = ["Inv"]', 'properties = ["Step"]', 'properties = ["Later"]'])
+def test_a_sweep_applies_the_checks_that_read_more_than_the_event(mapping, bad, tmp_path):
+    validator = small_validator(tmp_path, CHECKED.format(bad=bad), f"{mapping}\nevents.Idle.stutter = true")
+    for x in (0, 1):
+        trace = unordered({"action": "Set"}, {"action": "Idle", "obs": {"x": x}})
+        subject = validator.subject_for(trace)
+        parts = Segments(Binder(subject, trace), iter([trace]), 0)
+
+        def search_of(_, subject=subject, parts=parts):
+            return Search(subject, parts.events, [], None, invariants=Invariants(subject))
+
+        assert matches_at_most(1, parts, search_of) == (x == bad)

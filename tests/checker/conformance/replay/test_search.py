@@ -235,3 +235,37 @@ def test_an_error_in_an_initial_state_is_raised_if_no_other_one_fits(tmp_path):
     assert validator.validate(small_trace(UP | {"obs": {"x": 1}})).verdict is Verdict.CONFORMS
     with pytest.raises(SpecError):
         validator.validate(small_trace(UP | {"obs": {"x": 0}}))
+
+
+COUNTER = r"""VARIABLES n, coin
+Init == n = 0 /\ coin = 0
+Up == n' = n + 1 /\ UNCHANGED coin
+Toss == coin' \in 1..2 /\ UNCHANGED n
+Next == Up \/ Toss
+NotFive == n # 5
+Typed == n \in 0..9 /\ coin = 0
+Starts == n = 0"""
+
+
+def test_a_choice_at_any_distance_from_the_end_of_a_segment_is_revised(tmp_path):
+    validator = small_validator(tmp_path, COUNTER)
+    for place in range(8):
+        for coin, verdict in ((1, Verdict.CONFORMS), (2, Verdict.CONFORMS), (3, Verdict.DOES_NOT_CONFORM)):
+            trace = small_trace(*[UP] * place, {"action": "Toss"}, *[UP] * (9 - place), UP | {"obs": {"coin": coin}})
+            with short_segments():
+                assert validator.validate(batches(trace, True), explained=False).verdict is verdict
+
+
+@pytest.mark.parametrize(
+    ("actions", "events"),
+    [("Up Up Up Up Up Up Up", 5), ("Twice Twice Twice Up Up", 3), ("Up Twice Twice Up Up", 3), ("Twice Twice Up", 3)],
+)
+def test_each_step_is_checked_where_events_have_only_one_match(actions, events, tmp_path):
+    validator = small_validator(tmp_path, COUNTER, 'invariants = ["NotFive"]\nevents.Twice.sequence = ["Up", "Up"]')
+    violation = validator.validate(small_trace(*({"action": name} for name in actions.split()))).violation
+    assert (violation.events, violation.event.seq, violation.values["n"]) == (events, events, 5)
+
+
+def test_a_property_of_the_initial_state_does_not_apply_in_the_middle_of_a_run(tmp_path):
+    validator = small_validator(tmp_path, COUNTER, 'init = "observed"\ninvariants = ["Typed"]\nproperties = ["Starts"]')
+    assert validator.validate(small_trace(UP | {"obs": {"n": 3}}, UP)).verdict is Verdict.CONFORMS
