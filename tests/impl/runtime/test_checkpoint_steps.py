@@ -1,0 +1,180 @@
+"""The steps of `Checkpoints`, one at a time, with a made-up member and a storage in memory."""
+
+from __future__ import annotations
+
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import pytest
+from comitia.impl.runtime.checkpoints import CANNOT_SAVE, Checkpoints, Extent
+from comitia.impl.runtime.errors import MachineFailed, StorageFailed
+from comitia.impl.runtime.members.member import Round
+from comitia.impl.runtime.metrics import Counters
+from comitia.impl.runtime.snapshots.files import StateFiles
+from comitia.impl.runtime.storage.interface import Recovered
+from comitia.impl.runtime.storage.memory import MemoryStorage
+
+from .support import run
+
+COMPACT_BYTES = 100
+
+
+class Steps:
+    """Checkpoints over `disk`. `kept` has the data whose state files the keeper was told to keep."""
+
+    def __init__(self, disk=None):
+        self.storage = MemoryStorage(disk)
+        self.member = mock.Mock(**{"make_checkpoint.return_value": b"state", "faults.votes_on_states": False})
+        self.files = StateFiles()
+        self.log = mock.Mock()
+        self.wake = mock.Mock()
+        self.kept = []
+        machine = mock.Mock(files=self.files, saved_bytes=0)
+        writer = ThreadPoolExecutor(1)
+        self.checkpoints = Checkpoints(self.storage, writer, machine, COMPACT_BYTES, Counters(), self.log, self.wake)
+        self.checkpoints.resume(self.member, mock.Mock(note_stored=self._keep), self.storage.recover())
+
+    def _keep(self, data, *, is_checkpoint=False):
+        self.kept = [data] if is_checkpoint else [*self.kept, data]
+
+    async def store(self, **effects):
+        """Store a round, and return the durable data, which the extent must describe."""
+        await self.checkpoints.store(Round(**effects))
+        stored = self.storage.recover()
+        assert self.checkpoints.extent == Extent.of(stored)
+        return stored
+
+    async def write(self):
+        """Begin a checkpoint, and wait until its thread has ended."""
+        await self.checkpoints.begin()
+        await asyncio.wait([self.checkpoints._writing])
+
+    async def bytes_until_due(self):
+        count = 0
+        while not self.checkpoints.is_due():
+            await self.store(record=b"x")
+            count += 1
+        return count
+
+
+@pytest.fixture(autouse=True)
+def no_jitter(monkeypatch):
+    monkeypatch.setattr("random.uniform", lambda least, most: least)
+
+
+def test_an_extent_includes_only_the_beginnings_of_its_own_log():
+    extent = Extent.of(Recovered(b"state", (b"a", b"b")))
+    included = [extent.includes(Extent.of(Recovered(b"state", (b"a",) * count))) for count in range(4)]
+    assert included == [True, True, True, False]
+    assert not extent.includes(Extent.of(Recovered(b"other")))
+
+
+def test_a_checkpoint_replaces_only_the_records_before_it_and_only_once_the_member_agrees():
+    async def main():
+        steps = Steps([(0, b"old"), b"a"])
+        assert steps.kept == [b"old", b"a"]
+        await steps.store(record=b"b")
+        await steps.write()
+        steps.member.checkpoint_written.assert_called_once()
+        steps.member.results.note_checkpoint.assert_called_once()
+        steps.wake.assert_called_once()
+        assert await steps.store(record=b"c") == Recovered(b"old", (b"a", b"b", b"c"))
+        assert await steps.store(record=b"d", is_compacted=True) == Recovered(b"state", (b"c", b"d"))
+        assert steps.kept == [b"state", b"c", b"d"]
+
+    run(main)
+
+
+def test_a_whole_checkpoint_supersedes_the_log_and_a_checkpoint_under_way():
+    async def main():
+        steps = Steps([b"a"])
+        await steps.checkpoints.begin()
+        assert await steps.store(checkpoint=b"fetched") == Recovered(b"fetched")
+        steps.member.checkpoint_written.assert_called_once()
+        assert steps.kept == [b"fetched"]
+        assert await steps.bytes_until_due() == COMPACT_BYTES + 1
+
+    run(main)
+
+
+@pytest.mark.parametrize(("state", "file", "due"), [(10, 0, 101), (300, 0, 301), (10, 290, 301)])
+def test_a_checkpoint_is_due_when_the_log_outgrows_its_limit_and_the_state(state, file, due):
+    async def main():
+        steps = Steps([bytes(60)])
+        assert await steps.bytes_until_due() == 41
+        steps.member.make_checkpoint.return_value = bytes(state)
+        steps.files.latest_bytes = file
+        await steps.write()
+        await steps.store(is_compacted=True)
+        assert await steps.bytes_until_due() == due
+
+    run(main)
+
+
+def test_a_call_waits_for_a_checkpoint_that_begins_after_it():
+    async def main():
+        steps = Steps()
+        calls = []
+        steps.checkpoints.make_due(lambda: calls.append("first"))
+        assert steps.checkpoints.is_due()
+        await steps.write()
+        steps.checkpoints.make_due(lambda: calls.append("second"))
+        assert not steps.checkpoints.is_due()
+        await steps.store(record=b"a")
+        assert calls == []
+        await steps.store(is_compacted=True)
+        assert calls == ["first"]
+        assert steps.checkpoints.is_due()
+
+        # A member may need several attempts, and then return the checkpoint from a round.
+        steps.member.make_checkpoint.return_value = None
+        await steps.checkpoints.begin()
+        steps.checkpoints.make_due(lambda: calls.append("third"))
+        await steps.checkpoints.begin()
+        await steps.store(checkpoint=b"whole")
+        assert calls == ["first", "second"]
+        assert steps.checkpoints.is_due()
+
+    run(main)
+
+
+def test_a_state_that_cannot_be_saved_keeps_the_log_and_is_tried_again_later():
+    async def main():
+        steps = Steps([bytes(200)])
+        steps.member.make_checkpoint.side_effect = MachineFailed("`save` has raised")
+        await steps.checkpoints.begin()
+        assert steps.log.error.call_args.args == (CANNOT_SAVE,)
+        assert await steps.store() == Recovered(None, (bytes(200),))
+        assert await steps.bytes_until_due() == COMPACT_BYTES + 1
+
+    run(main)
+
+
+def test_a_failed_write_in_the_background_stops_the_rounds_and_never_takes_effect():
+    async def main():
+        steps = Steps([b"a"])
+        steps.storage.write_checkpoint = mock.Mock(side_effect=StorageFailed("the disk is full"))
+        await steps.write()
+        steps.member.checkpoint_written.assert_not_called()
+        with pytest.raises(StorageFailed, match="the disk is full"):
+            steps.checkpoints.is_due()
+        await steps.checkpoints.finish()
+        assert steps.log.error.call_args.kwargs["extra"] == {"reason": "the disk is full"}
+
+    run(main)
+
+
+@pytest.mark.parametrize(("is_needed", "stored"), [(False, Recovered(None, (b"a",))), (True, Recovered(b"state"))])
+def test_a_stop_writes_a_last_checkpoint_if_the_member_needs_one(is_needed, stored):
+    async def main():
+        steps = Steps([b"a"])
+        member = steps.member
+        member.needs_checkpoint = is_needed
+        member.handle.side_effect = lambda _ticks: Round(is_compacted=member.checkpoint_written.called)
+        member.saved.side_effect = lambda: setattr(member, "needs_checkpoint", False)
+        await steps.checkpoints.write_last()
+        assert await steps.store() == stored
+        assert member.handle.call_count == member.apply.call_count == is_needed
+
+    run(main)

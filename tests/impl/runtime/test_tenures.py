@@ -1,0 +1,107 @@
+"""A holder never relies on its lease for longer than the cluster keeps it, however slow requests and answers are."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import random
+from contextlib import closing, suppress
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+from comitia.checker.virtual.loop import Process, VirtualLoop
+from comitia.impl.runtime import AsyncStore, LeaseExpired, OutcomeUnknown
+from comitia.impl.runtime import coordination as wire
+from comitia.impl.runtime import store as store_module
+
+pytestmark = pytest.mark.pinned
+
+TTL = 3.0
+LEASE = 7
+GLANCE_SECONDS = 0.25
+
+
+class SlowCluster:
+    """Keeps one lease until `ends_at`. Each request takes the next pair of `delays`: on its way there, and back."""
+
+    def __init__(self, loop, delays):
+        self.ends_at = 0.0
+        self._loop = loop
+        self._delays = iter(delays)
+
+    async def submit(self, command, timeout=None):
+        there, back = next(self._delays)
+        try:
+            async with asyncio.timeout(timeout):
+                await asyncio.sleep(there)
+                result = self._apply(wire.decode_request(command))
+                await asyncio.sleep(back)
+        except TimeoutError:
+            raise OutcomeUnknown("no answer") from None
+        return msgspec.msgpack.encode(result)
+
+    def _apply(self, request):
+        now = self._loop.now
+        is_alive = now < self.ends_at
+        if isinstance(request, wire.Grant):
+            self.ends_at = now + request.ttl
+            return LEASE
+        if is_alive:
+            self.ends_at = now + TTL if isinstance(request, wire.Renew) else now
+        return is_alive
+
+
+@pytest.fixture
+def hold(monkeypatch):
+    """Return a function that holds a lease in virtual time, and lists whether the holder was sure at each glance."""
+
+    def run(delays):
+        loop = VirtualLoop(random.Random(0))
+        monkeypatch.setattr(store_module, "time", SimpleNamespace(monotonic=loop.time))
+        monkeypatch.setattr(store_module, "holder_clock", loop.time)
+        cluster = SlowCluster(loop, delays)
+        beliefs = []
+
+        async def main():
+            store = AsyncStore(cluster)
+            with suppress(LeaseExpired):
+                async with store.lease(TTL) as lease:
+                    for _ in range(int(2 * TTL / GLANCE_SECONDS)):
+                        assert not store.holds(lease, max(0, cluster.ends_at - loop.now) + 1e-9)
+                        beliefs.append(store.holds(lease))
+                        await asyncio.sleep(GLANCE_SECONDS)
+            assert not store.holds(LEASE)
+            others = asyncio.all_tasks() - {asyncio.current_task()}
+            for task in others:
+                task.cancel()
+            await asyncio.gather(*others, return_exceptions=True)
+
+        with closing(loop):
+            try:
+                loop.run(Process("holder"), main())
+            finally:
+                asyncio._set_running_loop(None)
+        return beliefs
+
+    return run
+
+
+DELAYS = (0, 0), (0, 0.8), (0.8, 0), (0, 2.5), (2.5, 0), (0, 4), (4, 0)
+
+
+@pytest.mark.parametrize("grant", DELAYS[:5], ids=str)
+def test_a_holder_counts_from_its_request_and_not_from_the_answer(hold, grant):
+    runs = [hold(itertools.chain([grant, renewal], itertools.repeat((0, 0.2)))) for renewal in DELAYS]
+    assert any(map(any, runs))
+
+
+def test_a_holder_stays_sure_while_answers_come_in_time(hold):
+    assert set(hold(itertools.repeat((0.3, 0.6)))) == {True}
+
+
+@pytest.mark.parametrize("delay", [(4, 0), (2.5, 0)], ids=["unanswered", "refused"])
+def test_a_holder_stops_relying_on_a_lease_that_is_not_renewed(hold, delay):
+    beliefs = hold(itertools.chain([(0, 0)], itertools.repeat(delay)))
+    assert beliefs[0]
+    assert not any(beliefs[round(TTL / GLANCE_SECONDS) :])
