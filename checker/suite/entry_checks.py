@@ -25,6 +25,7 @@ from ..control.interface import Interrupted, Limits
 from ..report.terminal import print_result
 from ..results.check_result import Checked, CheckResult, Verdict
 from ..results.exercised import Exercised
+from ..results.outcome import Remark
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
 from ..targets.expected_warnings import (
     count_topics,
@@ -54,6 +55,7 @@ class Finding:
     """The properties that passed without being tested."""
     exercised: Exercised = field(default_factory=Exercised)
     """The situations that the traces of the entry have reached."""
+    remarks: tuple[Remark, ...] = ()
 
 
 def _describe_verdict(result: CatalogModel | CatalogSearch | CheckResult) -> str:
@@ -206,7 +208,7 @@ def check_traces(entry: CatalogTrace) -> Finding:
             )
 
     exercised = Exercised()
-    remarks: list[str] = []
+    remarks: list[Remark] = []
     for judgement in map(judge, runs):
         is_refused = judgement.verdict is TraceVerdict.DOES_NOT_CONFORM
         verdict = f"refused at line {judgement.place[1]}" if is_refused else str(judgement.verdict)
@@ -216,15 +218,15 @@ def check_traces(entry: CatalogTrace) -> Finding:
             )
         if not is_refused:
             warnings += [*judgement.warnings, *judgement.unread, *judgement.waived]
-        if judgement.remark:
-            remarks.append(judgement.remark_title)
+        remarks += judgement.remarks[:1]
         exercised += judgement.exercised
     if shortfall := exercised.shortfall(entry.require):
         return Finding(str(TraceVerdict.UNCHECKED), f"{TraceVerdict.UNCHECKED}: {shortfall}", exercised=exercised)
     count = "1 run" if len(runs) == 1 else f"{len(runs)} runs"
     if remarks:
-        count += f", {len(remarks)} with a note, such as {remarks[0]}"
-    return Finding(f"{expected}, {count}", warnings=tuple(dict.fromkeys(warnings)), exercised=exercised)
+        count += f", {len(remarks)} with a note, such as {remarks[0].title}"
+    distinct_warnings = tuple(dict.fromkeys(warnings))
+    return Finding(f"{expected}, {count}", warnings=distinct_warnings, exercised=exercised, remarks=tuple(remarks))
 
 
 def _trace_paths(entry: CatalogTrace) -> list[Path]:

@@ -108,7 +108,7 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
 
     seconds = time.monotonic() - start
     outcome = Outcome(case.label, "passed", finding.verdict, "", finding.place or case.place, seconds, finding.warnings)
-    outcome = replace(outcome, untested=finding.untested)
+    outcome = replace(outcome, untested=finding.untested, remarks=finding.remarks)
     if finding.exercised.traces:
         outcome = replace(outcome, scope=str(finding.exercised), exercised=finding.exercised.data())
     if finding.failure:
