@@ -100,6 +100,7 @@ LET v == x + 0 IN x' = 3 /\ v < 3 /\ y' = v' ==> 33
 (\A p \in {a, b} : x' = 1 \/ (p = a /\ x' = 2) \/ x' = 3) /\ Keep ==> 12 32
 \* Functions and recursive operators
 Steps[y] /\ Keep ==> 22 12
+Pair(x > 0, y > 2)[1] /\ UNCHANGED vars ==> 12
 At(Steps, 3) /\ At([k \in 1..3 |-> y' = k], x) ==> 31 11
 (LET f == [j, k \in 1..3 |-> x' = j /\ y' = k] IN f[y, x]) \/ [k \in {x} |-> UNCHANGED vars][x] ==> 21 12
 (LET f == [k \in 1..3 |-> k > 0 \/ x > 0] IN f[y]) /\ UNCHANGED vars ==> 12 12
