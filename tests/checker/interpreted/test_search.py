@@ -84,6 +84,16 @@ def counter(folder: Path, init: str, step: str, formula: str = "TRUE", config: s
     return problem_of(folder, body, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}")
 
 
+@pytest.mark.parametrize(
+    ("start", "constraint"), [(0, "CONSTRAINT Low"), (3, "CONSTRAINT Low"), (0, "ACTION_CONSTRAINT StaysLow")]
+)
+def test_a_state_outside_the_constraints_is_checked_but_not_expanded(tmp_path, start, constraint) -> None:
+    limits = "Low == x < 3\nStaysLow == x' < 3"
+    for formula, verdict in (("x # 3", "invariant"), ("x # 4", "pass")):
+        model = counter(tmp_path, f"x = {start}", "x' = x + 1", f"{formula}\n{limits}", f"INVARIANT P {constraint}")
+        assert check(model).verdict == verdict
+
+
 def test_steps_into_one_state_are_different_violations(tmp_path: Path) -> None:
     model = counter(tmp_path, "x \\in 1..2", "x' = 0 \\/ x' = 0", "[][FALSE]_x", "PROPERTY P")
     assert found(check(model, options=Options(keep_going=True, counterexamples=3))) == [("action", "P", 2)] * 2

@@ -41,7 +41,11 @@ def random_sets(random):
     edges = sets["A"] + sets["B"]
     sets |= {"Inside": some(states, 0, 2), "Allowed": some(edges, 0, 4)}
     sets |= {name: some(states, 0, 0, 1, 3) for name in ("I1", "I2", "P1", "P2")}
-    return sets | {name: some(edges, 0, 1, 5) for name in ("S1", "S2")}
+    sets |= {name: some(edges, 0, 1, 5) for name in ("S1", "S2")}
+    if random.random() < 0.4:  # let only what is outside the constraints violate anything
+        sets |= {"Inside": some(states, 2), "I1": [], "P1": [], "P2": [], "S1": []}
+        sets |= {"I2": sets["Inside"], "S2": sets["Allowed"]}
+    return sets
 
 
 class Stopped(Exception):

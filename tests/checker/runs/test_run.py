@@ -3,6 +3,7 @@
 import pytest
 from comitia.checker.compiled.mode import Cause
 from comitia.checker.control.interface import (
+    AUTO,
     CHECK,
     COMPILED,
     DEPTH_FIRST,
@@ -107,7 +108,8 @@ def test_the_verdict_of_a_simulation(tmp_path, config, more, expected):
 @pytest.mark.parametrize("tests_reduction", [False, True])
 def test_a_violation_that_a_view_hides(tmp_path, symmetry, tests_reduction):
     options = Options(tests_reduction=tests_reduction, symmetry=symmetry)
-    result = InterpretedEngine().check(model(tmp_path, SPEC + "INVARIANT Small VIEW Parity"), options=options)
+    problem = model(tmp_path, f"{SPEC} INVARIANT Small VIEW Parity {'SYMMETRY All' if symmetry else ''}")
+    result = InterpretedEngine().check(problem, options=options)
     assert result.violated == ("Small" if tests_reduction else None)
 
 
@@ -133,6 +135,35 @@ def test_the_facts_that_restrict_a_search(tmp_path, config, options, causes):
     checking = Run(model(tmp_path, SPEC + config), None, options)
     with checking.active():
         assert {cause.name for cause in checking.decide_mode(Plan()).causes} == set(causes.split())
+
+
+@pytest.mark.parametrize(
+    ("config", "symmetry", "distinct"),
+    [
+        ("", CHECK, 8),
+        ("", AUTO, 4),
+        ("SYMMETRY All", None, 4),
+        ("SYMMETRY All", CHECK, 4),
+        ("VIEW Seen", None, 4),
+        ("VIEW Seen SYMMETRY All", None, 2),
+    ],
+)
+def test_the_reductions_that_apply(tmp_path, config, symmetry, distinct):
+    problem = model(tmp_path, SPEC + config, "Seen == <<Parity, p>>")
+    assert InterpretedEngine().check(problem, options=Options(symmetry=symmetry)).stats.distinct == distinct
+
+
+@pytest.mark.parametrize("keep_going", [False, True])
+def test_an_interrupt_leaves_a_property_unchecked_unless_it_was_checked_early(tmp_path, keep_going):
+    def interrupt(_checking, search):
+        search()
+        raise KeyboardInterrupt
+
+    problem = model(tmp_path, SPEC + "PROPERTY Returns")
+    with pytest.raises(Interrupted) as interrupted:
+        engine_that(interrupt).check(problem, options=Options(keep_going=keep_going))
+    result = interrupted.value.result
+    assert (len(result.unchecked), len(result.warnings)) == (keep_going, 1)
 
 
 def test_the_facts_that_restrict_a_simulation(tmp_path):
