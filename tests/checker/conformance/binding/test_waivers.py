@@ -112,3 +112,9 @@ def test_uses_add_up_and_keep_their_first_event():
     uses = {"a": Use(2, "early")}
     add_uses(uses, [("a", Use(3, "late")), ("b", Use(1, "late"))])
     assert uses == {"a": Use(5, "early"), "b": Use(1, "late")}
+
+
+def test_a_silent_step_is_preferred_to_a_waiver(tmp_path):
+    validator = small_validator(tmp_path, COUNTER, f"{MAPPING}\n[silent]\nReset = 1")
+    result = validator.validate(small_trace(*[{"action": "Up"}] * 3))
+    assert (result.verdict, result.silent, result.waived) == (Verdict.CONFORMS, 1, {})

@@ -269,3 +269,10 @@ def test_each_step_is_checked_where_events_have_only_one_match(actions, events, 
 def test_a_property_of_the_initial_state_does_not_apply_in_the_middle_of_a_run(tmp_path):
     validator = small_validator(tmp_path, COUNTER, 'init = "observed"\ninvariants = ["Typed"]\nproperties = ["Starts"]')
     assert validator.validate(small_trace(UP | {"obs": {"n": 3}}, UP)).verdict is Verdict.CONFORMS
+
+
+def test_a_property_of_the_initial_state_applies_at_the_start_of_a_run(tmp_path):
+    validator = small_validator(
+        tmp_path, COUNTER.replace("Starts == n = 0", "Starts == n = 1"), 'properties = ["Starts"]'
+    )
+    assert validator.validate(small_trace(UP)).violation.invariant == "Starts"
