@@ -54,6 +54,7 @@ EXTRAS = {
 """The modules that a guide needs beyond the extra `test`."""
 
 
+@pytest.mark.pinned("README.md", "docs/start/first-service.md", "docs/start/first-spec.md")
 @pytest.mark.parametrize(
     "page",
     [

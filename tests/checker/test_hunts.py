@@ -155,6 +155,7 @@ def add_hunts(*nodes):
     Path("vote/models.toml").write_text(SUITE.partition("[[model.hunts]]")[0] + hunts)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("margin", "verdict", "in_this_process"), [(1, "pass", 0), (0, "invariant", 1)])
 def test_hunts_at_the_same_time_give_the_result_of_hunts_in_turn(
     compiler, monkeypatch, margin, verdict, in_this_process

@@ -35,12 +35,14 @@ def checked(engine, module, config=None):
     return summary(result.verdict, result.stats)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", ROWS)
 def test_recorded_model(engine, name):
     row = ROWS[name]
     assert checked(engine, FOLDER / f"{row['module']}.tla", FOLDER / f"{name}.cfg") == row["result"]
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", CORNERS)
 def test_corner(engine, name, tmp_path):
     assert checked(engine, CORNERS[name].write(tmp_path)) == CORNERS[name].result

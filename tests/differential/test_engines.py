@@ -81,6 +81,7 @@ def test_a_model_of_the_catalog(model) -> None:
     compare(model.name, workers=1)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 def test_a_spec(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
@@ -95,6 +96,7 @@ def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     compare(str(spec.write(tmp_path)), workers=1 + seed % 2)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
@@ -118,6 +120,7 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
     return [(count.span.place, count.span.text, count.true, count.false) for count in evaluated]
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("action", "is_wrong"),
     [
@@ -248,6 +251,7 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
     )
 
 
+@pytest.mark.pinned("0-True")
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("all_of_tlc", [False, True])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
@@ -257,6 +261,7 @@ def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.pinned("0-filter_use")
 @pytest.mark.sampled(4)
 @pytest.mark.parametrize("expression", [loop, filter_use])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
@@ -268,12 +273,14 @@ def test_random_loops_and_filters(seed: int, expression: Callable[[Random], str]
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.pinned
 def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
     batch = list(FOUND)
     expected = _values(batch, tmp_path)
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.pinned
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
     r"""Both engines agree on `a \in {b}` for all pairs of sample values a and b.
 

@@ -64,6 +64,7 @@ def record(bench: Bench) -> None:
             file.write(json.dumps([seed, spec.digest, known]) + "\n")
 
 
+@pytest.mark.pinned
 @pytest.mark.usefixtures("shared_runtime")
 def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request: pytest.FixtureRequest) -> None:
     if regenerate:

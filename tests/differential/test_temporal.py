@@ -35,6 +35,7 @@ def state_counts(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
     return (found.generated, found.distinct, found.depth)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.sampled(10)
 def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:

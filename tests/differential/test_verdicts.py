@@ -212,6 +212,7 @@ MESSAGES = {
 }
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("body", "config", "exit_code", "text"), MESSAGES.values(), ids=list(MESSAGES))
 def test_errors_and_warnings(body: str, config: str, exit_code: int, text: str, tmp_path: Path) -> None:
     result = checked(tmp_path, body, config)
@@ -220,6 +221,7 @@ def test_errors_and_warnings(body: str, config: str, exit_code: int, text: str, 
     assert [text in one for one in told] == ([True] if text else [])
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES.values(), ids=list(CASES))
 def test_a_verdict(case: Case, tmp_path: Path) -> None:
     result = checked(tmp_path, case.body, case.config)

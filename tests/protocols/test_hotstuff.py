@@ -16,6 +16,7 @@ RUNS, BASIC_RUNS = 78, 22
 ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit", "Restart"}
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("seeds", split_seeds("hotstuff", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:

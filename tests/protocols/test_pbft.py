@@ -24,6 +24,7 @@ ACTIONS = {
 }
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("seeds", split_seeds("pbft", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:

@@ -96,6 +96,7 @@ def test_a_lease_lasts_while_all_clocks_stand_still() -> None:
     assert "ReadByLease" in actions
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 @pytest.mark.full(except_for=["CommitMonotone", "IgnoreStaleRejection", "RefuseStaleLeader", "TermBeforeLength"])
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:

@@ -99,6 +99,7 @@ def lenient_judge(tmp_path_factory):
     return Judge("raft/RaftGeneral", copy, waivers={rule: "" for _, rule in BUGS.values()})
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_is_refused_at_once_and_can_be_waived(name, judge, lenient_judge, tmp_path):
     changes, rule = BUGS[name]

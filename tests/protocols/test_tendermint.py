@@ -17,6 +17,7 @@ RUNS = 100
 ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnPolka", "Decide", "Restart"}
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("seeds", split_seeds("tendermint", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:

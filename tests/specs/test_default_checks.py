@@ -101,6 +101,7 @@ def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
     assert result.verdict in ("invariant", "action")
 
 
+@pytest.mark.pinned("match-index-never-reset", "one-prepare-too-many", "fast-majority", "three-copies")
 @pytest.mark.parametrize(
     ("file", "definition", "old", "new"),
     [

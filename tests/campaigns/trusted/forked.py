@@ -26,8 +26,8 @@ class ChildLost(Exception):
     """The child has died, or has exceeded a limit."""
 
 
-def with_gate_tests(function, options=()):
-    """Call `function` with the gate's cases by their ids, in place of pytest's own loop."""
+def with_gate_tests(function, paths):
+    """Call `function` with the gate's cases by their ids, in place of pytest's own loop. `paths` may select files."""
 
     class Loop:
         @staticmethod
@@ -38,7 +38,7 @@ def with_gate_tests(function, options=()):
             function({item.nodeid: item for item in session.items})
             return True
 
-    words = ["--tier=all", "--capture=no", "--no-summary", "-p", "no:cacheprovider", *options]
+    words = ["--tier=all", "--capture=no", "--no-summary", "-p", "no:cacheprovider", *paths]
     os.chdir(ROOT)
     if status := pytest.main(words, plugins=[Loop]):
         sys.exit(status)

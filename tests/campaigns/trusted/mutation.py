@@ -152,6 +152,7 @@ def run_campaign(options, log, items):
 def main():
     parser = parser_of(__doc__, is_parallel=True)
     parser.add_argument("files", nargs="*", metavar="PATTERN", help="mutate only these files, such as 'values/*.py'")
+    parser.add_argument("--tests", nargs="+", default=[], metavar="PATH", help="use only the gate's tests in these")
     parser.add_argument("--count", type=int, default=150, metavar="N", help="number of mutants (150)")
     parser.add_argument("--seed", type=int, default=0, metavar="N", help="seed that draws the mutants (0)")
     parser.add_argument("--seconds", type=float, default=30, metavar="N", help="CPU time for a mutant's tests (30)")
@@ -170,7 +171,7 @@ def main():
         parser.error("this campaign needs Python 3.12 or newer")
     options.out = options.out and options.out.absolute()
     log = log_of("trusted", options, may_differ=("files", "seed", "faults", "coverage"))
-    with_gate_tests(partial(run_campaign, options, log))
+    with_gate_tests(partial(run_campaign, options, log), options.tests)
 
 
 def _absolute(name):

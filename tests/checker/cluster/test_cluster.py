@@ -265,6 +265,7 @@ def test_a_load_that_forgets_fails_although_all_results_are_equal(protocol, view
     assert f"the {view} was" in cluster.validate().report
 
 
+@pytest.mark.pinned
 def test_a_core_that_skips_a_command_fails_although_its_trace_conforms(tmp_path):
     class Skipping(raft.RaftCore):
         def handle(self, inputs):

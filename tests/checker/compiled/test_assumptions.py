@@ -93,6 +93,7 @@ def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
     assert outcome(slow_model(tmp_path, r"ASSUME {<<a, b>> : a, b \in 1..300} # {}")) == (Verdict.PASS, "interpreted")
 
 
+@pytest.mark.pinned
 def test_each_round_of_a_loop_frees_its_memory_if_that_is_short(tmp_path, monkeypatch):
     monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
     monkeypatch.setattr(rounds, "KEPT_BYTES", 0)

@@ -211,6 +211,7 @@ def shown(state: Sequence[Value]) -> list[str]:
     return [values.show(value) for value in state]
 
 
+@pytest.mark.pinned
 def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> None:
     model = problem(tmp_path, WALKS_CONFIG + "CONSTRAINT Short\nINVARIANT TypeOK", WALKS)
     assert simulation_summary(CompiledEngine(), model, 7, 60) == simulation_summary(InterpretedEngine(), model, 7, 60)

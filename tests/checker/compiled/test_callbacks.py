@@ -144,6 +144,7 @@ def both(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Both:
 # --- the level of a state --------------------------------------------------------------------------------------------
 
 
+@pytest.mark.pinned
 def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both) -> None:
     config = "INIT Init\nNEXT Next\nCONSTRAINT Con\nCHECK_DEADLOCK FALSE\nINVARIANT Inv\nPROPERTY Act"
     model = problem(tmp_path, config, LEVELS)
@@ -156,6 +157,7 @@ def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both)
     assert result.violated in {"Inv", "Act"}
 
 
+@pytest.mark.pinned
 def test_a_view_with_the_level_distinguishes_equal_states(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nVIEW Looped\nINVARIANT Tag\nPROPERTY Back"
     result, _ = both.check(problem(tmp_path, config, LEVELS), workers=(1, 2))
@@ -190,6 +192,7 @@ def test_the_interpreter_explains_a_failed_callback(tmp_path: Path, both: Both, 
 # --- registers, files and randomness ---------------------------------------------------------------------------------
 
 
+@pytest.mark.pinned
 def test_registers_and_files_are_written_in_the_order_of_the_interpreter(tmp_path: Path, both: Both) -> None:
     config = BASE + "INVARIANT Figures Order Rows Exported\nACTION_CONSTRAINT StepRows\nPROPERTY StepOrder"
     model = problem(tmp_path, config, REGISTERS)

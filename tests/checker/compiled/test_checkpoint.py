@@ -63,6 +63,7 @@ def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tupl
     raise AssertionError
 
 
+@pytest.mark.pinned("VIEW View")
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry\nVIEW View"])
 def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str) -> None:
     model = walk(tmp_path, extra)
@@ -94,6 +95,7 @@ def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra
         assert summarise(result) == summarise(check(model))
 
 
+@pytest.mark.pinned
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     model = problem(
         tmp_path, WALK_CONFIG + "INVARIANTS Few Low Known", WALK.replace("Few ==", "Known == seen # {}\nFew ==")
@@ -114,6 +116,7 @@ def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> N
     assert summarise(result) == summarise(expected)
 
 
+@pytest.mark.pinned
 def test_temporal_properties(tmp_path: Path) -> None:
     config = WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTIES Full High")
     model = problem(tmp_path, config, WALK)

@@ -110,6 +110,7 @@ def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, obs
     assert (next(calls) > 300) == bool(disabled)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("body", "config", "verdict"),
     [

@@ -91,6 +91,7 @@ Odd == v # -2
 """
 
 
+@pytest.mark.pinned("64-Start-INVARIANTS Odd Fine")
 @pytest.mark.parametrize(
     "more", ["INVARIANT Fine", "INVARIANT Told", "INVARIANTS Odd Fine", "VIEW View INVARIANT Fine", "PROPERTY First"]
 )
@@ -157,6 +158,7 @@ def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit
         assert _facts(CompiledEngine(workers).check(model, limits, None, options)) == expected
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("init", ["Init", "Start"])
 def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
     """Regression test: the parallel search reported a violation too early.
@@ -274,6 +276,7 @@ def _violations(result: CheckResult) -> list[tuple[object, ...]]:
     ]
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("view", ["log", "<<at, Len(log)>>", "[p \\in P |-> at[p] + Len(log)]", "{at[p] : p \\in P}"])
 @pytest.mark.parametrize("symmetry", ["", "SYMMETRY Perms\n"])
 def test_the_view_applies_to_the_canonical_state(tmp_path: Path, view: str, symmetry: str) -> None:

@@ -55,6 +55,7 @@ CASES = [
 ]
 
 
+@pytest.mark.pinned("INIT BadInit NEXT Next-options10")
 @pytest.mark.parametrize(("config", "options"), CASES)
 def test_results_equal_those_of_the_interpreter(
     tmp_path: Path, config: str, options: dict, capfd: pytest.CaptureFixture[str]

@@ -95,6 +95,7 @@ def checked(model: Problem, engine: Engine) -> CheckResult:
     return engine.check(model, options=Options(vacuity=False, keep_going=True))
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(3))
 def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:

@@ -27,6 +27,7 @@ def low_limit(monkeypatch):
     monkeypatch.setattr(folding, "MOST_ENUMERATED", 20)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("large", "is_left", "verdict"),
     [

@@ -50,6 +50,7 @@ Inv == x > 2 => <<x, x>> \in S"""
     assert (result.verdict, result.stats.distinct) == (Verdict.INVARIANT, 21)
 
 
+@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_a_memoised_search_depends_on_each_name_and_keeps_arguments_lazy(tmp_path):
     body = r"""Range(f) == {f[i] : i \in DOMAIN f}

@@ -72,6 +72,7 @@ def facts(result):
     return result.verdict, result.violated, counts, behaviour(result), result.warnings
 
 
+@pytest.mark.pinned("INIT Init NEXT Next INVARIANT Partial-error-31")
 @pytest.mark.parametrize(
     ("config", "verdict", "length"),
     [

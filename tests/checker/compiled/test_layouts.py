@@ -65,6 +65,7 @@ Spec == Init /\ [][Next]_vars
 CONFIG = "CONSTANTS a = a b = b c = c None = None\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
+@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_every_kind_of_value_is_the_same_packed_and_unpacked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model = problem(tmp_path, CONFIG, FORMS % "")
@@ -112,6 +113,7 @@ WITHOUT_VALUE = [
 ]
 
 
+@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> None:
     claims = "\n".join(f"Claim{number} == {predicate}" for number, predicate in enumerate(PREDICATES))

@@ -159,6 +159,7 @@ def test_lookups_and_recursive_calls_are_memoised(
     assert found.stats.generated == expected.stats.generated
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -214,6 +215,7 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
     """In `[f EXCEPT ![i] = e]`, the value of e may be memoised under a key made of the values that e reads.

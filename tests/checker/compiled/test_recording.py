@@ -95,6 +95,7 @@ def collect_recorded_steps(monkeypatch):
     return found
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("constraint", ["", "CONSTRAINT Low", "ACTION_CONSTRAINT Low"])
 def test_only_redundant_steps_are_omitted(constraint, tmp_path, monkeypatch):
     model = problem(tmp_path, f"SPECIFICATION Spec PROPERTY Known {constraint}", TANGLE)
@@ -115,6 +116,7 @@ def test_only_redundant_steps_are_omitted(constraint, tmp_path, monkeypatch):
     assert len(needed) < 0.8 * len(everything)
 
 
+@pytest.mark.pinned
 def test_more_labels_than_fit_into_a_byte(tmp_path):
     actions = "\n".join(f"A{n} == x = {n} /\\ x' = {(n + 1) % 260}" for n in range(260))
     choice = " \\/ ".join(f"A{n}" for n in range(260))

@@ -248,6 +248,7 @@ def test_only_changed_functions_and_their_callers_are_compiled(project: Project)
     assert with_new_compiler.stats.distinct < with_old_compiler.stats.distinct
 
 
+@pytest.mark.pinned
 def test_an_edit_of_an_unnamed_disjunct_leaves_the_next_one_alone(project: Project) -> None:
     """The edit changes Start, and only Finish calls Sum."""
     project.check(actions=r"(Start(w) /\ TRUE) \/ (Finish(w) /\ TRUE)")
@@ -258,6 +259,7 @@ def test_an_edit_of_an_unnamed_disjunct_leaves_the_next_one_alone(project: Proje
     assert "Sum_" not in project.compiled_source
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("length", [LENGTH_FROM_FILE, LENGTH_FROM_ENVIRONMENT], ids=["file", "environment"])
 def test_data_is_read_again(project: Project, length: str) -> None:
     longer = project.check(length=length, data="2")

@@ -44,6 +44,7 @@ def test_constraints_are_tested_after_the_lookup(tmp_path, config, verdict):
 
 
 @pytest.mark.parametrize("changing", [62, 63, 64, 69])
+@pytest.mark.pinned
 def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     names = [f"x{i}" for i in range(70)]
     own, others = names[changing], ", ".join(names[:changing] + names[changing + 1 :])
@@ -152,6 +153,7 @@ Exact == \A i \in 0..20, high \in 0..1 : (2^29 * high + i \in s) = (i < Cardinal
     assert assert_engines_agree(make_model(tmp_path, body, "INVARIANT Exact")).verdict is Verdict.PASS
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("last", "verdict"), [(6000, Verdict.PASS), (5998, Verdict.PROPERTY)])
 def test_a_wide_level_keeps_its_steps_where_others_leave_the_model(tmp_path, last, verdict):
     body = rf"""
@@ -181,6 +183,7 @@ Failing == Len(log) < 3 \/ 1 \div (27 - log[1].value - log[2].value - log[3].val
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [

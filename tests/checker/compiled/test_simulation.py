@@ -31,6 +31,7 @@ Failing == Next /\\ (x = 13 => [n \\in {1} |-> n][x] = 1)
 )
 
 
+@pytest.mark.pinned("INIT Again NEXT Next")
 @pytest.mark.parametrize(
     "config",
     [

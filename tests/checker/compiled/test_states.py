@@ -112,6 +112,7 @@ int main() {
 """
 
 
+@pytest.mark.pinned
 def test_concurrent_insertions_keep_the_least_rank(tmp_path: Path) -> None:
     assert output_of(TABLES + ADDED_AT_ONCE, tmp_path) == ["1000003", "0", "1"]
 

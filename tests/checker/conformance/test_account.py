@@ -8,7 +8,6 @@ import json
 import lzma
 from collections.abc import Callable
 from pathlib import Path
-from random import Random
 from typing import Any
 
 import comitia
@@ -19,7 +18,6 @@ from comitia.checker.commands.validate import validate
 from comitia.checker.conformance.batch import Judge, traces_of
 from comitia.checker.conformance.judgement import Judgement
 from comitia.checker.conformance.logs import files, runs
-from comitia.checker.conformance.logs.merging import Line, after_by_time
 from comitia.checker.conformance.replay.precedence import _predecessors
 from comitia.checker.conformance.trace import Event
 from comitia.checker.histories import edn
@@ -190,17 +188,6 @@ def test_equal_states_with_different_pasts_are_distinct(check: Check) -> None:
     formula = """[](owner = "b" => [][owner # "a"]_owner)"""
     logs = {"1.log": LATE, "2.log": A + A}
     assert check(logs, 'node = "node"\nrun = "folder"', 'properties = ["P"]', formula).exit_code == 0
-
-
-def test_the_streamed_order_is_exactly_that_of_the_times() -> None:
-    random, source = Random(0), Source("", "")
-    times = sorted(random.choices(range(300), k=200))
-    lines = [Line(source, 0, random.randrange(3), None, "", {}, time=time) for time in times]
-    before: list[set[int]] = []
-    for index, (line, after, settled) in enumerate(after_by_time(lines, 3)):
-        before.append(set(range(index)) if after is None else set(after).union(*(before[one] for one in after)))
-        assert before[-1] == {at for at in range(index) if lines[at].chain == line.chain or times[at] + 3 < line.time}
-        assert settled == sum(time + 3 < line.time for time in times)
 
 
 def test_a_long_log_is_read_in_small_pieces(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

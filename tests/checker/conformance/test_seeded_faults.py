@@ -29,6 +29,7 @@ def test_good_runs_of_the_lock_service_conform() -> None:
         assert replay(validator, numbered(lock_service.HEADER, events)).verdict is Verdict.CONFORMS
 
 
+@pytest.mark.pinned
 def test_every_fault_is_refused(table: list[Outcome]) -> None:
     assert [one.fault.what for one in table if not one.is_refused] == []
 

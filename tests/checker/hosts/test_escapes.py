@@ -78,6 +78,7 @@ def hosts_of(line, port=1):
     )
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("line", ESCAPES)
 def test_an_escape_is_refused(line):
     with socket.create_server(("127.0.0.1", 0)) as listener:

@@ -106,6 +106,7 @@ def test_a_run_that_checks_too_little_fails(fields, message):
         hosts_of(EXAMPLE, seconds=2, **fields).replay(1, [])
 
 
+@pytest.mark.pinned
 def test_the_leader_must_change_and_partitions_outlast_slow_timeouts():
     slow = EXAMPLE.replace("uniform(0.25, 0.5)", "uniform(1, 2)")
     hosts = hosts_of(slow, seconds=4, faults=["partition"], require=["LeaderChanged"])
@@ -119,6 +120,7 @@ def test_a_required_situation_and_a_successful_answer_must_occur():
         hosts_of(EXAMPLE, seconds=2, faults=[], require=["LeaderChanged"], succeeded=bool).check(1)
 
 
+@pytest.mark.pinned
 def test_a_successful_answer_needs_a_commit_of_its_own_command():
     async def write(raft, command):
         raft.submit(command)
@@ -182,6 +184,7 @@ def test_correct_reads_and_syncs_pass_under_all_faults(seed):
     assert re.search(r"(?s)answers and [1-9]\d* reads.*× RuntimeError: not the leader", hosts.replay(seed))
 
 
+@pytest.mark.pinned
 def test_a_local_read_at_a_leader_is_stale():
     hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=local_read, faults=["partition"], seconds=4)
     with pytest.raises(comitia.RunFailed, match=r"read -> .*\n +at node \w, from .* during the partition") as caught:
@@ -206,6 +209,7 @@ def test_a_read_must_return_a_command(read, message):
         hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read, faults=[], seconds=1).check(1)
 
 
+@pytest.mark.pinned
 def test_only_a_power_loss_shows_a_missing_fsync():
     unsynced = EXAMPLE.replace("os.fsync(file.fileno())", "").replace(
         'exists("raft.json")', 'exists("raft.json") and os.path.getsize("raft.json")'

@@ -61,6 +61,7 @@ def failure_of(**changes):
     return raised.value
 
 
+@pytest.mark.pinned
 def test_a_correct_store_passes_as_a_daemon_with_shared_addresses():
     daemon = partial(command, variant="daemon", field="address")
     report = replace(STORE, command=daemon, functions=["read", "write", "cas"]).check(1)
@@ -69,6 +70,7 @@ def test_a_correct_store_passes_as_a_daemon_with_shared_addresses():
     assert not Path("failed-runs").exists()
 
 
+@pytest.mark.pinned
 def test_a_lost_write_is_reported_and_its_files_are_kept():
     failure = failure_of(command=partial(command, variant="forgetful"), faults=["crash"], count=1)
     assert (failure.rule, failure.seed) == ("not linearizable", 1)

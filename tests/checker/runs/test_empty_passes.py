@@ -129,6 +129,7 @@ def test_an_omitted_action(more, config, is_omitted):
     assert slips().get("omitted") == (["Reset"] if is_omitted else None)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(
     ("step", "config", "kinds"),

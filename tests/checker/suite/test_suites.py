@@ -244,6 +244,7 @@ def test_an_edited_checkout_is_pointed_out() -> None:
     assert "names the installed copy, which differs from specs/paxos" in run("list", "paxos").stderr
 
 
+@pytest.mark.pinned
 def test_a_new_project_passes_until_it_is_broken() -> None:
     assert run("new", "a/p").exit_code == 0
     assert run("test", "a", "--strict").stdout.endswith("\n6 passed\n")

@@ -213,6 +213,7 @@ INVALID = [
 ]
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("claim", VALID + INVALID)
 @pytest.mark.usefixtures("without_cross_check")
 def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):

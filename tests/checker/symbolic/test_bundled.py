@@ -106,6 +106,7 @@ def case_of(proof: CatalogProof, *bugs: CatalogModel) -> object:
     return pytest.param(proof, *bugs, marks=[pytest.mark.full, pytest.mark.long] * is_long)
 
 
+@pytest.mark.pinned("hotstuff/basic-agreement")
 @pytest.mark.protocol
 @pytest.mark.full(except_for=["hotstuff/basic-agreement", "paxos/agreement-any-size", "pbft/core-agreement-two-seqnos"])
 @pytest.mark.parametrize("proof", [case_of(proof) for proof in proofs()], ids=name_of)
@@ -116,6 +117,7 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
 
 
+@pytest.mark.pinned
 @pytest.mark.protocol
 @pytest.mark.full(
     except_for=[
@@ -152,6 +154,7 @@ def test_a_seeded_bug_breaks_its_lemma(proof: CatalogProof, bug: CatalogModel) -
     assert lemma in {one["lemma"] for one in result.details["obligations"] if one["answer"] == "undecided"}
 
 
+@pytest.mark.pinned
 def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_path: Path) -> None:
     raft = specs_folder() / "raft"
     for suffix in (".tla", ".cfg"):

@@ -40,6 +40,7 @@ GROWING = [
 ]
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("init", "step", "types", "size", "bound"), GROWING)
 def test_a_default_bound_must_be_preserved(prove, monkeypatch, init, step, types, size, bound):
     monkeypatch.setattr(strategy, "prove_without_bounds", lambda *_: None)

@@ -108,6 +108,7 @@ class HalfCommits(RaftCore):
         return 2 * len(servers) >= len(voters)
 
 
+@pytest.mark.pinned
 def test_a_variant_passes_only_against_its_own_specification():
     edit(copy() / "Raft.tla", r"(?m)^(CommitQuorumRule.* ==).*", r"\1 2 * Cardinality(Q) >= Cardinality(voters)")
     assert comitia.verify("mine/second-term", core=HalfCommits)
@@ -144,6 +145,7 @@ def test_a_search_of_the_copy_itself_keeps_its_name():
     assert comitia.verify("mine/small", core=RaftCore, max_states=1).verdict == "incomplete"
 
 
+@pytest.mark.pinned
 def test_the_cores_follow_the_copies_of_0_6_0(tmp_path, shrink):
     unpack_release(RELEASE_0_6_0, tmp_path / "release")
     shrink(model_states=110)

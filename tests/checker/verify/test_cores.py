@@ -54,6 +54,7 @@ KILLERS = {
 }
 
 
+@pytest.mark.pinned
 @pytest.mark.protocol
 @pytest.mark.full(except_for=["multipaxos-acknowledges-a-gap", "pbft-new-view-drops-certificate"])
 @pytest.mark.parametrize("bug", [bug for bug in BUGS if not bug.startswith("raft-")])

@@ -195,6 +195,7 @@ def test_an_unchanged_core_survives_in_each_variant(protocol, seed):
     assert comitia.verify(protocol, search="hunt", seed=seed, max_states=1_500).verdict == "incomplete"
 
 
+@pytest.mark.pinned
 def test_a_seeded_bug_of_a_core_is_found_and_replayed(tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 100)
     with seeded("raft-forgets-vote"):

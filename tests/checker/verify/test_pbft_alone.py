@@ -51,6 +51,7 @@ def assert_found_by_the_first_stage(result):
     assert [(stage["name"], stage["outcome"]) for stage in result.stages] == [("pbft/alone", "finding")]
 
 
+@pytest.mark.pinned
 def test_the_core_passes_and_exercises_each_action_and_rule():
     alone = run_alone(PbftCore, range(20))
     assert alone.plain()
@@ -82,6 +83,7 @@ class ExecutesTwiceInOneBatch(PbftCore):
         return tuple(request.content for request in batch if request.content in new)
 
 
+@pytest.mark.pinned
 @pytest.mark.full(except_for=["ExecutesTwiceInOneBatch", "WithoutCommitQuorum", "LosesCheckpoint"])
 @pytest.mark.parametrize("core", [*WRONG_CORES, ExecutesTwiceInOneBatch])
 def test_a_wrong_core_is_found(core, without_shrinking):
@@ -111,6 +113,7 @@ def test_the_simulations_find_a_wrong_client(monkeypatch, shrink):
     assert "WeakReplies" in comitia.verify("pbft").report
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("runs", [3, pytest.param(25, marks=pytest.mark.full)])
 @pytest.mark.parametrize("core", SAFE_VARIANTS)
 def test_a_safe_variant_passes(core, runs):

@@ -58,6 +58,7 @@ def assert_found_first(result):
     assert [(ended["name"], ended["outcome"]) for ended in result.stages] == [("raft/alone", "finding")]
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(50)
 @pytest.mark.parametrize("seed", range(50))
 @pytest.mark.parametrize("core", [RaftCore, OtherTimers, WorksAtTicks, Cautious])
@@ -99,6 +100,7 @@ def test_a_method_that_does_nothing_is_found(method, headline, unshrunk):
     assert headline in result.report.splitlines()[0]
 
 
+@pytest.mark.pinned
 def test_a_timer_that_fires_one_tick_early_breaks_a_lease(unshrunk):
     class Early(RaftCore):
         def _follow(self, leader):

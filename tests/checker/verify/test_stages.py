@@ -107,6 +107,7 @@ def test_a_model_that_does_not_fit_the_core_does_not_hide_a_later_finding(shrink
     assert [stage["outcome"] for stage in result.stages] == ["incomplete", "finding"]
 
 
+@pytest.mark.pinned
 def test_a_core_with_endless_states_ends_without_a_pass(shrink):
     shrink(model_states=70)
     result = comitia.verify("pbft", core=Counting)

@@ -114,6 +114,7 @@ def test_a_vote_between_two_lost_servers_does_not_count(tracer):
     assert result, result.report
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("tracer", "reason"), [(Tracer, "ElectionSafety"), (IncarnationTracer, "HandleVoteResponse")])
 def test_the_trace_of_a_core_that_compares_only_names_is_refused(monkeypatch, tracer, reason):
     monkeypatch.setattr(RaftCore, "_fits_incarnations", lambda core, message: True)
@@ -125,6 +126,7 @@ def test_the_trace_of_a_core_that_compares_only_names_is_refused(monkeypatch, tr
     assert reason in result.report
 
 
+@pytest.mark.pinned
 def test_the_trace_of_a_lone_voter_that_leads_before_it_saves_is_refused(monkeypatch):
     assert Cluster("a").validate()
     campaign = RaftCore._start_election
@@ -136,6 +138,7 @@ def test_the_trace_of_a_lone_voter_that_leads_before_it_saves_is_refused(monkeyp
     assert cluster.validate()
 
 
+@pytest.mark.pinned
 def test_a_copy_of_the_released_mapping_accepts_a_replacement_by_name(tmp_path):
     cluster = Cluster("abc", Tracer)
     cluster.join("c")

@@ -66,6 +66,7 @@ async def cluster(protocol, folder, stopped=()):
             await replica.close()
 
 
+@pytest.mark.pinned("hotstuff")
 def test_commands_and_restarts(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, replicas):

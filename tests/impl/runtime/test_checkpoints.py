@@ -43,6 +43,7 @@ def test_a_log_of_reads_is_compacted(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned("zab")
 @pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "paxos", "epaxos"])
 @pytest.mark.usefixtures("small_files")
 def test_commands_during_a_save_are_served_and_kept(tmp_path, protocol):

@@ -36,6 +36,7 @@ asyncio.run(store.put("after", ""))
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_forked_workers_lose_no_write(tmp_path, protocol):
     async def main():

@@ -186,6 +186,7 @@ async def place_orders(cluster, kind, count):
         return [await service.order("a", 2) for _ in range(count)]
 
 
+@pytest.mark.pinned
 def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop):
     async def main():
         async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
@@ -596,6 +597,7 @@ def test_byzantine_members_need_a_version_for_a_new_attribute(tmp_path, shop):
     run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("gap", ["the last second", "a large state"])
 def test_edited_code_does_not_replay_what_a_crash_has_left_unrecorded(tmp_path, shop, monkeypatch, gap):
     if gap == "a large state":

@@ -117,6 +117,7 @@ class BytesRuler:
         self.has_loaded = True
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("machine", [Ruler, BytesRuler])
 def test_folders_and_members_of_all_dialects_work_together(tmp_path, machine):
     async def add(cluster, total):

@@ -141,6 +141,7 @@ def make_lenient(cluster):
         replica._admission.history.store_versions()
 
 
+@pytest.mark.pinned("Configured-Configured-multipaxos")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos"])
 @pytest.mark.parametrize(("first", "edited"), [(Till, ChargingAndClearing), (Configured, Configured)])
 def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, monkeypatch, protocol, first, edited):
@@ -182,6 +183,7 @@ def test_a_harmless_edit_needs_only_a_quorum(tmp_path, monkeypatch, caplog, is_r
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_follower_without_a_forecast_is_held_to_the_state_of_the_leader(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Till) as cluster:
@@ -215,6 +217,7 @@ def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_pa
     run(main)
 
 
+@pytest.mark.pinned("paxos")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, protocol):
     async def main():
@@ -323,6 +326,7 @@ class Tenfold(Counter):
         return super().apply(command + b"0")
 
 
+@pytest.mark.pinned("epaxos")
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_an_edited_machine_of_bytes_starts_from_its_last_clean_stop(tmp_path, protocol):
     async def main():
@@ -352,6 +356,7 @@ class Timed(Till):
         return bytes(self.paid)
 
 
+@pytest.mark.pinned
 def test_unapplied_calls_need_not_reproduce_what_the_digest_leaves_out(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Timed) as cluster:
@@ -409,6 +414,7 @@ class ChargingPooled(Pooled):
 ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
+@pytest.mark.pinned("file")
 @pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file", "database"])
 def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
     monkeypatch.setenv("TILL_MEANS", means)
@@ -444,6 +450,7 @@ class ChargingAfterConversion(Pooled):
 ChargingAfterConversion.__name__ = Till.__name__
 
 
+@pytest.mark.pinned("start-waiting")
 @pytest.mark.parametrize("means", ["waiting", "timeout"])
 @pytest.mark.parametrize("then", ["start", "edit", "recover"])
 def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):
@@ -562,6 +569,7 @@ class Numbered(Till):
         self.paid.append(next(NUMBERS))
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_counter_in_a_module_outlasts_stops_and_crashes(tmp_path, monkeypatch, protocol):
     async def main():
@@ -593,6 +601,7 @@ class Renamed(Rated):
     pass
 
 
+@pytest.mark.pinned("0-raft")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 @pytest.mark.parametrize("padding", [0, 2**22])
 def test_an_edit_in_a_cluster_of_0_4_0_keeps_what_save_omits(tmp_path, monkeypatch, protocol, padding):
@@ -612,6 +621,7 @@ def test_an_edit_in_a_cluster_of_0_4_0_keeps_what_save_omits(tmp_path, monkeypat
     run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_another_setting_keeps_the_saved_state_also_after_a_renaming(tmp_path, monkeypatch, protocol):
     monkeypatch.delattr(Counter, "keys_of")

@@ -158,6 +158,7 @@ def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path
     run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("is_of_0_4_0", [False, True])
 @pytest.mark.parametrize(
     ("protocol", "machine"),
@@ -224,6 +225,7 @@ class Jobs:
 """
 
 
+@pytest.mark.pinned
 def test_a_node_ends_its_program_and_loads_in_a_new_process(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "jobs.py").write_text(PROGRAM)

@@ -184,6 +184,7 @@ def test_a_lock_is_held_until_its_program_exits(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path):
     script = "trap '' TERM; echo in; sleep 40; echo survived"
 
@@ -221,6 +222,7 @@ def test_a_program_and_its_children_end_with_a_killed_lock_command(tmp_path, has
         run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
 def test_lost_writes_end_locks_and_watches(tmp_path, protocol):
     async def main():

@@ -15,6 +15,7 @@ from .deployment import deployed
 from .support import run, until
 
 
+@pytest.mark.pinned
 @pytest.mark.full(except_for=["paxos", "pbft", "raft", "tendermint"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, protocol):
@@ -45,6 +46,7 @@ def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, p
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_restored_member_waits_for_a_witness_and_is_refused(tmp_path):
     """Only n1 knows that n2 has gone further. Without it, n2 and n3 would form a majority that lacks a write."""
 

@@ -121,6 +121,7 @@ async def crash_after_record(cluster):
         await cluster.crash()
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_a_crashed_machine_of_bytes_takes_an_edit_only_after_a_clean_stop(tmp_path, protocol):
     async def main():
@@ -168,6 +169,7 @@ def test_a_new_member_of_such_a_cluster_only_warns_too(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_setting_that_changes_an_unapplied_command_is_noticed_and_recovered_from(tmp_path, monkeypatch):
     def apply(self, command):
         self.paid.append(int(command) - fee())
@@ -197,6 +199,7 @@ def test_a_setting_that_changes_an_unapplied_command_is_noticed_and_recovered_fr
     run(main)
 
 
+@pytest.mark.pinned("Purse-Purse-Purse")
 @pytest.mark.parametrize(
     ("first", "harmful", "harmless"), [(Purse, ChargingPurse, TidyPurse), (Till, CopyingTill, Till)]
 )
@@ -216,6 +219,7 @@ def test_with_pbft_an_edit_must_reproduce_the_state(tmp_path, first, harmful, ha
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_rolling_edit_of_a_machine_of_bytes_keeps_the_writes_in_between(tmp_path, caplog):
     async def main():
         async with deployed(tmp_path, "raft", machine=Purse) as cluster:
@@ -251,6 +255,7 @@ def test_a_new_folder_does_not_apply_earlier_commands_with_an_edit(tmp_path, cap
     run(main)
 
 
+@pytest.mark.pinned("Till-Till-epaxos")
 @pytest.mark.parametrize("protocol", ["epaxos", "tendermint"])
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_a_member_that_has_lagged_through_an_edit_is_replaced(tmp_path, protocol, first, edited):
@@ -317,6 +322,7 @@ def test_a_member_with_another_setting_is_outvoted_and_can_return(tmp_path, monk
     run(main)
 
 
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos"])
 def test_a_log_that_now_only_reorders_the_saved_bytes_reaches_no_other_member(tmp_path, monkeypatch, protocol):
     def apply(self, command):
@@ -384,6 +390,7 @@ def test_recovery_prefers_a_saved_state_to_an_edited_replay(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_load_that_sums_up_gets_a_new_machine_also_in_a_recovered_cluster(tmp_path, monkeypatch):
     monkeypatch.setattr(Purse, "save", lambda self: bytes([sum(self.paid)]))
     monkeypatch.setattr(Purse, "load", lambda self, state: self.paid.extend(state))
@@ -422,6 +429,7 @@ def test_a_killed_class_that_is_not_deterministic_is_recovered_with_consent(tmp_
     run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_recovery_after_a_clean_stop_applies_no_old_call_on_which_an_edit_could_hang(
     tmp_path, monkeypatch, first, edited
@@ -440,6 +448,7 @@ def test_recovery_after_a_clean_stop_applies_no_old_call_on_which_an_edit_could_
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_load_that_appends_duplicates_nothing(tmp_path, monkeypatch):
     monkeypatch.setattr(Purse, "load", lambda self, state: self.paid.extend(state))
 
@@ -456,6 +465,7 @@ def test_a_load_that_appends_duplicates_nothing(tmp_path, monkeypatch):
     run(main)
 
 
+@pytest.mark.pinned
 def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch):
     monkeypatch.setattr("comitia.impl.runtime.classes.records.SMALL_STATE_BYTES", 0)
     monkeypatch.setattr(os, "fork", fork_as_python_3_15)

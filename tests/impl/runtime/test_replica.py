@@ -22,6 +22,7 @@ from comitia.impl.runtime.storage.memory import MemoryStorage
 from .support import Counter, Service, run, service, until
 
 
+@pytest.mark.pinned
 def test_every_replica_takes_commands_and_queries():
     async def main():
         async with service() as cluster:
@@ -80,6 +81,7 @@ def test_everything_comes_back_after_all_have_stopped(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned
 def test_old_entries_go_and_a_replica_that_was_away_gets_the_state():
     async def main():
         async with service(compact_bytes=20_000) as cluster:

@@ -39,6 +39,7 @@ async def settle(site, client):
             await asyncio.sleep(0.1)
 
 
+@pytest.mark.pinned("raft-store")
 @pytest.mark.parametrize(
     ("protocol", "service"),
     [
@@ -97,6 +98,7 @@ def release(tmp_path_factory):
     return release
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "zab"])
 def test_going_back_to_0_5_0_with_an_edit_keeps_the_state_of_a_clean_stop(tmp_path, monkeypatch, release, protocol):
     async def start_released(cluster):

@@ -69,6 +69,7 @@ async def start(stack, folder, protocol):
     return sorted(replicas, key=lambda replica: replica.leader != replica.name)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "size"),
     [

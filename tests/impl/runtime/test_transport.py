@@ -147,6 +147,7 @@ def test_who_does_not_read_his_answers_is_not_read_from():
     run(main)
 
 
+@pytest.mark.pinned
 def test_with_tls_members_and_clients_prove_themselves(tmp_path):
     authority, other = trustme.CA(), trustme.CA()
 

@@ -67,6 +67,7 @@ def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned("paxos")
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos"])
 def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):

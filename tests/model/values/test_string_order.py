@@ -65,6 +65,7 @@ def test_strings_of_a_trace_are_ranked_as_they_are_read() -> None:
     assert show(from_itf({"#set": list("qwertz")})) == '{"q", "w", "e", "r", "t", "z"}'
 
 
+@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_the_compiled_engine_creates_strings_in_the_same_order(tmp_path: Path) -> None:
     problem = model_with_strings(tmp_path, JOBS + "Inv == n < 2")

@@ -33,12 +33,14 @@ def simulate(out: Path, *words: str) -> list[dict]:
     return outcomes
 
 
+@pytest.mark.pinned
 def test_all_protocols_keep_their_promises(tmp_path):
     outcomes = simulate(tmp_path / "out", "--count", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
 
+@pytest.mark.pinned
 @pytest.mark.full(except_for=["multipaxos"])
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
@@ -84,6 +86,7 @@ def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, s
     assert any(words in last["failure"] for words in symptoms), last
 
 
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", ["raft", "pbft", pytest.param("epaxos", marks=pytest.mark.full)])
 def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--promises", "--count", str(len(PROMISES)))
@@ -117,6 +120,7 @@ def test_wrong_code_shows_without_its_check(tmp_path, fix, protocol, first, symp
     assert any(symptom in failure for symptom in symptoms), failure
 
 
+@pytest.mark.pinned
 def test_acknowledged_calls_keep_their_effect_through_edits(tmp_path):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--edits", "--count", "3")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 6
