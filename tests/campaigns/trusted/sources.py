@@ -11,12 +11,12 @@ FAULTS = Path(__file__).with_name("faults.toml")
 
 
 def trusted_patterns():
-    """Return the patterns of paths in the README's table."""
+    """Return the patterns of paths in the README's list. Each item names a folder, and then its files."""
     readme = (ROOT / "tests" / "README.md").read_text(encoding="utf-8")
     section = readme.partition("\n## Trusted code\n")[2].partition("\n## ")[0]
     patterns = []
-    for row in re.findall(r"^\|.*`.*", section, re.MULTILINE):
-        folder, *names = re.findall(r"`(.+?)`", row)
+    for item in section.split("\n- ")[1:]:
+        folder, *names = re.findall(r"`(.+?)`", item)
         patterns += [folder + name for name in names]
     return patterns
 
