@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
@@ -23,10 +24,10 @@ COMPACT_BYTES = 100
 class Steps:
     """Checkpoints over `disk`. `kept` has the data whose state files the keeper was told to keep."""
 
-    def __init__(self, disk=None):
+    def __init__(self, disk=None, folder=None):
         self.storage = MemoryStorage(disk)
         self.member = mock.Mock(**{"make_checkpoint.return_value": b"state", "faults.votes_on_states": False})
-        self.files = StateFiles()
+        self.files = StateFiles(folder, threshold=1)
         self.log = mock.Mock()
         self.wake = mock.Mock()
         self.kept = []
@@ -94,6 +95,33 @@ def test_a_whole_checkpoint_supersedes_the_log_and_a_checkpoint_under_way():
         steps.member.checkpoint_written.assert_called_once()
         assert steps.kept == [b"fetched"]
         assert await steps.bytes_until_due() == COMPACT_BYTES + 1
+
+    run(main)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("place", ["background checkpoint", "whole checkpoint", "record"])
+def test_the_file_of_a_large_state_exists_before_the_storage_gets_its_reference(tmp_path, monkeypatch, place):
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda descriptor: None, raising=False)
+
+    async def main():
+        steps = Steps(folder=tmp_path)
+        files = steps.files
+        reference = files.save(lambda: files.detach(iter([b"a large state"])))
+        damages = []
+        steps.storage.write_checkpoint = steps.storage.append = lambda *_: damages.append(files.damage_of(reference))
+        steps.storage.use_checkpoint = mock.Mock()
+        if place == "background checkpoint":
+            steps.member.make_checkpoint.return_value = reference
+            await steps.write()
+        elif place == "whole checkpoint":
+            await steps.checkpoints.store(Round(checkpoint=reference))
+        else:
+            steps.member.faults.votes_on_states = True
+            await steps.checkpoints.store(Round(record=reference))
+            assert steps.checkpoints.is_due()
+        assert damages == [""]
 
     run(main)
 

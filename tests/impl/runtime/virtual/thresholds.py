@@ -20,8 +20,18 @@ from comitia.impl.zab.core import ZabCore
 
 def lower_thresholds(draw: random.Random) -> None:
     """Draw the thresholds of the current release, for the rest of the real process."""
-    retained, interval = draw.choice((0, 2, 1024)), draw.choice((4, 8, 32))
-    DiskStorage.__init__.__kwdefaults__["segment_bytes"] = draw.choice((4000, 2**24))
+    set_thresholds(
+        retained=draw.choice((0, 2, 1024)),
+        interval=draw.choice((4, 8, 32)),
+        segment_bytes=draw.choice((4000, 2**24)),
+        large_state_bytes=draw.choice((0, 300, files.LARGE_STATE_BYTES)),
+        max_sessions=draw.choice((4, 10_000)),
+    )
+
+
+def set_thresholds(retained: int, interval: int, segment_bytes: int, large_state_bytes: int, max_sessions: int) -> None:
+    """Set the entries that are `retained` behind a snapshot, the `interval` of signed checkpoints, and other limits."""
+    DiskStorage.__init__.__kwdefaults__["segment_bytes"] = segment_bytes
     PaxosLog.__init__.__kwdefaults__["retained_slots"] = retained
     MultiPaxosCore.__init__.__kwdefaults__["retained_slots"] = retained
     ZabCore.__init__.__kwdefaults__["retained"] = retained
@@ -30,8 +40,7 @@ def lower_thresholds(draw: random.Random) -> None:
     byzantine.service_config = lambda *names: replace(
         make_config(*names), checkpoint_interval=interval, window=4 * interval
     )
-    threshold = draw.choice((0, 300, files.LARGE_STATE_BYTES))
-    guarded_machine.StateFiles = lambda folder, _threshold: files.StateFiles(folder, threshold)
-    Sessions.__init__.__defaults__ = CommutingSessions.__init__.__defaults__ = (draw.choice((4, 10_000)),)
+    guarded_machine.StateFiles = lambda folder, _threshold: files.StateFiles(folder, large_state_bytes)
+    Sessions.__init__.__defaults__ = CommutingSessions.__init__.__defaults__ = (max_sessions,)
     transfers.PART_BYTES = 500
     hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, 1000, 0, files.size_of)
