@@ -60,15 +60,15 @@ class SyncedFolder:
     def images(self) -> list[Image]:
         """Return the distinct folders that a power failure could leave.
 
-        Of the unsynced changes to names, the disk has none, all, or only the deletions. Of a file's unsynced bytes, it
-        has none, or all but the first.
+        Of the unsynced changes to names, the disk has none, all, only the deletions, or all but these. Of a file's
+        unsynced bytes, it has none, or all but the first.
         """
         current = self._current_inodes()
         undeleted = {name: inode for name, inode in self._inodes.items() if name in current}
         used = {*current.values(), *self._inodes.values()}
         torn = {inode: _torn(self._contents.get(inode, b""), self._read(inode)) for inode in used}
         images = [self.durable()]
-        for inodes in (self._inodes, current, undeleted):
+        for inodes in (self._inodes, current, undeleted, self._inodes | current):
             for image in (self._synced(inodes), {name: torn[inode] for name, inode in inodes.items()}):
                 if image not in images:
                     images.append(image)
