@@ -29,7 +29,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import EvaluationError, SpecError
@@ -41,7 +41,7 @@ from ...model.values import TRUE
 from ...model.values.base import ModelValue, Value
 from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ...model.values.order import NewString, frozen_strings
-from ...model.values.sets import TooManyElements
+from ...model.values.sets import LazySet, TooManyElements
 from ...model.values.steps import TooCostly, step_limit
 from ..analysis.reachable import definition_of, nodes_of, searched
 from ..analysis.repeatable import effect_uses
@@ -64,6 +64,7 @@ MAX_STEPS = 20_000
 MAX_LARGE_ELEMENTS = 100_000
 MAX_LARGE_STEPS = 500_000
 """The limits of a second try, before such *large* constants cost a set its symmetry. They share these steps."""
+_NO_VALUE = (TooCostly, LargeEnumeration, NewString, SpecError, *EVALUATION_FAILURES)
 
 
 class Doubt(Struct):
@@ -375,19 +376,49 @@ class Prover:
             with frozen_strings(), enumerating_at_most(MAX_ELEMENTS), step_limit(MAX_STEPS):
                 value = self._evaluator.constant_value(node)
                 return None if value is None else permuted(value, {})  # expands lazy sets and functions
-        except (TooCostly, LargeEnumeration, NewString, SpecError, *EVALUATION_FAILURES):
+        except _NO_VALUE:
             return None
 
     def _compute_large(self, constants: Sequence[ir.Expr]) -> dict[ir.Node, Value | None]:
-        """Evaluate large constants, and leave out those that are too large. None stands for an evaluation error."""
+        """Evaluate large constants, and leave out those that are too large.
+
+        None marks a constant that is judged by its parts, as an operator is. It is undefined, or the search
+        evaluates it for only one key or element at a time.
+        """
         program = Program(self._program.problem)
         values: dict[ir.Node, Value | None] = {}
         with frozen_strings(), enumerating_at_most(MAX_LARGE_ELEMENTS), step_limit(MAX_LARGE_STEPS):
             for node in reversed(constants):  # a part comes first, since the whole may use up the steps
-                with suppress(TooCostly, LargeEnumeration, NewString, SpecError, *EVALUATION_FAILURES):
-                    value = _value_if_defined(program, node)
-                    values[node] = None if value is None else permuted(value, {})
+                with suppress(*_NO_VALUE):
+                    values[node] = self._large_value(program, node)
         return values
+
+    def _large_value(self, program: Program, constant: ir.Expr) -> Value | None:
+        if self._is_function_of_points(constant):
+            return _value_if_small(partial(program.evaluate, constant))
+        value = _value_if_defined(program, constant)
+        if isinstance(value, LazySet) and constant not in self._enumerated:
+            return _value_if_small(lambda: value)
+        return None if value is None else permuted(value, {})
+
+    def _is_function_of_points(self, constant: ir.Expr) -> bool:
+        """Test whether a constant is, or names, a function constructor whose keys may hold a moved value.
+
+        A function with other keys, such as `leader[term]`, is moved as soon as one of its entries is.
+        """
+        body = constant
+        while (definition := definition_of(self._program, body)) and not (definition.params or definition.is_recursive):
+            body = definition.body
+        if not isinstance(body, ir.FunctionConstructor) or self.flow is None:
+            return False
+        return not atoms_within([sort.key for sort in self.flow.results[constant]]).isdisjoint(self._points)
+
+    @cached_property
+    def _enumerated(self) -> set[ir.Expr]:
+        """The sets that the model loops over."""
+        nodes = nodes_of(self._program, *self._formulas)
+        loops = (node for node in nodes if isinstance(node, ir.Quantifier | ir.Choose | ir.SetMap))
+        return {child.set for loop in loops for child in ir.children(loop) if isinstance(child, ir.Bound)}
 
     def _is_pure(self, node: ir.Node) -> bool:
         """Test whether a closed expression has no effect, and nothing that ENABLED treats as a variable."""
@@ -408,6 +439,15 @@ def _value_if_defined(program: Program, constant: ir.Expr) -> Value | None:
     except TooManyElements:
         raise
     except EvaluationError:
+        return None
+
+
+def _value_if_small(evaluate: Callable[[], Value]) -> Value | None:
+    """Evaluate and expand a value. Return None if it is undefined, or exceeds the limits of a small constant."""
+    try:
+        with enumerating_at_most(MAX_ELEMENTS), step_limit(MAX_STEPS):
+            return permuted(evaluate(), {})
+    except (TooCostly, LargeEnumeration, *EVALUATION_FAILURES):
         return None
 
 

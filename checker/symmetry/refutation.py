@@ -220,6 +220,7 @@ class PathSample(_PermutedSample, frozen=False):
     """A sample of the states of one behaviour, from the last to the first, as far as PATH_STEPS reach.
 
     All successors of each state are checked, also those that the search has skipped. A violation among them is real.
+    The remaining steps go to these successors, which are only compared with their images.
     `run` raises Refuted if a state behaves unlike one of its images.
     """
 
@@ -237,19 +238,25 @@ class PathSample(_PermutedSample, frozen=False):
                 for index in reversed(range(len(self.behaviour))):
                     self.level = index + 1
                     self._expand(index, successors)
+                for index in range(len(self.behaviour), len(self.states)):
+                    self.level = self.parents[index] + 2
+                    self._expand(index, successors)
         except (Stop, *EVALUATION_FAILURES):
             self._find_labels(successors)
             raise
         return False
 
     def _expand_small(self, index: int, successors: Callable[..., None]) -> None:
-        UnreducedSample._expand_small(self, index, successors)
+        if index < len(self.behaviour):
+            UnreducedSample._expand_small(self, index, successors)
         self._compare_with_images(self.states[index], successors)
 
     def _compare_with_images(self, state: State, successors: Callable[..., None]) -> None:
-        generated = list(all_found(successors, state))
+        generated = None
         for permutation in self.suspects:
             try:
+                if generated is None:
+                    generated = list(all_found(successors, state))
                 self._compare(state, generated, permutation, successors)
             except EVALUATION_FAILURES as failure:
                 # The image may be unreachable, so only a search can tell whether this error is real.

@@ -34,6 +34,21 @@ CONSTANTS Node = {n1, n2, n3, n4, n5} Stages = 10"""
 NAMED = 'ToString(n) # "n3"'
 NTH = "n # Nth(Node, (stage + 2) % N)"
 LAST_IS_READY = "ready = {Nth(Node, stage - 6)}"
+VOTES = r"""---- MODULE Votes ----
+EXTENDS Naturals, FiniteSets, TLC
+CONSTANT Node
+VARIABLE msgs
+Vote == [from : Node, bal : 1..4]
+Newest(S) == CHOOSE m \in S : \A k \in S : k.bal <= m.bal
+Costly(v) == \A i \in 1..1000 : i + v.bal > 0
+DEFINITION
+Init == msgs = {}
+Next == \E m \in Vote : Cardinality(msgs) < 2 /\ msgs' = msgs \cup {m}
+Inv == Cardinality(msgs) = 2 => CONDITION
+All == Permutations(Node)
+====
+"""
+SMALL_CONFIG = "INIT Init NEXT Next INVARIANT Inv SYMMETRY All CHECK_DEADLOCK FALSE CONSTANT Node = {%s}"
 
 
 @pytest.fixture(autouse=True)
@@ -48,6 +63,11 @@ def write(folder, condition, guard="ready = {}"):
 
 def check(folder, condition, guard="ready = {}", engine="interpreted", **options):
     return comitia.check(write(folder, condition, guard), engine=engine, **options)
+
+
+def check_votes(folder, definition, condition, nodes="a, b, c, d, e"):
+    module = VOTES.replace("DEFINITION", definition).replace("CONDITION", condition)
+    return comitia.check(write_model(folder, SMALL_CONFIG % nodes, module), engine="interpreted")
 
 
 @pytest.mark.pinned
@@ -84,6 +104,58 @@ def test_a_harmless_choice_keeps_the_symmetry(tmp_path, monkeypatch, condition, 
     result = check(tmp_path, condition)
     assert (result.verdict, result.distinct) == ("pass", 76)
     assert not [warning for warning in result.warnings if "SYMMETRY" in warning]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("definition", "invariant"),
+    [
+        (r"Cert == {c \in SUBSET Vote : Cardinality(c) = 2 /\ Newest(c).bal >= 1}", r"msgs \in Cert"),
+        (r"Cert(V) == {c \in SUBSET V : Newest(c).bal >= 1}", r"{msgs} \in SUBSET Cert(Vote)"),
+        (r"Best[c \in SUBSET Vote] == Newest(c)", r"Best[msgs] \in msgs"),
+    ],
+)
+def test_a_large_constant_that_is_used_lazily_keeps_the_symmetry(tmp_path, monkeypatch, definition, invariant):
+    monkeypatch.setattr(proof, "MAX_STEPS", 500)
+    result = check_votes(tmp_path, definition, invariant)
+    assert (result.verdict, result.distinct) == ("pass", 21)
+    assert not result.warnings
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("definition", "invariant"),
+    [
+        (r"Cert == {c \in SUBSET Vote : c # {} /\ Newest(c).bal >= 1}", r"\E c \in Cert : msgs # {}"),
+        (r"Cert == {c \in SUBSET Vote : c # {CHOOSE v \in Vote : Costly(v)}}", r"msgs \in Cert"),
+        (r"Of(V) == [v \in V |-> CHOOSE w \in V : Costly(w)]", r"\A m \in msgs : Of(Vote)[m] \in Vote"),
+    ],
+)
+def test_a_large_constant_that_is_computed_drops_its_set(tmp_path, monkeypatch, definition, invariant):
+    monkeypatch.setattr(proof, "MAX_STEPS", 100)
+    monkeypatch.setattr(proof, "MAX_LARGE_STEPS", 100)
+    result = check_votes(tmp_path, definition, invariant, nodes="a, b")
+    assert "may single out" in result.warnings[0]
+
+
+@pytest.mark.pinned
+def test_an_asymmetry_one_step_off_the_path_is_found(tmp_path):
+    module = r"""---- MODULE Side ----
+EXTENDS Naturals, TLC
+CONSTANT Node
+VARIABLES time, winner, leader
+Init == time = 0 /\ winner = {} /\ leader = {}
+Tick == time < 210 /\ winner = {} /\ time' = time + 1 /\ UNCHANGED <<winner, leader>>
+Win == time = 200 /\ winner = {} /\ \E n \in Node : winner' = {n} /\ UNCHANGED <<time, leader>>
+Lead == winner # {} /\ leader' = {CHOOSE n \in Node : time > 0} /\ UNCHANGED <<time, winner>>
+Next == Tick \/ Win \/ Lead
+Inv == leader \subseteq winner
+All == Permutations(Node)
+====
+"""
+    result = comitia.check(write_model(tmp_path, SMALL_CONFIG % "a, b, c", module), engine="interpreted")
+    assert (result.violated, len(result.trace)) == ("Inv", 203)
+    assert "Lead tells the values" in result.warnings[0]
 
 
 @pytest.mark.pinned
