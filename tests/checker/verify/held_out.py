@@ -76,8 +76,8 @@ HELD_OUT = {
     # https://github.com/celo-org/celo-blockchain/issues/253
     "pbft-commit-quorum-is-always-2f-plus-1": (
         "pbft/core.py",
-        ">= self._commits_needed():",
-        ">= 2 * self.config.faults + 1:",
+        ">= self._commits_needed()",
+        ">= 2 * self.config.faults + 1",
     ),
     # https://github.com/johnhenry/raijin/issues/8
     "pbft-entering-a-view-drops-certificates": (
