@@ -105,7 +105,7 @@ class Result:
     time_order: Result | None = None
     """The failure in the order of the timestamps, if the run conforms in another order."""
     coarse_tie: tuple[Event, Event] | None = None
-    """The first two events of different nodes with the same time, if the run conforms and has only whole seconds."""
+    """The first two events with the same time, of two nodes that have only whole seconds, if the run conforms."""
 
     @property
     def waiver_counts(self) -> dict[str, WaiverCount]:

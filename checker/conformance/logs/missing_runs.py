@@ -1,7 +1,8 @@
 """Finds the folders of runs that have left no log, as when their servers died at the start.
 
 Runs are found through their logs, so such a folder shows only by its likeness to the runs beside it. The folders
-within a run are never considered, and neither are hidden ones.
+within a run are never considered, and neither are hidden ones. An empty folder of another name may be a run or
+not, so it gets only a warning.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from ....model.warning_kinds import Notice, WarningKind
@@ -23,17 +25,26 @@ OUTPUT = re.compile(r"std(out|err)|\.(out|err|pid)$")
 MAX_NAMED = 5
 
 
-def runs_without_log(folder: Path, run_paths: Iterable[Path], strays: Sequence[Path], log: Log | None) -> list[Path]:
-    """Return the folders under `folder` that look like runs. `strays` are the visible files outside all runs."""
+@dataclass(frozen=True, order=True)
+class MissingRun:
+    folder: Path
+    is_alike: bool
+    """True if its name or its files are like those of a run. Otherwise the folder is only empty."""
+
+
+def runs_without_log(
+    folder: Path, run_paths: Iterable[Path], strays: Sequence[Path], log: Log | None
+) -> list[MissingRun]:
+    """Return the folders under `folder` that may be runs. `strays` are the visible files outside all runs."""
     ways = (path for run in run_paths for path in (run, *run.parents))
     filled = {path for path in ways if folder in path.parents and os.path.isdir(path)}
     siblings: dict[Path, list[Path]] = {}
     for path in sorted(filled):
         siblings.setdefault(path.parent, []).append(path)
     return sorted(
-        path
+        missing
         for parent, others in siblings.items()
-        for path in _missing_beside(others, _subfolders(parent) - filled, strays, log)
+        for missing in _missing_beside(others, _subfolders(parent) - filled, strays, log)
     )
 
 
@@ -45,22 +56,21 @@ def _subfolders(parent: Path) -> set[Path]:
 
 def _missing_beside(
     others: Sequence[Path], candidates: Iterable[Path], strays: Sequence[Path], log: Log | None
-) -> Iterator[Path]:
-    """Yield the candidates that are like the `others`, which hold logs."""
+) -> Iterator[MissingRun]:
+    """Yield the candidates that are empty, or like the `others`, which hold logs."""
     name_forms = {NUMBER.sub("0", other.name) for other in others}
-    are_numbered = all(NUMBER.search(other.name) for other in others)
     for candidate in candidates:
-        if are_numbered and not NUMBER.search(candidate.name):
-            continue
         files = [file.relative_to(candidate) for file in strays if candidate in file.parents]
+        if log is not None and _is_excluded(candidate, files, others[0], log):
+            continue
         is_alike = NUMBER.sub("0", candidate.name) in name_forms or _has_files_of_run(files, others)
-        if is_alike and not (log is not None and _is_excluded(candidate, files, others[0], log)):
-            yield candidate
+        if is_alike or not files:
+            yield MissingRun(candidate, is_alike)
 
 
 def _has_files_of_run(files: Collection[Path], others: Sequence[Path]) -> bool:
-    """Test for a folder without files, with the output of a process, or with a file that one of the `others` has."""
-    if not files or any(OUTPUT.search(file.name) for file in files):
+    """Test for the output of a process, or for a file that one of the `others` has too."""
+    if any(OUTPUT.search(file.name) for file in files):
         return True
     return any(os.path.lexists(other / file) for file in files for other in others)
 
@@ -70,8 +80,18 @@ def _is_excluded(folder: Path, files: Collection[Path], other: Path, log: Log) -
     return any(is_ignored(folder / name, log) and not is_ignored(other / name, log) for name in (*files, log.files))
 
 
-def missing_runs_account(folders: Sequence[Path], log: Log | None) -> Account:
-    """Return an account in which these folders are gaps, with one reason for all."""
+def missing_runs_account(missing: Sequence[MissingRun], log: Log | None) -> Account:
+    """Return an account in which the folders that are like runs are gaps. The others are named in a remark."""
+    account = Account()
+    alike = [run.folder for run in missing if run.is_alike]
+    for folder in alike:
+        account.expect("files", str(folder), _notice(alike, log))
+    if empty := [run.folder for run in missing if not run.is_alike]:
+        account.remarks.append(_notice(empty, log))
+    return account
+
+
+def _notice(folders: Sequence[Path], log: Log | None) -> Notice:
     names = ", ".join(map(str, folders[:MAX_NAMED]))
     if len(folders) > MAX_NAMED:
         names += f" and {len(folders) - MAX_NAMED:,} more"
@@ -80,8 +100,4 @@ def missing_runs_account(folders: Sequence[Path], log: Log | None) -> Account:
     else:
         advice = f'list "{folders[0].name}/**" in `ignore_files` under [log]'
     text = f"beside this run, there is no log in {names}; if a folder is no run, {advice}"
-
-    account = Account()
-    for folder in folders:
-        account.expect("files", str(folder), Notice(WarningKind.RUN_WITHOUT_LOG, text))
-    return account
+    return Notice(WarningKind.RUN_WITHOUT_LOG, text)

@@ -8,7 +8,7 @@ may be swapped without any skew, so times in whole seconds get a remark too.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from ..logs.times import SECOND
 from ..trace import Event, Trace
@@ -32,25 +32,34 @@ class SwapDetector:
 
 @dataclass
 class CoarseTimeDetector:
-    """Notices if all times are whole seconds, and two nodes share one. The events must come sorted by time."""
+    """Notices if two nodes have only whole seconds, and share one. The events must come sorted by time."""
 
-    tie: tuple[Event, Event] | None = None
-    """The first two such events."""
-    _is_coarse: bool = True
-    _previous: Event | None = None
+    _ties: dict[frozenset[str], tuple[Event, Event]] = field(default_factory=dict)
+    """For each pair of nodes, their first events in the same whole second."""
+    _fine_nodes: set[str] = field(default_factory=set)
+    """The nodes that have an event without a time, or with a fraction of a second."""
+    _second: int | None = None
+    _in_second: dict[str, Event] = field(default_factory=dict)
+    """Each node's latest event at the time `_second`."""
 
     def add(self, events: Iterable[Event]) -> None:
-        if not self._is_coarse:
-            return
         for event in events:
+            node = _origin(event)
             if event.time is None or event.time % SECOND:
-                self._is_coarse = False
-                self.tie = None
-                return
-            previous = self._previous
-            if previous is not None and previous.time == event.time and _origin(previous) != _origin(event):
-                self.tie = self.tie or (previous, event)
-            self._previous = event
+                self._fine_nodes.add(node)
+                continue
+            if event.time != self._second:
+                self._second = event.time
+                self._in_second = {}
+            if node not in self._in_second:
+                for other, earlier in self._in_second.items():
+                    self._ties.setdefault(frozenset((other, node)), (earlier, event))
+            self._in_second[node] = event
+
+    @property
+    def tie(self) -> tuple[Event, Event] | None:
+        """Return the first two such events."""
+        return next((tie for nodes, tie in self._ties.items() if self._fine_nodes.isdisjoint(nodes)), None)
 
 
 def _origin(event: Event) -> str:

@@ -348,13 +348,12 @@ def make_paths(names: str) -> None:
         ("seed-1", "seed-2/", "seed-2"),
         ("seed-1", "seed-2/core", "seed-2"),
         ("3f9a", "b07c/core", "b07c"),
-        ("test_vote0", "test_restart0/a/", "test_restart0"),
-        ("vote", "restart/", "restart"),
+        ("test_3_nodes", "test_crash/a.stderr", "test_crash"),
         ("vote", "restart/a.stderr", "restart"),
         ("vote", "vote/a/settings restart/a/settings", "restart"),
         ("small/1", "small/2/", "small/2"),
-        ("small/1", "large/1/", "large"),
-        ("seed-1", "seed-1/data/ seed-1/a/wal .git/ .seed-2/ reports/ specs/tlc.out", None),
+        ("small/1", "large/1/a.stderr", "large"),
+        ("seed-1", "seed-1/data/ seed-1/a/wal .git/ .seed-2/ reports/junit.xml specs/Door.tla", None),
         ("logs", "__pycache__/ reports/junit.xml specs/Door.tla data/a/wal", None),
         (".", "1/ data/a.stderr", None),
     ],
@@ -369,6 +368,17 @@ def test_a_run_without_logs_is_a_gap(check: Check, log: str, good: str, others: 
     else:
         assert judgement.exit_code == 2 and f"there is no log in {Path('run', missing)};" in judgement.text
         assert check(logs, f'{log}ignore_files = ["{Path(missing).name}/**"]').exit_code == 0
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("good", "empty"), [("vote", "coverage"), ("raft3", "learner"), ("test_a0", "test_parse0")])
+def test_an_empty_folder_of_another_name_gets_only_a_warning(check: Check, good: str, empty: str) -> None:
+    make_paths(f"{empty}/a/")
+    logs = {f"{good}/x.log": A + LATE}
+    judgement = check(logs, LOGS)
+    assert judgement.exit_code == 0
+    assert [f"there is no log in {Path('run', empty)};" in warning for warning in judgement.warnings] == [True]
+    assert not check(logs, f'{LOGS}ignore_files = ["{empty}/**"]').warnings
 
 
 @pytest.mark.pinned

@@ -116,11 +116,12 @@ def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
     [
         (COARSE, "", [3, 4]),
         (f"{COARSE}; a put 3001", "", []),
+        (f"{COARSE}; c put 3001", "", [3, 4]),
         ("a put 0; a put 0; b take 1000; b take 1000", "", []),
         ("a put 5; b take 5", "", []),
         ("a put 0; b take 0", 'message = "ts"\nsending = ["put"]', []),
     ],
-    ids=["whole seconds", "a late fraction", "no shared time", "milliseconds", "message ids"],
+    ids=["whole seconds", "a late fraction", "a finer third node", "no shared time", "milliseconds", "message ids"],
 )
 def test_whole_seconds_get_a_note_if_nodes_share_one(script, settings, lines, segments):
     Path("exact.toml").write_text(f"{MAPPING}skew = 0\n{settings}")
