@@ -7,11 +7,12 @@ The first run measures the coverage of each test, which takes about as long as t
 
 A mutant is `killed` if a test fails that passes without it. It has `survived` if the tests within `--seconds` pass, and
 is `uncovered` if no test reaches it. Neither need be harmful: read them. The whole gate may kill more, since a command
-that a test starts does not see the mutant.
+that a test starts does not see the mutant. A written fault gets all the tests that reach it.
 """
 
 import ast
 import importlib
+import math
 import random
 import sys
 from collections import Counter
@@ -139,7 +140,7 @@ def run_campaign(options, log, items):
     functions = imported_functions()
     records = covered_tests(items, functions, modules, options.coverage, options.workers)
 
-    judge = Judge(items, records, functions, options.seconds)
+    judge = Judge(items, records, functions, math.inf if options.faults else options.seconds)
     counts = Counter()
     cases = {name: partial(judge.judge, *change) for name, change in changes.items()}
     for name, (verdict, reason) in log.run(cases, options.workers):
