@@ -77,6 +77,7 @@ f' \in F /\ ENABLED (f' = f /\ f'[1] = y) /\ f'[1] = 0 /\ f'[2] = 0 /\ UNCHANGED
 s' \subseteq 1..4 /\ y \in s' /\ Cardinality(s') = 2 /\ UNCHANGED <<f, y>>
 \E g \in F, k \in D : g[k] = 2 /\ Sum(g) = 2 /\ f' = g /\ y' = k /\ s' = s
 \E k \in D, g \in F : g[1] = 2 /\ g[k] = 1 /\ Sum(g) = 3 /\ f' = g /\ y' = k /\ s' = s
+\E g \in F : (\A j \in 2..3, k \in {g[1]} : g[j] > k) /\ f' = g /\ UNCHANGED <<s, y>>
 \E t, u \in SUBSET D : y \in t /\ 3 \notin u /\ t \subseteq u /\ s' = t /\ y' = Cardinality(u) /\ f' = f
 \E r \in [p : D, q : 0..2] : r.q = y /\ r.p > 1 /\ y' = r.p /\ UNCHANGED <<f, s>>
 \E t \in D \X D \X {0} : t[1] > t[2] /\ t[2] = y /\ f' = t /\ UNCHANGED <<s, y>>

@@ -48,6 +48,7 @@ CHOOSE k \in 1..n : k > 3 ==> error
 \* A used value is evaluated once, in the order of the operands.
 Loud + Loud ==> 1 1 2
 LET v == n + 1 IN {v + k + Skip(6, v) : k \in 1..2} ==> {7, 8}
+LET v == 2 \div n IN {(IF k > 1 THEN v ELSE 0) + Skip(6, v + k) : k \in 1..3} ==> {6, 10, 12}
 LET RECURSIVE R(_, _) R(k, u) == IF k = 0 THEN 0 ELSE IF k > 5 THEN u + u ELSE R(k - 1, u)
   IN R(n, Bad) + R(6, Say(n)) ==> 1 2
 {<<j, {k + l : k \in 1..j, l \in {m \in 0..2 : m > n}}, \E k \in 1..j : k > n>> : j \in 1..2}

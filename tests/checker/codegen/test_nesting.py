@@ -55,6 +55,7 @@ ACTIONS = {
     "sum": f"x < 3 /\\ x' = {infix('+', 'x')} - {OPERANDS - 1} * x + 1",
     "quantifiers": nested(r"\E a% \in {x} : ", "x < 3 /\\ x' = a0 + 1"),
     "IF": nested("IF x = %0 + 9 THEN x' = 99 ELSE ", "(x < 3 /\\ x' = x + 1)"),
+    "first disjuncts": nested(r"((x < 3 /\ ", "x' = x + 1", r") \/ (x = 9 /\ x' = 0))"),
     "conditions": f"x < 3 /\\ ({infix(OR, FOUND)}) /\\ x' = x + 1",
 }
 MODULE = r"""---- MODULE Deep ----

@@ -16,6 +16,7 @@ VARIABLES = {
     "log": "<<<<1, 2>>, <<2, 2, 0>>, <<3>>, <<1, 2, 3, 2 ^ 40, -(2 ^ 40), 5, 6, 7, 8, 9, 10, 11>>>>",
     "map": r"""<<[e \in 1..2 |-> [p |-> e, q |-> <<e>>]], [e \in 1..3 |-> [p |-> 1, q |-> <<>>]],
         [e \in 1..3 |-> [p |-> 4 - e, q |-> [j \in 1..99 |-> j]]]>>""",
+    "grid": r"<<[d \in 1..2 |-> [e \in 1..2 |-> <<d, e>>]], [d \in 1..2 |-> [e \in 1..2 |-> [j \in 1..99 |-> j]]]>>",
 }
 DEFINITIONS = r"""
 T == <<2, 1>>
@@ -100,6 +101,7 @@ MEMOISED = lines(r"""
 <<<<log[1], k>>, <<log'[1], k>>, <<log[1], k>>', {map[1].p}, {map[2].p}, {map[1].q, map'[1].q}>>
 {<<e, log[e], Len(log)>> : e \in 1..k}
 {<<map[e].p, k>> : e \in 1..2}
+\A d, e \in 1..2 : PrintT(<<grid, grid[d][e]>>[2]) /\ PrintT({j \in 1..2 : grid[j][e][1] > grid[d][e][1]})
 \A e \in 1..2 : PrintT(<<log[e], log>>) /\ PrintT({map[e].p}) /\ PrintT([v |-> log[k], w |-> e])
 \A e \in 1..2 : LET v == e + k Op(j) == j + v IN PrintT(<<Op(1)>>) /\ PrintT({v}) /\ PrintT(<<LET w == v IN w, v'>>)
 LET RECURSIVE R(_) R(e) == IF e = 0 THEN k ELSE R(e - 1) IN <<{R(1)}, {UNCHANGED log}, {ENABLED (k' = 1 /\ k > 1)}>>
@@ -114,6 +116,7 @@ UPDATES = lines(r"""
 [map EXCEPT ![1].p = 5, ![2].p = 6, ![2] = <<@.p>>, ![2][1] = @ + k]
 \A d \in {<<1, 2>>}, e \in {<<2, 1>>} : PrintT([map EXCEPT ![d[1]].p = 7, ![d[2]].q = 8, ![e[2]].q = 9, ![e[2]].p = k])
 [map EXCEPT ![1].q[k] = 0, ![1].q[1] = @ + 1]
+\A d, e, j \in 1..2 : PrintT([grid EXCEPT ![d][e][j] = 0][d][1][1])
 <<[log EXCEPT ![k] = 0], [log EXCEPT ![k + 1] = 6 \div (3 - k)], [log EXCEPT ![k] = k]>>
 [<<1, k>> EXCEPT !["x"] = 0]
 [log EXCEPT !["x"] = 0]
@@ -123,7 +126,16 @@ MEMBERS = [
     rf"{candidate} \in {values}"
     for candidate, values in product(
         ("k - 2", "log", "map[1]", r"{k, 1}", "<<k, 2>>"),
-        ("Nat", r"Nat \ {0}", "0..1", "SUBSET {1, 2}", r"{1, 2} \X Nat", "Seq(Nat)", "[{1, 2} -> {1, 2}]"),
+        (
+            "Nat",
+            r"Nat \ {0}",
+            r"Nat \ {0, 1}",
+            "0..1",
+            "SUBSET {1, 2}",
+            r"{1, 2} \X Nat",
+            "Seq(Nat)",
+            "[{1, 2} -> {1, 2}]",
+        ),
     )
 ]
 MEMBERS += [r"map[1] \in [p : 1..2, q : Seq({1})]", r"map \in [DOMAIN map -> [p : 1..k, q : Seq(Nat)]]"]

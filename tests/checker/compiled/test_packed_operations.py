@@ -22,6 +22,8 @@ Quorums == {{a, b}, {b, c}, {a, c}}
 Rank == (a :> -1) @@ (b :> 7) @@ (c :> 0)
 Name == (a :> "x") @@ (b :> "z") @@ (c :> "x")
 Ask(from, term) == [type |-> "ask", from |-> from, term |-> term]
+RECURSIVE Earliest(_)
+Earliest(term) == IF term < 3 THEN Ask(a, term) ELSE Earliest(term - 2)
 """
 # Each variable has the form of its layout, and its values.
 VARIABLES = {
@@ -111,6 +113,7 @@ deep[k][o]
 <<Name[p] = t, g[p] = s, g[a] = g'[p], r.who = o, m.type = "ask", m.type = "x">>
 <<r = [num |-> 0, on |-> TRUE, who |-> a], f = [e \in -1..1 |-> 0], m = Ask(a, 1), r = r', h[a] = h[b]>>
 [r EXCEPT !.num = -@, !.on = ~@, !.who = None]
+<<[r EXCEPT !.on = TRUE], [r EXCEPT !.on = FALSE]>>
 [r EXCEPT ![IF on THEN "num" ELSE "other"] = 0]
 [deep EXCEPT ![1][a] = 3 - @, ![k][o] = 1]
 [h EXCEPT ![p] = @ \cup {2}, ![a] = @ \ {k}]
@@ -125,7 +128,7 @@ deep[k][o]
     *each(r"f \in [%s -> %s]", "-1..1; 0..2", "Nat; -1..0"),
     *each(r"%s \in %s", "g; h; deep", r'[P -> {"x"}]; [{a, b} -> SUBSET {2}]; [{1, 3} -> [{a, b} -> {1}]]; Seq(Nat)'),
     *each(r"%s \in V", "<<k, p>>; <<i, o>>; <<2, p>>; <<s, p>>; <<k, p, 1>>; [u |-> k]"),
-    *each(r"LET e == %s IN <<e \in M, {e} \cap M>>", "Ask(p, k)"),
+    *each(r"LET e == %s IN <<e \in M, {e} \cap M>>", "Ask(p, k); Earliest(k)"),
     *each(r"[e \in {a, b} |-> <<g[e], [g EXCEPT ![e] = %s]>>]", "s"),
     *each(r"m \in %s", r"M; Asks; Messages \ M; [type : STRING, hard : {TRUE}]; {m', Ask(a, 1)}; I"),
     *each(r"Ask(%s, %s) \in M", "p; o; b; s", "k; i; 2; t; L"),
@@ -208,6 +211,7 @@ def test_assignments_to_packed_variables(tmp_path, monkeypatch):
         ("[1..2 -> 0..2]", "[x EXCEPT ![1] = @ + 1]"),
         ("SUBSET (1..2)", r"x \cup {Cardinality(x) + 1}"),
         ("SUBSET [v : {1, 2}]", r"x \cup {[v |-> Cardinality(x) + 1]}"),
+        ("SUBSET [v : {1, 2}]", r"{[v |-> Cardinality(x) + 1]} \ x"),
     ],
 )
 def test_a_value_just_outside_its_layout_is_an_overflow(initial, update, tmp_path, monkeypatch):

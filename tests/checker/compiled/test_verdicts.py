@@ -93,3 +93,10 @@ WF_x(x > 2 /\ Go(2, 3)) => []<>(x # 2) ==> FALSE
 \A i \in 0..3 : <>[](x = i) => i < 3 ==> FALSE
 """
     assert_verdicts(tmp_path, body, "SPECIFICATION Spec PROPERTIES", table)
+
+
+def test_steps_from_different_states_to_the_same_one_are_each_checked(tmp_path):
+    """The level is wide, because states share a batch only then."""
+    body = "VARIABLE x\nInit == x \\in 1..512\nNext == x' = 1 \\/ x' = 1\nStays == [][x - x' # 511]_x"
+    result = CompiledEngine(1).check(make_model(tmp_path, body, "PROPERTY Stays"))
+    assert result.violated == "Stays"

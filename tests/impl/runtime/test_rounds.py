@@ -57,7 +57,11 @@ def rounds(monkeypatch):
 
 
 @pytest.mark.pinned
-def test_only_early_messages_and_decided_commands_precede_the_write(rounds):
+@pytest.mark.parametrize(
+    "effects", [{"record": b"record"}, {"checkpoint": b"state"}, {"record": b"record", "is_compacted": True}], ids=str
+)
+def test_only_early_messages_and_decided_commands_precede_the_write(rounds, effects):
+    rounds.parts.member.handle.return_value = rounds.done = Round(early=[EARLY], send=[LATE], **effects)
     calls = asyncio.run(rounds.take("transport.send", "member.apply", "checkpoints.store", "member.saved"))
     assert calls == [
         mock.call.transport.send("n2", b"early"),

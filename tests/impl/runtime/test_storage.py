@@ -115,6 +115,24 @@ def test_a_changed_byte_is_found(tmp_path_factory, data):
         assert list(recovered(segment.parent)) == (everything if is_closed else everything[:-1])
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize("damaged", [(b"second", b"third"), (b"first", b"second", b"third")], ids=str)
+def test_damage_in_several_batches_before_a_whole_one_is_no_torn_tail(tmp_path, damaged):
+    storage = DiskStorage(tmp_path)
+    storage.recover()
+    for record in (b"first", b"second", b"third", b"fourth"):
+        storage.append([record])
+    storage.close()
+    segment = tmp_path / "log-0000000000000001"
+    content = segment.read_bytes()
+    for record in damaged:
+        content = content.replace(record, record.upper())
+    segment.write_bytes(content)
+    with pytest.raises(StorageDamaged, match=f"{segment.name}: damaged at byte"):
+        DiskStorage(tmp_path).recover()
+    assert segment.read_bytes() == content
+
+
 def test_a_record_that_looks_like_a_batch_does_not_turn_a_torn_tail_into_damage(tmp_path):
     other = written(tmp_path / "other", is_closed=True).read_bytes()
     storage = DiskStorage(tmp_path / "member")

@@ -52,14 +52,54 @@ class SlowCluster:
         return is_alive
 
 
+class BusyCluster(SlowCluster):
+    """Never gives a lock, and holds each wait for as long as it may. In an outage, it loses requests for locks."""
+
+    def __init__(self, loop, has_outage):
+        super().__init__(loop, itertools.repeat((0, 0)))
+        self._has_outage = has_outage
+
+    async def submit(self, command, timeout=None):
+        if not isinstance(wire.decode_request(command), wire.Acquire):
+            return await super().submit(command, timeout)
+        assert self._loop.now < 10 * TTL, "the caller does not give up"
+        if self._has_outage:
+            raise OutcomeUnknown("no answer")
+        return msgspec.msgpack.encode(0)
+
+    async def wait_for_news(self, _request, seconds):
+        assert seconds <= wire.MAX_WAIT_SECONDS
+        await asyncio.sleep(seconds)
+
+
+def virtual_loop(monkeypatch):
+    loop = VirtualLoop(random.Random(0))
+    monkeypatch.setattr(store_module, "time", SimpleNamespace(monotonic=loop.time))
+    monkeypatch.setattr(store_module, "holder_clock", loop.time)
+    return loop
+
+
+def run_and_close(loop, main):
+    async def run_alone():
+        await main()
+        others = asyncio.all_tasks() - {asyncio.current_task()}
+        for task in others:
+            task.cancel()
+        await asyncio.gather(*others, return_exceptions=True)
+
+    with closing(loop):
+        try:
+            loop.run(Process("holder"), run_alone())
+        finally:
+            asyncio._set_running_loop(None)
+
+
 @pytest.fixture
 def hold(monkeypatch):
     """Return a function that holds a lease in virtual time, and lists whether the holder was sure at each glance."""
 
     def run(delays):
-        loop = VirtualLoop(random.Random(0))
-        monkeypatch.setattr(store_module, "time", SimpleNamespace(monotonic=loop.time))
-        monkeypatch.setattr(store_module, "holder_clock", loop.time)
+        loop = virtual_loop(monkeypatch)
         cluster = SlowCluster(loop, delays)
         beliefs = []
 
@@ -72,16 +112,8 @@ def hold(monkeypatch):
                         beliefs.append(store.holds(lease))
                         await asyncio.sleep(GLANCE_SECONDS)
             assert not store.holds(LEASE)
-            others = asyncio.all_tasks() - {asyncio.current_task()}
-            for task in others:
-                task.cancel()
-            await asyncio.gather(*others, return_exceptions=True)
 
-        with closing(loop):
-            try:
-                loop.run(Process("holder"), main())
-            finally:
-                asyncio._set_running_loop(None)
+        run_and_close(loop, main)
         return beliefs
 
     return run
@@ -105,3 +137,16 @@ def test_a_holder_stops_relying_on_a_lease_that_is_not_renewed(hold, delay):
     beliefs = hold(itertools.chain([(0, 0)], itertools.repeat(delay)))
     assert beliefs[0]
     assert not any(beliefs[round(TTL / GLANCE_SECONDS) :])
+
+
+@pytest.mark.parametrize("timeout", [0, 0.5, 2.5 * wire.MAX_WAIT_SECONDS])
+@pytest.mark.parametrize(("has_outage", "error"), [(False, TimeoutError), (True, OutcomeUnknown)])
+def test_a_wait_for_a_lock_ends_at_its_timeout(timeout, has_outage, error, monkeypatch):
+    loop = virtual_loop(monkeypatch)
+
+    async def main():
+        with pytest.raises(error):
+            await AsyncStore(BusyCluster(loop, has_outage)).lock("taken", TTL, timeout).__aenter__()
+
+    run_and_close(loop, main)
+    assert loop.now == pytest.approx(timeout, abs=0.01)

@@ -26,6 +26,8 @@ def test_a_lazy_function_is_applied_and_changed_without_an_expansion():
     double = LazyFunction(NAT, lambda n: 2 * n)
     changed = double.replaced(double[0].get(3), 0)
     assert [f[f[0][n]] for f in (double, changed) for n in (3, 4, 3)] == [6, 8, 6, 0, 8, 0]
+    changed_again = changed.replaced(changed[0].get(4), 1)
+    assert [f[f[0][n]] for f in (changed_again, changed) for n in (3, 4, 5)] == [0, 1, 10, 0, 8, 10]
     assert double[0].get(-1) is None
     assert outcome(len, double) == ERROR
     assert (len(lazy_seq(5, 6)), lazy_seq(5, 6), lazy_seq(5, 6)) == (3, lazy_seq(5, 6), seq(5, 6))

@@ -138,8 +138,14 @@ def test_an_invariant_has_its_full_value_after_each_step(claim, padding, tmp_pat
     invariants = Invariants(subject)
     (invariant,) = invariants.all
     whole = subject.program.compile_test(invariant.expr)
-    # The real fallback compiles the invariant again after each error.
-    monkeypatch.setattr(invariants, "_evaluate_with_checks", lambda _, __, states: whole(*states))
+
+    def evaluate_after_error(_expr, _failure, states):
+        # The real fallback compiles the invariant again after each error.
+        is_valid = whole(*states)
+        assert not is_valid or claim in LOGS, "only a log that is no sequence may fail a part in a valid state"
+        return is_valid
+
+    monkeypatch.setattr(invariants, "_evaluate_with_checks", evaluate_after_error)
     variables = sorted(subject.program.analysis.facts(invariant.expr).reads)
     log = PersistentSequence.of(sequence([0] * padding)) if padding else sequence([])
     logs = sequence([log, log])
@@ -164,7 +170,8 @@ def test_an_invariant_has_its_full_value_after_each_step(claim, padding, tmp_pat
 
 
 @pytest.mark.parametrize("claim", ["TLCGet(1) = n", r"\A i \in {1} : TLCGet(i) = n"])
-def test_an_invariant_that_reads_more_than_the_state_is_evaluated_each_time(claim, tmp_path):
+def test_an_invariant_that_reads_more_than_the_state_is_evaluated_each_time(claim, tmp_path, monkeypatch):
+    monkeypatch.delattr(Invariants, "_evaluate_with_checks")  # It would hide an error in a part.
     subject = small_subject(tmp_path, SPEC + claim, 'invariants = ["Inv"]')
     invariants = Invariants(subject)
     (state,) = subject.initial_states()
