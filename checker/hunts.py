@@ -151,8 +151,8 @@ class Hunts:
             if result.error is not None and not refutes(result):
                 cause = Notice(WarningKind.STOPPED_WITH_FINDING, str(result.error))
                 if (found := self._found_ahead(ahead, searched, loaded)) is not None:
-                    warnings = warning_tuple(*found.warnings, cause)
-                    return replace(found, warnings=warnings, is_interrupted=result.is_interrupted)
+                    found = replace(found, warnings=warning_tuple(*found.warnings, cause))
+                    return replace(found, is_interrupted=result.is_interrupted)
             return result
 
     def _take_in_turn(
