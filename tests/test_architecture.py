@@ -20,6 +20,8 @@ from .imports import (
     syntax_tree,
 )
 
+pytestmark = pytest.mark.pinned
+
 LAYERS = (
     ("specs", "model/platforms"),
     ("model/cache_limit",),
@@ -187,7 +189,6 @@ def may_import(module, imported):
     return is_in(module, "impl") == is_in(imported, "impl") and (theirs[0] < ours[0] or theirs == ours)
 
 
-@pytest.mark.pinned
 def test_files_import_only_from_lower_layers():
     imports = [(module, imported) for module in MODULES for imported in sorted(internal_imports(module))]
     assert [one for one in imports if not may_import(*one)] == []

@@ -125,7 +125,7 @@ UPDATES = lines(r"""
 MEMBERS = [
     rf"{candidate} \in {values}"
     for candidate, values in product(
-        ("k - 2", "log", "map[1]", r"{k, 1}", "<<k, 2>>"),
+        ("k - 2", "log", "map[1]", r"{k, 1}", "<<k, 2>>", "<<k - 2, 2>>"),
         (
             "Nat",
             r"Nat \ {0}",
