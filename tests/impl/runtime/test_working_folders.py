@@ -61,7 +61,8 @@ def test_a_node_starts_and_starts_again_in_a_new_process(tmp_path, loss):
     (tmp_path / "jobs.py").write_text(PROGRAM)
     create_cluster(file, "raft", {"n1": free_addresses(1)[0]})
     nodes = Processes(tmp_path, read_cluster(file), ["--machine", "jobs:Jobs", "--election-timeout", "0.05"])
-    paths = os.pathsep.join([str(tmp_path), *sys.path])
+    # Python cannot start with a relative path in a folder that is gone.
+    paths = os.pathsep.join([str(tmp_path), *filter(os.path.isabs, sys.path)])
 
     for jobs in (b"a", b"aa"):
         folder = tmp_path / jobs.decode() / "work"
