@@ -14,7 +14,7 @@ from ..tools.runner import ROOT
 
 TABLE = "tests/times.json"
 QUICK_SECONDS = 0.1
-GATE_SECONDS = 3.0
+GATE_SECONDS = 5.0
 """A case that takes longer than this runs in the gate only if it is pinned."""
 MAX_NAME_LENGTH = 120
 KEPT_RATIO = 1.5

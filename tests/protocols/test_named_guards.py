@@ -59,6 +59,7 @@ def unnamed(node, module, labels):
         yield from unnamed(part, module, labels)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", MODULES)
 def test_every_guard_has_a_name(name):
     module = load_module(SPECS / f"{name}.tla")

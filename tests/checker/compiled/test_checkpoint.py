@@ -75,6 +75,7 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
         assert resumed > 2
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
 def test_fingerprint_collisions_do_not_merge_states(
     tmp_path: Path, extra: str, monkeypatch: pytest.MonkeyPatch

@@ -86,6 +86,7 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", STRESS_FLAGS), ("3", "sent", "-O0")]
 )
