@@ -95,18 +95,17 @@ def imported_functions() -> FunctionIndex:
     return index
 
 
-def replace_code(path: Path, changed_tree: ast.Module, functions: FunctionIndex) -> None:
-    """Give each imported function of a file the code that it has in `changed_tree`, if that differs."""
+def replace_code(path: Path, changed_tree: ast.Module, functions: FunctionIndex) -> int:
+    """Give each imported function of a file the code that it has in `changed_tree`. Return how many differ."""
     original_tree = ast.parse(path.read_text(encoding="utf-8"))
     pairs = zip(_functions(original_tree), _functions(changed_tree), strict=True)
     changes = [(original, changed) for original, changed in pairs if ast.dump(original) != ast.dump(changed)]
-    if not changes:
-        raise ValueError(f"{path}: no function differs")
     module = compile(changed_tree, path, "exec", dont_inherit=True)
     for original, changed in changes:
         code = next(one for one in code_objects(module) if (one.co_name, one.co_firstlineno) == _place(changed))
         (target,) = functions[path.resolve(), *_place(original)]
         target.__code__ = code
+    return len(changes)
 
 
 def _place(function: Function) -> tuple[str, int]:

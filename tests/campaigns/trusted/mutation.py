@@ -77,7 +77,8 @@ class Judge:
         summary = f"{len(tests)} of {reaching} tests"
 
         def change():
-            replace_code(path, make_tree(), self._functions)
+            if not replace_code(path, make_tree(), self._functions):
+                raise ValueError(f"{file}: the change is outside all functions")
 
         while failure := self._first_failure(tests, change):
             position, reason = failure
