@@ -141,6 +141,14 @@ def opened(machine):
     return sessions
 
 
+def test_an_empty_result_is_saved_too():
+    sessions, loaded = opened(Echo(b"")), Sessions(Echo(b"applied again"))
+    command = envelope(1, 1, 0, b"")
+    sessions.apply(2, command)
+    loaded.load(sessions.save())
+    assert loaded.apply(3, command) == Applied(Verdict.APPLIED, b"")
+
+
 def checksum_of(*outcomes):
     sessions = opened(Echo(*outcomes))
     sessions.apply_batch(2, [envelope(1, number, 0, b"") for number in range(1, len(outcomes) + 1)])

@@ -28,6 +28,8 @@ PLAIN = [
     r"(\A i \in {} : FALSE) /\ \A i \in {1, 2} : low[i] < 2",
     r"\A i \in {1, 2}, j \in {1} : low[i] + low[j] < 3",
     r"\A i, j \in {1, 2} : i < j => low[i] <= low[j]",
+    r"\A i, j \in {1, 2} : low[i] + Len(old[j]) < 4",
+    r"\A i, j \in {1, 2} : Len(log[i]) <= Len(old[j]) + 1",
     r"\E i \in {1, 2} : low[i] = 0",
     r"\A <<i, j>> \in {<<1, 2>>} : low[i] <= low[j]",
     r"\A i \in 1..n : low[i] < 2",
