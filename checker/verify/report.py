@@ -91,6 +91,7 @@ class Report:
         self._headline: str | None = None
         """Replaces the usual phrase for the verdict."""
         self._explanation = ""
+        self._next_step: str | None = None
         self._shown: Counterexample | None = None
         """The counterexample of `result`, with its states as Python values."""
 
@@ -103,6 +104,18 @@ class Report:
         if breach is not None and not breach.is_action:
             self._headline = f"{self._headline}; it breaks {breach.name}"
             self._explanation += f"\n\nbroken rule: {breach.name}. {breach.comment or ''}".rstrip()
+
+    def suggest_copy(self, protocol: str) -> None:
+        """Say what to do if the bundled specification has refused a step that the user has intended."""
+        self._next_step = (
+            f"If that step is intended, allow it in a copy: `comitia new mine --from {protocol}`. "
+            "Then `check mine`, and `verify mine --core ...`."
+        )
+
+    def _all_notes(self) -> Iterator[str]:
+        yield from self._notes()
+        if self._next_step is not None:
+            yield self._next_step
 
     def _exercised_notes(self) -> Iterator[str]:
         if self.exercised is None:
@@ -123,7 +136,7 @@ class Report:
 
     def print(self, stream: TextIO) -> None:
         print_result(stream, replace(self.result, counterexample=self._shown), self.name, title=self._headline)
-        for note in self._notes():
+        for note in self._all_notes():
             stream.writelines(f"{line.plain}\n" for line in wrapped(Text(note), width_of(stream)))
 
     def json(self) -> dict[str, object]:
@@ -134,7 +147,7 @@ class Report:
             "unreached": self.unreached,
             "untaken": self.untaken,
             "headline": self._headline,
-            "notes": list(self._notes()),
+            "notes": list(self._all_notes()),
             "stages": self.stages,
             "exercised": self.exercised,
         }
@@ -146,7 +159,7 @@ class Report:
         run = with_fields(
             run,
             verdict=self._headline or run.verdict,
-            explanation="\n".join([*self._notes(), *bounds]),
+            explanation="\n".join([*self._all_notes(), *bounds]),
             marks=[Mark(str(result.verdict), mark.span) for mark in run.marks],
         )
         return run_data(self._with_behaviour(run), DiagramOptions())

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
+from textwrap import shorten
 from typing import Any
 
 from ...impl.paxos import PaxosCore
@@ -29,6 +30,13 @@ from .subclasses import Subclass
 
 STALLS = "liveness", "progress"
 """The guarantees whose violation means that the cluster is stuck."""
+MAX_NOTE_CHARACTERS = 160
+
+
+def budget_notes(budgets: dict[str, str]) -> Iterator[str]:
+    if budgets:
+        yield "note: the core exceeds budgets of the unchanged core, which is no error:"
+        yield from (f"  {note}" for note in budgets.values())
 
 
 class Simulations(Report):
@@ -41,6 +49,8 @@ class Simulations(Report):
         self._subclass = subclass
         self._validator_of = cache(self._load_validator)
         self._validated: tuple[validation.Result, Search] | None = None
+        self.budgets: dict[str, str] = {}
+        """The budgets that a subclass has exceeded, each with a note on the first such run."""
 
     def run(self, runs: Sequence[tuple[str, int]], progress: Callable[[Stats], None]) -> None:
         started = time.perf_counter()
@@ -101,7 +111,11 @@ class Simulations(Report):
             options = {"make_core": subclass.core} if issubclass(subclass.core, PaxosCore) else {}
         else:
             options = {"make_core": subclass.make_core}
-        return simulator.simulate(seed, scenario, **options).trace_lines
+        run = simulator.simulate(seed, scenario, judge=subclass is None or "without budgets", **options)
+        for finding in run.findings:
+            note = f"`{finding.oracle}`, in `{mix}` with seed {seed}: {shorten(finding.detail, MAX_NOTE_CHARACTERS)}"
+            self.budgets.setdefault(finding.oracle, note)
+        return run.trace_lines
 
     def _load_validator(self, module: str) -> validation.Validator:
         return validation.load_validator(self._folder.module(module))
@@ -130,6 +144,8 @@ class Simulations(Report):
 
     def _notes(self) -> Iterator[str]:
         yield from super()._notes()
+        if self.result.verdict is Verdict.PASS:
+            yield from budget_notes(self.budgets)
         if self.result.verdict in (Verdict.INVARIANT, Verdict.DEADLOCK):
             yield "docs/reference/simulator.md explains the guarantees."
             yield "`--html FILE` draws this run, and `--save FILE` keeps it for `--replay FILE`."

@@ -30,7 +30,7 @@ from .alone.harness import Unsupported
 from .alone.stage import Alone
 from .report import Report, Stage, Verified
 from .run import PrefixError
-from .simulations import Simulations
+from .simulations import Simulations, budget_notes
 from .subclasses import Subclass
 from .targets import CoreTarget
 from .verification import Verification
@@ -49,6 +49,8 @@ class _Outcome(NamedTuple):
     report: Report
     is_complete: bool
     summary: str
+    is_excused: bool = False
+    """True if the stage is incomplete only because a model's steps and bounds were chosen for the unchanged core."""
 
 
 class Stages(Report):
@@ -65,6 +67,7 @@ class Stages(Report):
         self._models = sorted(models, key=lambda model: model.distinct)
         self._default_search: Verification | None = None
         self._tests_alone = self._sizes.alone_runs > 0
+        self._budgets: dict[str, str] = {}
 
     def run(self) -> Report:
         """Run the stages. Return the report of the first finding, or else this one."""
@@ -79,25 +82,30 @@ class Stages(Report):
     def _run_plan(self, started: float) -> Report:
         plan = list(self._plan())
         total = self.result.stats
+        excused = 0
         for number, (name, run_stage) in enumerate(plan, 1):
             if self._progress is not None:
                 self._progress.stage(f"stage {number} of {len(plan)}, {name}")
             try:
-                report, is_complete, summary = run_stage()
+                report, is_complete, summary, is_excused = run_stage()
             finally:
                 total.seconds = time.perf_counter() - started
             if report.result.verdict in FINDINGS:
                 report.stages = [*self.stages, Stage(name=name, outcome="finding", summary="")]
                 return report
             self.stages.append(Stage(name=name, outcome="pass" if is_complete else "incomplete", summary=summary))
+            excused += is_excused
             self._warn(*report.result.warnings)
             total.generated += report.result.stats.generated
             total.distinct += report.result.stats.distinct
             total.depth = max(total.depth, report.result.stats.depth)
-        if incomplete := sum(stage["outcome"] == "incomplete" for stage in self.stages):
+        incomplete = sum(stage["outcome"] == "incomplete" for stage in self.stages)
+        if incomplete > excused:
             self._headline = f"nothing violated, but {quantity(incomplete, 'stage')} could not be completed"
-        else:
-            self.result = replace(self.result, verdict=Verdict.PASS)
+            return self
+        self.result = replace(self.result, verdict=Verdict.PASS)
+        if excused:
+            self._headline = f"no error found; the core does not fit {quantity(excused, 'small model')}"
         return self
 
     def _plan(self) -> Iterator[tuple[str, Callable[[], _Outcome]]]:
@@ -134,25 +142,29 @@ class Stages(Report):
             self._progress.progress(stats)
 
     def _search(self, model: CodeModel) -> _Outcome:
-        """Search a model. If it does not fit a changed core, go on: a later stage may show what is wrong."""
+        """Search a model. If it does not fit a changed core, go on: the later stages demand progress of any core."""
+        is_changed = self._subclass is not None
         search = Verification(CoreTarget(self._folder, model.name), subclass=self._subclass)
         try:
             search.run(Limits(max(MAX_GROWTH * model.distinct, MIN_STATE_LIMIT), None), self._show_progress)
         except PrefixError as error:
-            return _Outcome(search, False, f"the core does not take the model's first steps: {error.message}")
+            summary = f"the core does not take the model's first steps: {error.message}"
+            return _Outcome(search, False, summary, is_changed)
         if model.default:
             self._default_search = search
         result = search.result
         states = f"{result.stats.distinct:,} states"
         if result.verdict is Verdict.ASSUMPTION:
-            return _Outcome(search, False, f"{result.violated} is true in none of {states}")
+            return _Outcome(search, False, f"{result.violated} is true in none of {states}", is_changed)
         if result.verdict is Verdict.INCOMPLETE:
-            return _Outcome(search, False, f"stopped at {states}; the original core has {model.distinct:,}")
+            return _Outcome(search, False, f"stopped at {states}; the original core has {model.distinct:,}", is_changed)
         return _Outcome(search, True, f"all {states}")
 
     def _simulate(self, runs: list[tuple[str, int]]) -> _Outcome:
         simulations = Simulations(self._folder, self._subclass)
         simulations.run(runs, self._show_progress)
+        for name, note in simulations.budgets.items():
+            self._budgets.setdefault(name, note)
         events = simulations.result.stats.generated
         return _Outcome(simulations, True, f"{quantity(len(runs), 'simulated run')}, {events:,} events validated")
 
@@ -185,6 +197,7 @@ class Stages(Report):
         for stage in self.stages:
             remark = "" if stage["outcome"] == "pass" else "INCOMPLETE: "
             yield f"  {stage['name']:{width}}  {remark}{stage['summary']}"
+        yield from budget_notes(self._budgets)
         yield from self._exercised_notes()
         yield from super()._notes()
         if replaced := [model.name.partition("/")[2] for model in self._models if self._is_replaced(model)]:

@@ -7,6 +7,7 @@ from pathlib import Path
 from ...model.diagnostics import InputError, TraceError
 from ..control.interface import HUNT, Limits
 from ..report.progress import ProgressLine
+from ..results.check_result import Verdict
 from ..targets.code_models import ALONE, stage_sizes
 from ..targets.protocol_folders import COPY_HINT, ProtocolFolder
 from .errors import CodeError
@@ -46,6 +47,12 @@ class Task:
 
     def run(self, progress: ProgressLine | None = None, seed: int = 0, hunt_seconds: float | None = None) -> None:
         """Do the task. Raise SpecError if the target is unknown, or its code cannot be searched."""
+        self._run(progress, seed, hunt_seconds)
+        folder = self._core_target and self._core_target.folder
+        if self._subclass and folder and not folder.is_copy and self.report.result.verdict is Verdict.ACTION:
+            self.report.suggest_copy(folder.protocol)
+
+    def _run(self, progress: ProgressLine | None, seed: int, hunt_seconds: float | None) -> None:
         saved = self._saved
         limits = self._limits
         target = self._core_target

@@ -21,6 +21,8 @@ MAX_WAITING = 40
 
 The real runtime has such a limit too.
 """
+STARVING_REQUESTS = 10
+"""A server starves its reads, or its writes, if it serves none while it gets this many."""
 
 
 class Fate(Enum):
@@ -78,6 +80,8 @@ class OpenLoop:
         self._watched: list[Ticket] = []
         self._burst: list[Ticket] = []
         self._leading: set[str] = set()
+        self._served_ms: dict[tuple[str, bool], int] = {}
+        """The time of the last served request, by its server and by whether it is a read."""
         self._schedule()
 
     def watch(self, quorum: Collection[str]) -> None:
@@ -102,6 +106,14 @@ class OpenLoop:
         """True once all writes of the burst have succeeded, however late."""
         return bool(self._burst) and all(ticket.fate in (Fate.SERVED, Fate.LATE) for ticket in self._burst)
 
+    def has_served_since(self, time_ms: int) -> bool:
+        """Return True if nothing has starved since `time_ms`: no leader of the quorum, and neither reads nor writes."""
+        recent = [ticket for ticket in self._watched if ticket.sent_ms >= time_ms and ticket.server in self._quorum]
+        asked = Counter((ticket.server, ticket.is_read) for ticket in recent)
+        # A server that has led only briefly may have served nothing.
+        steadily_asked = [kind for kind, count in asked.items() if count >= STARVING_REQUESTS]
+        return bool(steadily_asked) and all(self._served_ms.get(kind, -1) >= time_ms for kind in steadily_asked)
+
     def is_answered(self, server: str) -> bool:
         """Return True if no request waits at `server`."""
         return not self._waiting[server]
@@ -117,6 +129,7 @@ class OpenLoop:
         if fate is not Fate.SERVED:
             return
 
+        self._served_ms[ticket.server, ticket.is_read] = self._clock.now_ms
         self.served += 1
         # Another server that believes that it leads may not have this write yet. A read there could be stale.
         if not ticket.is_read:

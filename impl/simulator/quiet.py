@@ -9,13 +9,15 @@ recovery   after an outage that no timer could notice, all servers catch up soon
 requests   every request gets an answer, also from a leader that is cut off
 memory     an idle core holds only a few items
 
+These are budgets. Only a cluster that never settles breaks a guarantee.
+
 While the clocks *stand still*, the servers get no ticks, but messages and disks still work. So whatever succeeds then
 has needed no timeout, heartbeat or retry.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import permutations
 from typing import Any
@@ -26,7 +28,7 @@ from .open_loop import Fate, OpenLoop
 from .resources import check_memory
 from .scenarios import LinkConditions, Range, Scenario
 from .simulation import Simulation
-from .violations import Finding
+from .violations import Finding, over_budget
 
 DELAY_MS = 5
 BURST = 6
@@ -84,29 +86,41 @@ class QuietPhase:
         self._load = load
         self._has_converged = has_converged
 
-    def run(self, faults: FaultInjector) -> Finding | None:
-        """Heal everything, and return the first violation."""
+    def run(self, faults: FaultInjector) -> Iterator[Finding]:
+        """Heal everything, and yield the first violation. After an exceeded budget, yield a stall too."""
         faults.stop()
         self._network.reset(LinkConditions(delay_ms=(DELAY_MS, DELAY_MS)))
-        return (
-            self._settle()
-            or self._check_cost()
-            or self._check_recovery()
-            or self._settle()
-            or self._check_idling()
-            or self._check_deaf_follower()
-            or self._check_isolation()
+        checks = (
+            self._settle,
+            self._check_cost,
+            self._check_recovery,
+            self._settle,
+            self._check_idling,
+            self._check_deaf_follower,
+            self._check_isolation,
         )
+        finding = next(filter(None, (check() for check in checks)), None)
+        if finding is None:
+            return
+        yield finding
+        if finding.is_budget:
+            # The later checks assume the earlier ones. A stall must not pass as an exceeded budget, though.
+            self._network.heal(permutations(self._servers, 2))
+            self._restart_clocks()
+            if (stall := self._settle()) and not stall.is_budget:
+                yield stall
 
     def _settle(self) -> Finding | None:
         """Wait until all servers agree, and nothing has changed for a timeout, or for a round of polls."""
         timeouts = 1 if self._bounds.has_leader else len(self._servers) + 1
         end_ms = self._clock.now_ms + self._scenario.liveness_phase_ms
+        has_agreed = False
         while self._clock.now_ms < end_ms:
             self._clock.run_until(end_ms, self._is_settled)
+            has_agreed = has_agreed or self._is_settled()
             if self._stays_unchanged(timeouts * self._bounds.timeout_ms) and self._is_settled():
                 return None
-        return Finding("stability", f"the cluster does not come to rest: {self._describe()}")
+        return Finding("stability", f"the cluster does not come to rest: {self._describe()}", is_budget=has_agreed)
 
     def _check_cost(self) -> Finding | None:
         """Count the messages of a write and of a read, and send a burst. The clocks stay stopped afterwards."""
@@ -115,12 +129,12 @@ class QuietPhase:
         for is_read, most in ((False, bounds.write_messages), (True, bounds.read_messages)):
             sent = self._network.sent
             if not self._try_requests([is_read]):
-                return Finding("cost", f"a request needs a timeout: {self._describe()}")
+                return over_budget("cost", f"a request needs a timeout: {self._describe()}")
             if self._network.sent - sent > most:
                 kind = "read" if is_read else "write"
-                return Finding("cost", f"a {kind} takes {self._network.sent - sent} messages, more than {most}")
+                return over_budget("cost", f"a {kind} takes {self._network.sent - sent} messages, more than {most}")
         if not self._try_requests([self._random.random() < 0.3 for _ in range(BURST)]):
-            return Finding("cost", f"a burst of requests needs a timeout: {self._describe()}")
+            return over_budget("cost", f"a burst of requests needs a timeout: {self._describe()}")
         return None
 
     def _check_recovery(self) -> Finding | None:
@@ -136,15 +150,14 @@ class QuietPhase:
             self._try_requests([self._random.random() < 0.2 for _ in range(requests)])
 
         self._network.heal(links)
-        for server in self._servers.values():
-            server.clock_stopped_until_ms = self._clock.now_ms
+        self._restart_clocks()
         timeouts = 2 if bounds.has_leader else 3 * len(self._servers)
         limit_ms = timeouts * bounds.timeout_ms
         self._clock.run_until(self._clock.now_ms + limit_ms, lambda: self._is_settled() or self._leaders() != leaders)
         if self._leaders() != leaders:
-            return Finding("recovery", f"lost messages have changed the leader: {self._describe()}")
+            return over_budget("recovery", f"lost messages have changed the leader: {self._describe()}")
         if not self._is_settled():
-            return Finding("recovery", f"lost messages are not made up for in {limit_ms} ms: {self._describe()}")
+            return over_budget("recovery", f"lost messages are not made up for in {limit_ms} ms: {self._describe()}")
         return None
 
     def _check_idling(self) -> Finding | None:
@@ -153,12 +166,12 @@ class QuietPhase:
         sent = self._network.sent
         idle_ms = bounds.timeout_ms
         if not self._stays_unchanged(idle_ms):
-            return Finding("stability", f"an idle cluster writes or changes its leader: {self._describe()}")
+            return over_budget("stability", f"an idle cluster writes or changes its leader: {self._describe()}")
 
         fewest, most = self._idle_messages(idle_ms)
         if not fewest <= self._network.sent - sent <= most:
             detail = f"an idle cluster sends {self._network.sent - sent} messages, not {fewest} to {most}"
-            return Finding("stability", detail)
+            return over_budget("stability", detail)
 
         for name, server in self._servers.items():
             if finding := check_memory(name, server.core, bounds.max_items):
@@ -195,7 +208,7 @@ class QuietPhase:
         self._network.cut(links)
         self._clock.run_until(self._clock.now_ms + 2 * self._bounds.timeout_ms, is_deposed)
         if is_deposed():
-            return Finding("stability", f"the deaf follower {deaf} has deposed {leader}: {self._describe()}")
+            return over_budget("stability", f"the deaf follower {deaf} has deposed {leader}: {self._describe()}")
         self._network.heal(links)
         return self._settle()
 
@@ -212,7 +225,7 @@ class QuietPhase:
 
         self._clock.run_until(self._clock.now_ms + 2 * self._bounds.timeout_ms + 4 * DELAY_MS, has_given_up)
         if not has_given_up() or self._leaders() == {leader}:
-            return Finding("requests", f"{leader} hears nobody, and keeps its requests or goes on leading")
+            return over_budget("requests", f"{leader} hears nobody, and keeps its requests or goes on leading")
         return None
 
     def _stop_clocks(self) -> None:
@@ -220,6 +233,10 @@ class QuietPhase:
         for server in self._servers.values():
             server.clock_stopped_until_ms = self._clock.now_ms + 100 * _DRAIN_MS
         self._clock.run_until(self._clock.now_ms + _DRAIN_MS)
+
+    def _restart_clocks(self) -> None:
+        for server in self._servers.values():
+            server.clock_stopped_until_ms = self._clock.now_ms
 
     def _try_requests(self, are_reads: list[bool]) -> bool:
         """Send requests to one leader while the clocks stand still. Return True if they are served everywhere."""

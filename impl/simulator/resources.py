@@ -8,7 +8,7 @@ from dataclasses import fields, is_dataclass
 from functools import cache
 from typing import Any
 
-from .violations import Finding
+from .violations import Finding, over_budget
 
 _SCALAR_BYTES = 8
 _COLLECTIONS = (list, tuple, set, frozenset, deque)
@@ -36,7 +36,7 @@ def check_memory(node: str, core: object, max_items: int) -> Finding | None:
     """Return a finding if any collection that is reachable from `core` has more than `max_items` items."""
     size, path = max(_collections(core, "core", set()), default=(0, ""))
     if size > max_items:
-        return Finding("memory", f"{node} holds {size} items in {path}, more than {max_items}")
+        return over_budget("memory", f"{node} holds {size} items in {path}, more than {max_items}")
     return None
 
 

@@ -89,7 +89,11 @@ class ServicePhases(Simulation[Any], ABC, Generic[AnyServer]):
 
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, has_progressed)
         if not has_progressed():
-            self.report_finding(Finding("progress", f"{self._describe_stall()}; requests: {self._load.describe()}"))
+            # Steady service within the usual latency is a budget. Any service at all is a guarantee.
+            halfway_ms = self.clock.now_ms - scenario.liveness_phase_ms // 2
+            is_slow = not is_single and self._has_applied(applied) and self._load.has_served_since(halfway_ms)
+            detail = f"{self._describe_stall()}; requests: {self._load.describe()}"
+            self.report_finding(Finding("progress", detail, is_budget=is_slow))
         self._load.stop()
         for name, server in self._servers.items():
             if server.core is not None and scenario.max_items is not None:
@@ -103,7 +107,8 @@ class ServicePhases(Simulation[Any], ABC, Generic[AnyServer]):
             self._load.stop()
             self._quorum = scenario.node_ids
             quiet = QuietPhase(self, scenario, scenario.quiet, self._servers, self._load, has_converged)
-            self.report_finding(quiet.run(self._faults))
+            for finding in quiet.run(self._faults):
+                self.report_finding(finding)
         self.recorder.header = self._header()
 
     def _pause(self, random: Random) -> None:

@@ -15,14 +15,14 @@ from .clock import Clock
 from .network import Envelope, Message, Network
 from .randomness import Randomness
 from .scenarios import Range, Scenario
-from .violations import Finding, OracleViolation
+from .violations import Finding, Judging, OracleViolation
 
 
 @dataclass(frozen=True)
 class Run:
     """A finished run: its trace, the simulated time at its end, and the number of messages sent.
 
-    `findings` has the violations in a run with `judge=False`.
+    `findings` has the violations that `judge` has allowed.
     """
 
     seed: int
@@ -70,7 +70,7 @@ def describe_refusals(refusals: Counter[Any]) -> str:
 class Simulation(Generic[Message]):
     """A run in progress. A subclass adds its nodes to `addresses`, or overrides `_deliver`."""
 
-    def __init__(self, seed: int, scenario: Scenario, header: Header, judge: bool) -> None:
+    def __init__(self, seed: int, scenario: Scenario, header: Header, judge: Judging) -> None:
         self.randomness = Randomness(seed)
         self.seed = seed
         self.judge = judge
@@ -98,11 +98,11 @@ class Simulation(Generic[Message]):
         self.clock.after(random.randint(*interval_ms), act)
 
     def report_finding(self, finding: Finding | None) -> None:
-        """Record `finding`, and raise OracleViolation unless `judge` is false."""
+        """Record `finding`, and raise OracleViolation unless `judge` allows it."""
         if finding is None:
             return
         self.findings.append(finding)
-        if self.judge:
+        if self.judge and not (finding.is_budget and self.judge == "without budgets"):
             violation = OracleViolation(finding.oracle, finding.detail, self.seed, self.clock.now_ms)
             violation.trace_lines = self.recorder.lines()
             raise violation

@@ -9,7 +9,7 @@ from typing import Any
 from .load import MAX_COPIES, Workload
 from .network import Envelope
 from .resources import message_bytes
-from .violations import Finding
+from .violations import Finding, over_budget
 
 BULK_BYTES = 2048
 """`TrafficMeter` counts the messages of at least this size."""
@@ -47,9 +47,9 @@ class TrafficMeter:
         workload = self._workload
         for server, count in self._restores.items():
             if workload.max_restores is not None and count > workload.max_restores:
-                return Finding("traffic", f"{server} has needed {count} snapshots to catch up")
+                return over_budget("traffic", f"{server} has needed {count} snapshots to catch up")
         for (source, dest), size in self._bytes.items():
             needed = commands * workload.command_bytes + max(1, self._restores[dest]) * workload.snapshot_bytes
             if size > MAX_COPIES * needed:
-                return Finding("traffic", f"{source} has sent {dest} {size} bytes for {needed} bytes of state")
+                return over_budget("traffic", f"{source} has sent {dest} {size} bytes for {needed} bytes of state")
         return None

@@ -4,16 +4,29 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Literal
 
 from ..trace import write_lines
+
+Judging = bool | Literal["without budgets"]
+"""The findings that end a run: all, none, or those that are no budget."""
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The oracle that objects to a step, and its reason."""
+    """The oracle that objects to a step, and its reason.
+
+    A *budget* limits time, messages or memory to what a bundled core needs. A safe change may exceed it.
+    """
 
     oracle: str
     detail: str
+    is_budget: bool = False
+
+
+def over_budget(oracle: str, detail: str) -> Finding:
+    """Return a finding that breaks neither safety nor progress."""
+    return Finding(oracle, detail, is_budget=True)
 
 
 class OracleViolation(Exception):

@@ -25,7 +25,7 @@ from .. import simulation
 from ..byzantine import AttackSimulation, Theme
 from ..rounds import RoundFaults
 from ..twins import VIEWS
-from ..violations import Finding
+from ..violations import Finding, Judging
 from .node import AgreementNode, AnyEffects, AnyState, CoreFactory, FaultyNode, Input
 from .oracles import Oracles
 from .scenarios import AgreementScenario
@@ -77,7 +77,7 @@ class AgreementSimulation(AttackSimulation):
     deaf_shares: ClassVar[Mapping[type, float]]
     """The probability of a round fault for each message class; see `comitia.impl.simulator.rounds`."""
 
-    def __init__(self, seed: int, scenario: AgreementScenario, make_core: CoreFactory, judge: bool) -> None:
+    def __init__(self, seed: int, scenario: AgreementScenario, make_core: CoreFactory, judge: Judging) -> None:
         self._scenario = scenario
         self.config = scenario.config
         self._make_core = make_core

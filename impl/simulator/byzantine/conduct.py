@@ -14,7 +14,7 @@ from typing import Any
 
 from ...agreement.snapshots import is_checkpoint_message
 from ...signing import Authentication, Signed
-from ..violations import Finding
+from ..violations import Finding, over_budget
 from .mutations import kind_of
 
 # The acceptable answers to a malformed message. These are names, because PBFT has its own `Refusal` enumeration.
@@ -82,14 +82,18 @@ class Budget:
         fast_ms = self.delays * delay_ms
         slow = [latency for latency in latencies_ms if latency > fast_ms]
         if len(slow) > self.waits:
-            return Finding(oracle, f"more than {self.waits} commands take over {fast_ms} ms: {latencies_ms}")
+            return over_budget(oracle, f"more than {self.waits} commands take over {fast_ms} ms: {latencies_ms}")
 
         least_ticks, most_ticks = self.wait_ticks
         least_ms = least_ticks * tick_ms
         most_ms = most_ticks * tick_ms + fast_ms
         # A later command may arrive while a timer is already running, and then waits only for the rest of it.
         if slow and (slow[0] < least_ms or max(slow) > most_ms):
-            return Finding(oracle, f"a timeout should take {least_ms} to {most_ms} ms; commands take {latencies_ms}")
+            return over_budget(
+                oracle, f"a timeout should take {least_ms} to {most_ms} ms; commands take {latencies_ms}"
+            )
         if messages > self.messages * len(latencies_ms):
-            return Finding(oracle, f"{len(latencies_ms)} commands take {messages} messages, not {self.messages} each")
+            return over_budget(
+                oracle, f"{len(latencies_ms)} commands take {messages} messages, not {self.messages} each"
+            )
         return None

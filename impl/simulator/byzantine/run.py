@@ -24,7 +24,7 @@ from ..resources import check_memory
 from ..rounds import RoundFaults
 from ..simulation import Simulation
 from ..twins import sides_of
-from ..violations import Finding
+from ..violations import Finding, Judging
 from .behaviours import Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
 from .cluster import Cluster
@@ -53,7 +53,7 @@ class AttackSimulation(Simulation[Any], ABC):
     first_leader: ClassVar[int]
     """The index of the replica that leads first."""
 
-    def __init__(self, seed: int, scenario: AttackScenario, judge: bool) -> None:
+    def __init__(self, seed: int, scenario: AttackScenario, judge: Judging) -> None:
         self.scenario = scenario
         super().__init__(seed, scenario, self.make_header(()), judge)
 

@@ -19,6 +19,7 @@ from ..agreement import AgreementSimulation, CoreFactory, Run
 from ..byzantine import Budget
 from ..costs import expected_basic_hotstuff, expected_hotstuff
 from ..entry import scenario_of
+from ..violations import Judging
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import BasicOracles, Oracles
 from .scenarios import SCENARIOS, HotStuffScenario, draw_scenario
@@ -29,7 +30,7 @@ def simulate(
     scenario: HotStuffScenario | str = "mixed",
     *,
     make_core: CoreFactory | None = None,
-    judge: bool = True,
+    judge: Judging = True,
 ) -> Run:
     """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 

@@ -15,7 +15,7 @@ from ..entry import scenario_of
 from ..faults import FaultInjector
 from ..scenarios import LinkConditions, parameters_of, vary_faults
 from ..simulation import Simulation
-from ..violations import Finding
+from ..violations import Finding, Judging
 from .node import CoreFactory, Input, PaxosNode, PaxosScenario, Wish
 
 _FAULTY_LINK = LinkConditions(lost_share=0.1, duplicated_share=0.1, late_share=0.15)
@@ -61,7 +61,7 @@ def draw_scenario(seed: int) -> PaxosScenario:
 
 
 def simulate(
-    seed: int, scenario: PaxosScenario | str = "default", *, make_core: CoreFactory = PaxosCore, judge: bool = True
+    seed: int, scenario: PaxosScenario | str = "default", *, make_core: CoreFactory = PaxosCore, judge: Judging = True
 ) -> Run:
     """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
@@ -72,7 +72,7 @@ def simulate(
 
 
 class _PaxosSimulation(Simulation[Message]):
-    def __init__(self, seed: int, scenario: PaxosScenario, make_core: CoreFactory, judge: bool) -> None:
+    def __init__(self, seed: int, scenario: PaxosScenario, make_core: CoreFactory, judge: Judging) -> None:
         self._values = {node_id: f"of {node_id}".encode() for node_id in scenario.node_ids}
         super().__init__(seed, scenario, make_header(scenario.node_ids, self._values.values()), judge)
         stream = self.randomness.stream

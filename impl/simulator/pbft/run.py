@@ -33,6 +33,7 @@ from ..byzantine.service import entries_of
 from ..costs import expected_pbft
 from ..entry import scenario_of
 from ..rounds import RoundFaults
+from ..violations import Judging
 from .behaviours import BEHAVIOURS
 from .byzantine import Collusion, FaultyNode
 from .node import CoreFactory, PbftNode
@@ -70,7 +71,7 @@ def simulate(
     make_client: ClientFactory = ClientCore,
     make_keyring: MakeKeyring = SymmetricKeyring,
     scheme: Scheme = Scheme.SIGNATURES,
-    judge: bool = True,
+    judge: Judging = True,
 ) -> Run:
     """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
@@ -97,7 +98,7 @@ class _PbftSimulation(AttackSimulation):
         make_client: ClientFactory,
         make_keyring: MakeKeyring,
         scheme: Scheme,
-        judge: bool,
+        judge: Judging,
     ) -> None:
         self._scenario = scenario
         self._config = scenario.config

@@ -10,7 +10,7 @@ from ...raft.tracing import crash_event, derive_events, make_header, restart_eve
 from ..entry import scenario_of
 from ..faults import FaultInjector
 from ..simulation import Simulation
-from ..violations import Finding
+from ..violations import Finding, Judging
 from .client import Client
 from .node import CoreFactory, RaftNode
 from .oracles import Oracles
@@ -24,7 +24,7 @@ def simulate(
     scenario: RaftScenario | str = "default",
     *,
     make_core: CoreFactory = RaftCore,
-    judge: bool = True,
+    judge: Judging = True,
 ) -> Run:
     """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
@@ -38,7 +38,7 @@ def simulate(
 
 
 class _RaftSimulation(Simulation[Message]):
-    def __init__(self, seed: int, scenario: RaftScenario, make_core: CoreFactory, judge: bool) -> None:
+    def __init__(self, seed: int, scenario: RaftScenario, make_core: CoreFactory, judge: Judging) -> None:
         commands = [f"v{number}".encode() for number in range(1, scenario.commands + LAST_COMMANDS + 1)]
         super().__init__(seed, scenario, make_header(scenario.node_ids, commands), judge)
         stream = self.randomness.stream

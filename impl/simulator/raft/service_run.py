@@ -38,7 +38,7 @@ from ...trace import Event, Header
 from ..network import Envelope
 from ..open_loop import Fate, Ticket
 from ..service import ServicePhases
-from ..violations import Finding
+from ..violations import Finding, Judging
 from .client import Client
 from .leadership import Leadership
 from .node import CoreFactory
@@ -69,7 +69,7 @@ class ServiceSimulation(ServicePhases[ServiceNode]):
 
     _scenario: ServiceScenario
 
-    def __init__(self, seed: int, scenario: ServiceScenario, make_core: CoreFactory, judge: bool) -> None:
+    def __init__(self, seed: int, scenario: ServiceScenario, make_core: CoreFactory, judge: Judging) -> None:
         commands = [f"command {number}".encode() for number in range(1, scenario.commands + LAST_COMMANDS + 1)]
         first = Membership(frozenset(scenario.node_ids))
         super().__init__(seed, scenario, make_extended_header(scenario.all_ids, commands, first), judge)

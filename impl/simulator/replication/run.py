@@ -29,7 +29,7 @@ from .. import simulation
 from ..entry import Simulator, scenario_of
 from ..open_loop import Fate, Ticket
 from ..service import ServicePhases
-from ..violations import Finding
+from ..violations import Finding, Judging
 from .clients import Client, History
 from .machine import EVERY_KEY, Request, keys_of
 from .node import ReplicatedServer
@@ -57,7 +57,7 @@ def simulate(
     scenario: ReplicationScenario | str = "service",
     *,
     make_core: CoreFactory | None = None,
-    judge: bool = True,
+    judge: Judging = True,
 ) -> Run:
     """Simulate a service on `protocol` in `scenario`, each given as an object or by name.
 
@@ -97,7 +97,7 @@ class _ServiceSimulation(ServicePhases[ReplicatedServer]):
         seed: int,
         scenario: ReplicationScenario,
         make_core: CoreFactory,
-        judge: bool,
+        judge: Judging,
     ) -> None:
         super().__init__(seed, scenario, protocol.make_header(scenario.node_ids, ()), judge)
         stream = self.randomness.stream

@@ -20,6 +20,7 @@ from ..agreement import CLUSTER, INVALID, AgreementSimulation, CoreFactory, Run
 from ..byzantine import Budget
 from ..costs import expected_tendermint
 from ..entry import scenario_of
+from ..violations import Judging
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import Oracles
 from .scenarios import SCENARIOS, TendermintScenario, draw_scenario
@@ -32,7 +33,7 @@ def simulate(
     scenario: TendermintScenario | str = "mixed",
     *,
     make_core: CoreFactory = TendermintCore,
-    judge: bool = True,
+    judge: Judging = True,
 ) -> Run:
     """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 

@@ -15,6 +15,7 @@ from comitia.impl.protocols import PROTOCOLS
 from comitia.impl.raft import RaftCore
 from comitia.impl.simulator import OracleViolation
 from comitia.impl.simulator.pbft import simulate as simulate_pbft
+from comitia.impl.simulator.raft import simulate as simulate_raft
 
 from .held_out import HELD_OUT
 from .seeded import seeded
@@ -108,10 +109,39 @@ def test_a_model_that_does_not_fit_the_core_does_not_hide_a_later_finding(shrink
 
 
 @pytest.mark.pinned
-def test_a_core_with_endless_states_ends_without_a_pass(shrink):
+def test_a_core_with_endless_states_passes_and_names_the_incomplete_model(shrink):
     shrink(model_states=70)
     result = comitia.verify("pbft", core=Counting)
-    assert result.exit_code == 3 and "INCOMPLETE: stopped at" in result.report
+    assert result and "does not fit" in result.report and "INCOMPLETE: stopped at" in result.report
+
+
+class Hoarding(RaftCore):
+    """Exceeds the budget `memory`."""
+
+    hoard = tuple(range(10_000))
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.hoard = list(self.hoard)
+
+
+@pytest.mark.pinned
+def test_an_exceeded_budget_is_a_note_for_a_subclass(shrink):
+    shrink(random_seeds=1)
+    with pytest.raises(OracleViolation, match="memory violated"):
+        simulate_raft(0, "random", make_core=Hoarding)
+    result = comitia.verify("raft", core=Hoarding)
+    assert result and "`memory`, in `random` with seed 0" in result.report
+    assert result.stages[-1]["name"].startswith("hunt")
+
+
+@pytest.mark.pinned
+def test_a_refusal_by_the_bundled_specification_says_how_to_copy_it(shrink, tmp_path):
+    shrink(alone_runs=50)
+    assert "`comitia new mine --from raft`" in comitia.verify("raft", core=VotesForAnyLog).report
+    CliRunner().invoke(main, ["new", str(tmp_path / "mine"), "--from", "raft"])
+    result = comitia.verify(tmp_path / "mine", core=VotesForAnyLog)
+    assert result.verdict == "action" and "comitia new" not in result.report
 
 
 def test_a_stop_is_no_pass():
