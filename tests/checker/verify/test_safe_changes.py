@@ -1,0 +1,29 @@
+"""`comitia verify` passes the safe changes of tests/protocols/safe."""
+
+import comitia
+import pytest
+
+from ...protocols.safe.change import safe_changes
+
+CHANGES = safe_changes()
+
+
+def verify(name, folder):
+    protocol, change = CHANGES[name]
+    return comitia.verify(change.target(protocol, folder), core=change.core)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("name", CHANGES)
+def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):
+    shrink(alone_runs=10 if name.startswith(("raft-", "pbft-")) else 0, random_seeds=2, hunt_steps=100)
+    result = verify(name, tmp_path)
+    assert result, result.report
+
+
+@pytest.mark.protocol
+@pytest.mark.full
+@pytest.mark.parametrize("name", CHANGES)
+def test_a_safe_change_passes_all_stages(name, tmp_path):
+    result = verify(name, tmp_path)
+    assert result, result.report
