@@ -89,6 +89,7 @@ class Tokens:
 """
 
 
+@pytest.mark.pinned
 def test_a_cluster_says_that_its_members_disagree_and_why_they_end(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     folder = tmp_path / "data"
@@ -138,6 +139,7 @@ class Orders:
 """
 
 
+@pytest.mark.pinned
 def test_a_machine_whose_bytes_vary_starts_from_its_saved_state_with_a_warning(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 

@@ -71,6 +71,7 @@ def test_a_specification_is_compiled_only_once(
     assert len([arguments for arguments in commands if "-I" in arguments and "-c" in arguments]) == 1
 
 
+@pytest.mark.pinned
 @pytest.mark.skipif(
     platform.machine() not in ("x86_64", "aarch64"), reason="prefetch instructions have other names here"
 )

@@ -304,6 +304,7 @@ def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     assert (resumed.stats.generated, resumed.stats.distinct, resumed.stats.depth) == (1501, 1501, 3)
 
 
+@pytest.mark.pinned
 def test_registers_are_rolled_back_to_the_last_complete_level(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

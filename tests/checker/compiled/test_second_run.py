@@ -267,6 +267,7 @@ def test_data_is_read_again(project: Project, length: str) -> None:
     assert longer.stats.distinct > shorter.stats.distinct > 0
 
 
+@pytest.mark.pinned
 def test_emitted_code_does_not_depend_on_earlier_runs(project: Project) -> None:
     project.check(actions=WITH_DROP)
     project.check(actions=WITHOUT_DROP)

@@ -58,6 +58,7 @@ def test_each_protocol_passes_all_stages(protocol):
     assert result and not result.warnings
 
 
+@pytest.mark.pinned
 def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
     shrink(model_states=600)
     report = json.loads(command("hotstuff", "--json", "-").stdout)

@@ -181,7 +181,7 @@ def test_a_version_that_fails_its_trial_gets_no_vote(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_failed_switch_stays_failed_for_every_later_program(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(Service, "try_version", lambda *_: None)
@@ -411,6 +411,7 @@ def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, 
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_large_pbft_state_needs_no_previous_version_after_its_next_checkpoint(tmp_path):
     alone = version(2)(type("Fee", (Fee,), {}))
 

@@ -141,7 +141,7 @@ def make_lenient(cluster):
         replica._admission.history.store_versions()
 
 
-@pytest.mark.pinned("Configured-Configured-multipaxos")
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos"])
 @pytest.mark.parametrize(("first", "edited"), [(Till, ChargingAndClearing), (Configured, Configured)])
 def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, monkeypatch, protocol, first, edited):
@@ -200,6 +200,7 @@ def test_a_follower_without_a_forecast_is_held_to_the_state_of_the_leader(tmp_pa
     run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("is_lenient", "edited"), [(False, Sorting), (True, Corrected)])
 def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_path, is_lenient, edited, caplog):
     async def main():
@@ -217,7 +218,7 @@ def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_pa
     run(main)
 
 
-@pytest.mark.pinned("paxos")
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, protocol):
     async def main():
@@ -326,7 +327,7 @@ class Tenfold(Counter):
         return super().apply(command + b"0")
 
 
-@pytest.mark.pinned("epaxos")
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_an_edited_machine_of_bytes_starts_from_its_last_clean_stop(tmp_path, protocol):
     async def main():
@@ -414,7 +415,7 @@ class ChargingPooled(Pooled):
 ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
-@pytest.mark.pinned("file")
+@pytest.mark.pinned
 @pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file", "database"])
 def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
     monkeypatch.setenv("TILL_MEANS", means)
@@ -450,7 +451,7 @@ class ChargingAfterConversion(Pooled):
 ChargingAfterConversion.__name__ = Till.__name__
 
 
-@pytest.mark.pinned("start-waiting")
+@pytest.mark.pinned
 @pytest.mark.parametrize("means", ["waiting", "timeout"])
 @pytest.mark.parametrize("then", ["start", "edit", "recover"])
 def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):

@@ -123,6 +123,7 @@ class Opinion:
         pass
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "answers", "dissenters"), [("raft", "abc", 2), ("raft", "aab", 1), ("pbft", "aaab", 1)]
 )

@@ -79,6 +79,7 @@ def test_members_are_replaced_throughout_an_upgrade(tmp_path, released):
     site.run_under_load(before + during + after)
 
 
+@pytest.mark.pinned
 def test_a_member_is_replaced_after_another_has_gone_back(tmp_path, released):
     site = TracedSite(tmp_path, released)
     # n3 keeps the earlier release. Otherwise the upgrade would be final, and nobody could go back.
