@@ -13,8 +13,8 @@ FILES_TO_EDIT = {
     "raft": """\
 - `Raft.tla` is the algorithm of the paper. Its `ElectionQuorumRule` and `CommitQuorumRule` also govern the next module.
   In the core, they are `_is_election_quorum` and `_is_commit_quorum`.
-- `RaftExtended.tla` adds disks, snapshots, reads and membership changes. The Python core follows it. If it restates an
-  action that you change in `Raft.tla`, change both.
+- `RaftExtended.tla` adds disks, snapshots, reads and membership changes. The Python core follows it. It takes votes
+  and the follower's rules from `Raft.tla`, and restates the leader's. `verify` needs an edit of these only here.
 
 `RaftGeneral.tla` judges other people's logs, and keeps majorities. So `refinement-any-size` fails for a smaller quorum,
 even a safe one.""",

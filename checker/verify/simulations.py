@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace as with_fields
 from functools import cache
 from textwrap import shorten
 from typing import Any
@@ -11,6 +12,7 @@ from typing import Any
 from ...impl.paxos import PaxosCore
 from ...impl.simulator import OracleViolation
 from ...impl.simulator.paxos import PaxosScenario
+from ...impl.simulator.raft import RaftScenario
 from ...impl.simulator.registry import SIMULATORS
 from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
@@ -24,6 +26,7 @@ from ..page.run import ShownRun
 from ..results.check_result import Stats, Verdict
 from ..targets.protocol_folders import ProtocolFolder
 from .errors import CodeError, failure_span, failure_text, reportable
+from .raft_copies import hidden_edits
 from .report import Report, refusal_text
 from .saved_runs import SIMULATION_FORMAT
 from .subclasses import Subclass
@@ -47,6 +50,7 @@ class Simulations(Report):
         self._folder = folder
         self._protocol = folder.protocol
         self._subclass = subclass
+        self._hidden_edits = hidden_edits(folder) if subclass else []
         self._validator_of = cache(self._load_validator)
         self._validated: tuple[validation.Result, Search] | None = None
         self.budgets: dict[str, str] = {}
@@ -104,6 +108,8 @@ class Simulations(Report):
         simulator = SIMULATORS[self._protocol]
         subclass = self._subclass
         scenario = simulator.scenario(mix, seed)
+        if isinstance(scenario, RaftScenario) and subclass is not None and not self._hidden_edits:
+            scenario = with_fields(scenario, is_extended=True)
         if subclass is None:
             options = {}
         elif isinstance(scenario, PaxosScenario):
@@ -135,6 +141,9 @@ class Simulations(Report):
 
     def _refuse(self, module: str, reason: str) -> None:
         self._explanation += reason
+        if module == "Raft" and self._hidden_edits:
+            edits = ", ".join(self._hidden_edits)
+            self._explanation += f"\n\nRaft.tla judges this run, since RaftExtended.tla lacks your edit of {edits}."
         if self.result.verdict is Verdict.INCOMPLETE:
             self._find(Verdict.ACTION, module, f"the code takes a step that {module} does not allow")
 

@@ -2,17 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
-QuorumRule: TypeAlias = Callable[[frozenset[str], frozenset[str]], bool]
-"""A function of one group of voters and a subset of it, which returns True if the subset is a quorum."""
-
-
-def is_majority(voters: frozenset[str], servers: frozenset[str]) -> bool:
-    """Return True if `servers`, a subset of `voters`, are more than half of them."""
-    return 2 * len(servers) > len(voters)
+from ..quorum import QuorumRule, index_held_by_quorum, is_majority
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,14 +79,14 @@ class Membership:
         """Return the highest index that a quorum has reached, given each member's index."""
         if not self.voters:
             raise ValueError("a membership without voters decides nothing")
-        index = _index_held_in(self.voters, indexes, rule)
+        index = index_held_by_quorum(self.voters, indexes, rule)
         if not self.outgoing:
             return index
         if self.predecessor is not None:
             # The index under this name is the new server's. It must not count for the outgoing one.
             name, _ = self.predecessor
             indexes = {**indexes, name: 0}
-        return min(index, _index_held_in(self.outgoing, indexes, rule))
+        return min(index, index_held_by_quorum(self.outgoing, indexes, rule))
 
     def toward(self, target: Membership) -> Membership:
         """Return the first step towards `target`: the joint membership, or `target` if the voters do not change."""
@@ -115,16 +109,6 @@ class Membership:
         if name not in self.voters:
             return target
         return replace(target, outgoing=self.voters, predecessor=(name, self.incarnation_of(name)))
-
-
-def _index_held_in(voters: frozenset[str], indexes: Mapping[str, int], rule: QuorumRule) -> int:
-    """Return the highest index that a quorum of one group of voters has reached, or 0 if the group has no quorum."""
-    holders: frozenset[str] = frozenset()
-    for index, voter in sorted([(indexes.get(voter, 0), voter) for voter in voters], reverse=True):
-        holders |= {voter}
-        if rule(voters, holders):
-            return index
-    return 0
 
 
 def _check_server(server: object) -> None:

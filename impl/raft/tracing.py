@@ -2,7 +2,8 @@
 
 A `Tracer` observes a core, and creates events for specs/raft/RaftExtended.tla. A disk write is a separate action there,
 so events can be recorded as they happen. It identifies servers by name. An `IncarnationTracer` tells the servers of
-one name apart, as the proved specification does.
+one name apart, as the proved specification does. A subclass may also move a `next_index` or give up a campaign between
+two actions. A tracer notices that, and reports the specification's optional step.
 
 `derive_events` looks at a core from outside: its state before an input, the effects, its state after. That is for the
 core protocol alone, `Config()`, with the effects of each input carried out before the next. One input may be several
@@ -107,6 +108,7 @@ _EXTENDED_FIELDS: dict[type, dict[str, str]] = {
 }
 LEGACY_VARIABLES = (*_VARIABLES, "lastIndex", "snapshot", "preVotes", "stable")
 """The variables that were observed before 0.4.0, by which RaftExtended.trace.toml recognises their traces."""
+_ANNOUNCE_LEADER = AppendRequest, HeartbeatRequest, SnapshotRequest
 _EXTENDED_VARIABLES = (*LEGACY_VARIABLES, "baseMembers", "admitted", "wipes")
 
 
@@ -123,11 +125,13 @@ class Tracer:
         self._events: list[Event] = []
         # Events that count on the next write, and so have not happened until it is durable.
         self._unsaved: list[Event] = []
+        self._remember_state()
         core.observer = self.observe
         self._start(is_restart)
 
     def take(self) -> list[Event]:
         """Return the events since the last call."""
+        self._add_optional_steps("", {})
         events = self._events
         self._events = []
         return events
@@ -158,6 +162,7 @@ class Tracer:
 
     def observe(self, action: str, arguments: Mapping[str, Argument]) -> None:
         """Record a step. This is the core's observer."""
+        self._add_optional_steps(action, arguments)
         args: dict[str, Value] = {}
         for name, value in arguments.items():
             if isinstance(value, SnapshotRequest):
@@ -177,6 +182,57 @@ class Tracer:
         if isinstance(request, AppendRequest):
             carried = range(request.prev_log_index + 1, request.last_new_index + 1)
         self._add(action, args, carried)
+
+    def _remember_state(self) -> None:
+        """Keep the variables that an optional step changes, as they have been reported."""
+        core = self._core
+        self._term = core.current_term
+        self._role = core.role
+        self._has_pre_votes = bool(core.pre_votes)
+        self._next_index = dict(core.next_index)
+
+    def _add_optional_steps(self, action: str, arguments: Mapping[str, Argument]) -> None:
+        """Record the optional steps that the core must have taken between its last action and this one, if any."""
+        core = self._core
+        node = self._node
+        is_same_term = core.current_term == self._term
+        if is_same_term and core.role is self._role is Role.LEADER:
+            for peer, reported in self._next_index.items():
+                index = self._next_index_before(action, arguments, peer) if peer in core.next_index else reported
+                if index != reported:
+                    follower = self._member(peer)
+                    moved: dict[str, Value] = {f"nextIndex[{node}][{follower}]": index}
+                    self._record(Event(node, "MoveNextIndex", {"i": node, "j": follower, "k": index}, moved))
+        elif is_same_term and self._has_withdrawn(action, arguments.get("m")):
+            self._record(Event(node, "Withdraw", {"i": node}, {f"role[{node}]": core.role.value}))
+        self._remember_state()
+
+    def _next_index_before(self, action: str, arguments: Mapping[str, Argument], peer: str) -> int:
+        """Return a `next_index` from which the action leads to the present one. Prefer the reported value."""
+        core = self._core
+        reported = self._next_index[peer]
+        present = core.next_index[peer]
+        message = arguments.get("m")
+        if action == "SendAppendEntries" and arguments["j"] == peer:
+            request = core._outbox[-1] if core._outbox else None
+            if not isinstance(request, AppendRequest) or request.dest != peer:
+                return reported
+            first = request.prev_log_index + 1
+            return first if present in (first, request.last_new_index + 1) else reported
+        if isinstance(message, AppendResponse) and (message.source, message.term) == (peer, core.current_term):
+            is_explained = present == max(reported, message.index + 1) if message.success else present <= reported
+            return reported if is_explained else present
+        is_reset = (present, core.match_index[peer]) == (core.log.last_index + 1, 0)
+        return reported if is_reset and action in ("ChangeMembership", "HandleJoinRequest") else present
+
+    def _has_withdrawn(self, action: str, message: Argument | None) -> bool:
+        """Return True if the core has ended a campaign within its term, and the action is not the reason."""
+        core = self._core
+        hears_leader = isinstance(message, _ANNOUNCE_LEADER) and message.term == core.current_term
+        if hears_leader or action == "Resign" or core.role is Role.LEADER:
+            return False
+        has_stepped_down = self._role is Role.CANDIDATE and core.role is Role.FOLLOWER
+        return has_stepped_down or (self._has_pre_votes and not core.pre_votes)
 
     def _start(self, is_restart: bool) -> None:
         core = self._core
@@ -237,6 +293,9 @@ class Tracer:
         event = Event(node, action, {"i": node, **args}, self._observe_state(action, indexes))
         if self._counts_on_write(action):
             self._unsaved.append(self._save_event())
+        self._record(event)
+
+    def _record(self, event: Event) -> None:
         if self._unsaved:
             # Once an event waits for the write, all later ones wait behind it, to keep their order.
             self._unsaved.append(event)

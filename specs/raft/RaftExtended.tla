@@ -588,7 +588,8 @@ HandleSnapshotRequest(i, j, term, n) ==
 (*                                                                           *)
 (* A read must see everything that is committed when it arrives. The         *)
 (* leader's commit index covers that once an entry of its own term is        *)
-(* committed. Until then the read waits for the first entry of the term.     *)
+(* committed. Until then the read waits for the first entry of the term. It  *)
+(* may wait for a later entry than it must.                                  *)
 (*****************************************************************************)
 IndexToRead(i) ==
   LET own == {k \in (commitIndex[i] + 1)..Len(log[i]) :
@@ -600,7 +601,7 @@ IndexToRead(i) ==
 
 AskRead(i, n) ==
   /\ role[i] = "Leader"
-  /\ n = IndexToRead(i)
+  /\ n >= IndexToRead(i)
   /\ reads' = [reads EXCEPT ![i] = @ \cup
                  {[round |-> round[i] + 1, index |-> n,
                    floor |-> Len(committed)]}]
@@ -692,7 +693,7 @@ ConfirmReads(i, r) ==
 (*****************************************************************************)
 ReadByLease(i, n) ==
   /\ role[i] = "Leader"
-  /\ n = IndexToRead(i)
+  /\ n >= IndexToRead(i)
   /\ \A office \in elected : office.term <= currentTerm[i]
   /\ reads' = [reads EXCEPT ![i] = {read \in @ : read.round > 0} \cup
                  {[round |-> 0, index |-> n, floor |-> Len(committed)]}]
@@ -948,6 +949,11 @@ Offices == {office.term : office \in elected}
 Indexes == 1..Len(committed)
 Joiners == Server  \* Those that may start empty. A model can name fewer.
 
+ReadIndexes(i) == 0..Len(log[i])
+
+\* Models replace ReadIndexes by this. A read that waits longer sees more.
+EarlyReadIndexes(i) == IF role[i] = "Leader" THEN 0..IndexToRead(i) ELSE {}
+
 Win(i)        == MayWin(i) /\ BecomeLeader(i)
 StartEmpty(i) == IsNew(i) /\ Wipe(i)
 
@@ -974,12 +980,12 @@ Next ==
   \/ \E i \in Server, m \in messages : HandleSnapshotResponse(i, m)
   \/ \E i, j \in Server, term \in Offices, n \in Indexes :
         HandleSnapshotRequest(i, j, term, n)
-  \/ \E i \in Server : \E n \in 0..Len(log[i]) : AskRead(i, n)
+  \/ \E i \in Server : \E n \in ReadIndexes(i) : AskRead(i, n)
   \/ \E i \in Server : BeginRound(i)
   \/ \E i \in Server, m \in messages : HandleHeartbeatRequest(i, m)
   \/ \E i \in Server, m \in messages : HandleHeartbeatResponse(i, m)
   \/ \E i \in Server : \E r \in 1..round[i] : ConfirmReads(i, r)
-  \/ \E i \in Server : \E n \in 0..Len(log[i]) : ReadByLease(i, n)
+  \/ \E i \in Server : \E n \in ReadIndexes(i) : ReadByLease(i, n)
   \/ \E i \in {j \in Server : role[j] = "Leader"}, c \in Membership :
         ChangeMembership(i, c)
   \/ \E i \in Joiners : StartEmpty(i)
@@ -994,6 +1000,40 @@ Next ==
   \/ \E m \in messages : Lose(m)
 
 Spec == Init /\ [][Next]_vars
+-----------------------------------------------------------------------------
+(*****************************************************************************)
+(* Optional steps. The bundled core takes none of them, but a changed one    *)
+(* may. They are not in Next, so no model or proof of this module has them.  *)
+(* RaftPipelined.tla proves their like safe for a fixed membership.          *)
+(*                                                                           *)
+(* A leader may continue at any entry that j has not acknowledged. That only *)
+(* chooses what it sends, and j checks the entry before.                     *)
+(*****************************************************************************)
+MoveNextIndex(i, j, k) ==
+  /\ role[i] = "Leader"
+  /\ k \in (matchIndex[i][j] + 1)..(Len(log[i]) + 1)
+  /\ nextIndex' = [nextIndex EXCEPT ![i][j] = k]
+  /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
+                 matchIndex, messages, elected, committed, diskVars, snapshot,
+                 preVotes, readVars, memberVars>>
+
+(*****************************************************************************)
+(* A server may give up its round of pre-votes, and its candidacy too. It    *)
+(* keeps its term and its vote.                                              *)
+(*****************************************************************************)
+Withdraw(i) ==
+  /\ role[i] \in {"Follower", "Candidate"}
+  /\ preVotes' = [preVotes EXCEPT ![i] = {}]
+  /\ \/ UNCHANGED <<role, votesGranted>>
+     \/ /\ role' = [role EXCEPT ![i] = "Follower"]
+        /\ votesGranted' = [votesGranted EXCEPT ![i] = {}]
+  /\ UNCHANGED <<currentTerm, votedFor, log, commitIndex, nextIndex,
+                 matchIndex, messages, elected, committed, diskVars, snapshot,
+                 readVars, memberVars>>
+
+OptionalNext ==
+  \/ \E i, j \in Server : \E k \in 1..(Len(log[i]) + 1) : MoveNextIndex(i, j, k)
+  \/ \E i \in Server : Withdraw(i)
 
 (*****************************************************************************)
 (* The releases up to 0.5.0 took two more steps, which their traces contain. *)
@@ -1006,6 +1046,7 @@ Spec == Init /\ [][Next]_vars
 (*****************************************************************************)
 NextByName ==
   \/ Next
+  \/ OptionalNext
   \/ \E i \in Server : BecomeLeader(i) /\ ~ MayWin(i)
   \/ \E i \in Joiners : ~ IsNew(i) /\ Wipe(i)
 

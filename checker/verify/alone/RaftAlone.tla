@@ -81,7 +81,7 @@ HandleNeededMessage(i, m) == ~ HasStepToAnswer(i, m) /\ ~ HasStepToLearn(i, m)
 KeepIgnoring(i, m) == HandleNeededMessage(i, m) /\ UNCHANGED vars
 -----------------------------------------------------------------------------
 AloneNext ==
-  \/ Next
+  \/ NextByName
   \/ \E i \in Server :
         \/ \E disk \in Any : StartFromDisk(i, disk)
         \/ \E batch \in Any : MessagesArrive(i, batch)

@@ -17,7 +17,7 @@ from ....impl.replication import Compaction
 from ....impl.simulator.raft.contract import Contract
 from ....impl.trace import Header
 from ....model.diagnostics import quantity
-from ..cores.raft import require_given_pre_vote
+from ..cores.raft import PATIENCE_TICKS, require_given_pre_vote
 from ..display import text_of
 from .harness import Harness, Json, MakeCore, Unsupported
 from .raft_draws import draw_move, draw_start
@@ -31,8 +31,6 @@ from .raft_reads import OpenRead, ReadRules, is_quorum
 HEARTBEAT_TICKS = 2
 ELECTION_TICKS = 6
 TIMEOUT_TICKS = 11
-PATIENCE_TICKS = 9
-"""The time for which a core may put off a duty. An election timeout would end most duties, so this is shorter."""
 MAX_REPETITIONS = 3
 """An ignored message is repeated at this many ticks. They must end before the core's loyalty to a leader does."""
 SILENT_TICKS = 20 * TIMEOUT_TICKS
@@ -129,6 +127,8 @@ class RaftHarness(Harness):
     def _watch(self, action: str, arguments: Mapping[str, Argument]) -> None:
         self._peers.watch(self._core)
         self._reads.watch(self._now)
+        if action in ("AskRead", "ReadByLease") and isinstance(index := arguments["n"], int):
+            self._reads.waits_for(index)
         self._duties.watch(action, arguments, self._first_tick, self._now.tick)
 
     # Moves -----------------------------------------------------------------------------------------------------------

@@ -44,6 +44,8 @@ class Duties:
         """The peers that wait for a message, with the term and role in which the core owes it."""
         self._asked_to_lead: set[int] = set()
         self._takeover_term: int | None = None
+        self._marked: set[tuple[int, str]] = set()
+        """The terms and receivers of the vote requests that have claimed a transfer. A repetition need not."""
         self._leader_heard_at: int | None = None
 
     def watch(self, action: str, arguments: Mapping[str, Argument], first_tick: int, last_tick: int) -> None:
@@ -98,7 +100,8 @@ class Duties:
             if message.is_transfer:
                 was_asked = message.term - 1 in self._asked_to_lead
                 self._require("MarkTransfer", was_asked, f"the core sends {message}, but no leader has asked for that.")
-            elif self._core.config.check_quorum:
+                self._marked.add((message.term, message.dest))
+            elif self._core.config.check_quorum and (message.term, message.dest) not in self._marked:
                 was_asked = message.term - 1 == self._takeover_term
                 self._require("MarkTransfer", not was_asked, f"the core sends {message}, which loyal voters ignore.")
 
@@ -143,7 +146,9 @@ def may_ignore(core: RaftCore, message: Message) -> bool:
         return True
     if isinstance(message, VoteRequest | PreVoteRequest):
         is_repeated = (message.term, message.source) == (core.current_term, core.voted_for)
-        return is_repeated or (core._is_loyal() and not is_for_transfer(message))
+        is_hopeless = not core._is_up_to_date(message.last_log_index, message.last_log_term)
+        keeps_leader = core._is_loyal() or core.leader is not None
+        return is_repeated or is_hopeless or (keeps_leader and not is_for_transfer(message))
     if isinstance(message, AppendResponse) and message.term == core.current_term:
         # It may answer a request from before its sender was removed and added again.
         flow = core._flows.get(message.source)

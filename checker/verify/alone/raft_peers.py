@@ -81,6 +81,7 @@ class Peers:
         self._commits: dict[int, FullLog] = {}
         """The longest log that the core has committed in each term."""
         self._sent: list[tuple[Message, Moment]] = []
+        self._rounds: dict[HeartbeatRequest, Moment] = {}
         self._delivered: list[Delivery] = []
         self._join_request: JoinRequest | None = None
         self._has_replaced = False
@@ -113,7 +114,10 @@ class Peers:
             self._committed = self._commits[term] = self.log_of(core)[: core.commit_index]
 
     def hear(self, messages: tuple[Message, ...], now: Moment) -> None:
-        self._sent += [(message, now) for message in messages]
+        for message in messages:
+            # The answer to a repeated round is also one to its first request.
+            sent_at = self._rounds.setdefault(message, now) if isinstance(message, HeartbeatRequest) else now
+            self._sent.append((message, sent_at))
 
     def check_facts(self, deliveries: list[Delivery]) -> None:
         """Raise Impossible if the core's own steps contradict a leader that was made up before them."""

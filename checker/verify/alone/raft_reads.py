@@ -57,6 +57,8 @@ class Office:
     memberships: dict[Membership, Moment] = field(default_factory=dict)
     """The last moment at which the core has led with each membership."""
     handed_over_at: Moment | None = None
+    read_index: int = 0
+    """The highest index that the core has chosen for a read. Later reads may queue behind that one."""
 
 
 class ReadRules:
@@ -81,6 +83,9 @@ class ReadRules:
         if core.current_term != self._office.term:
             self._office = Office(core.current_term, core.log.last_index - 1)
         self._office.memberships[core.membership] = now
+
+    def waits_for(self, index: int) -> None:
+        self._office.read_index = max(self._office.read_index, index)
 
     def receives(self, delivery: Delivery) -> None:
         message, requested_at = delivery
@@ -142,9 +147,10 @@ class ReadRules:
         office = self._office
         # A replacement discards the answers that came under its name.
         rounds = {peer: moment for peer, moment in office.rounds.items() if not core.membership.incarnation_of(peer)}
+        has_committed = core.commit_index > office.inherited and core.commit_index >= office.read_index
         contexts = []
         for context, read in self.open.items():
             servers = {OWN, *(peer for peer, moment in rounds.items() if moment.batch > read.asked_at.batch)}
-            if core.commit_index > office.inherited and is_quorum(core.membership, servers, core._is_commit_quorum):
+            if has_committed and is_quorum(core.membership, servers, core._is_commit_quorum):
                 contexts.append(context)
         return contexts

@@ -1,13 +1,17 @@
 """Raft's core as a node, with the guarantees of the paper's figure 3 as invariants.
 
 node.py explains the methods that are overridden here, and why they set the core's private counters.
+
+A subclass may have timers of its own, which no model knows. So its clock is never set back, and it gets a few ticks
+whenever it puts off work that the bundled core does at once.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import cache
-from typing import NamedTuple
+from operator import methodcaller
+from typing import Any, NamedTuple
 
 from ....impl.common.transfers import CatchUp
 from ....impl.raft import (
@@ -23,12 +27,16 @@ from ....impl.raft import (
     Role,
 )
 from ....impl.raft.inputs import Change, CompactionAt, Input, Proposal, Read, Transfer
+from ....impl.raft.messages import AppendRequest, HeartbeatRequest, SnapshotRequest
 from ....impl.raft.tracing import Tracer, make_extended_header
 from ....impl.simulator.adapters import RaftAdapter
 from ....impl.trace import Header
 from ..errors import CodeError, function_span
 from ..handlers import Context
 from .node import NEVER, CoreNode, SealedMachine, never, rewound, trace, uncounted
+
+PATIENCE_TICKS = 9
+"""The time for which a core may put off its work. An election timeout would end most work, so this is shorter."""
 
 
 def election_safety(nodes: Mapping[str, RaftNode]) -> bool:
@@ -87,6 +95,18 @@ def require_given_pre_vote(core: RaftCore, given: Config) -> None:
             function_span(type(core).__init__),
             hint="`verify` tests both values; pass the given Config on, and choose yours where you create the core",
         )
+
+
+def _has_work(core: RaftCore) -> bool:
+    """Return True if a core could apply, commit or send entries, or begin a round, without a further input."""
+    if core.last_applied < core.commit_index:
+        return True
+    if core.role is not Role.LEADER:
+        return False
+    held = core._index_held(core._own_index())
+    can_commit = held > core.commit_index and core._may_commit_by_count(held)
+    can_send = any(flow.has_room and core.next_index[peer] <= core.log.last_index for peer, flow in core._flows.items())
+    return can_commit or can_send or core._reads.needs_round
 
 
 class RaftNode(CoreNode[RaftCore]):
@@ -157,7 +177,29 @@ class RaftNode(CoreNode[RaftCore]):
         running_timer = "heartbeat" if self.core.role is Role.LEADER else "timeout"
         if timer != running_timer:
             ctx.postpone()
+        if self._is_changed:
+            self._set_clock(self.core._ticks + NEVER)
         self.core._elapsed_ticks = max(NEVER, self.core._timeout_ticks)
+
+    @property
+    def _is_changed(self) -> bool:
+        return type(self.core) is not RaftCore
+
+    def drive(self, ctx: Context, give: Callable[[Any], Any], message: object = None) -> Any:
+        effects = super().drive(ctx, give, message)
+        if not self._is_changed:
+            return effects
+        is_request = isinstance(message, AppendRequest | HeartbeatRequest | SnapshotRequest)
+        owes_answer = is_request and not effects.send
+        for _ in range(PATIENCE_TICKS):
+            if not (owes_answer or _has_work(self.core)):
+                break
+            # None of the timers that the search controls may expire at this tick.
+            self._set_clock(self.core._ticks)
+            self.core._elapsed_ticks = -1
+            if super().drive(ctx, methodcaller("tick")).send:
+                owes_answer = False
+        return effects
 
     def _give(self, ctx: Context, *inputs: Input) -> None:
         effects = self.drive(ctx, lambda adapter: adapter.carry_out(self.core.handle(inputs)))
@@ -219,19 +261,30 @@ class RaftNode(CoreNode[RaftCore]):
         expected = changes[-1] if changes else _members_text(self._initial_members())
         assert _members_text(snapshot.membership) == expected, "a snapshot lacks the membership at its index"
 
-    def forget_time(self) -> None:
+    def _set_clock(self, now: int) -> None:
+        """Move the clock to `now`, and restart the timers of the bundled core there."""
         core = self.core
         for flow in core._flows.values():
             # A transfer of a snapshot begins with a new timer.
             timer = rewound(flow.part_timer, core._ticks) if flow.snapshot else None
+            if timer is not None:
+                timer._due_at += now
             flow.part_timer = timer  # pyright: ignore[reportAttributeAccessIssue]
+        core._ticks = core._quorum_heard_at = core._transfer_deadline = now
+        core._elapsed_ticks = 0
+        # Any timer may expire at any moment, and so may the loyalty to a leader.
+        core._leader_heard_at = now - NEVER * NEVER
+
+    def forget_time(self) -> None:
+        core = self.core
+        self._set_clock(core._ticks if self._is_changed else 0)
+        for flow in core._flows.values():
             flow.silent_beats = 0
             flow.catch_up = CatchUp()
             # With large commands a leader overlooks the first rejections, so it must be able to count past them.
             if not self.model.command_bytes:
                 flow._rejections = 0
 
-        core._ticks = core._elapsed_ticks = core._quorum_heard_at = core._leader_heard_at = core._transfer_deadline = 0
         core._heard_from.clear()
         core._reads.end_lease()
         core.leader = None

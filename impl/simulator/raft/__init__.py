@@ -2,7 +2,7 @@
 
 There are two kinds of run, and the type of the scenario (`scenarios`) selects one:
 
-- Raft as in the paper, with one input at a time: `run`, `node`, `oracles`.
+- Raft as in the paper, with one input at a time: `run`, `node`, `oracles`, `traces`.
 - A service, with batches, snapshots, reads and membership changes: `service_run`, `service_node`, `operator`.
 
 The service has its checks in `service_oracles`, `contract`, `leadership` and `misuse`. Both kinds use `client`, `calls`

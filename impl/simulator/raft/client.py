@@ -6,7 +6,7 @@ import random
 from collections import deque
 from collections.abc import Iterable, Mapping
 
-from ...raft import CommittedEntry, Effects, Refusal
+from ...raft import CommittedEntry, Effects
 from ...raft.inputs import Proposal
 from ..clock import Clock
 from ..faults import AnyNode
@@ -70,7 +70,7 @@ class Client:
             if effects.position is not None:
                 self._pending[node_id][effects.position.index] = effects.position.term
                 return
-            assert effects.refused in (Refusal.NOT_LEADER, Refusal.TRANSFERRING)
+            assert effects.refused is not None, "a proposal gets neither a position nor a refusal"
             leader = node.core.leader if node.core is not None else None
             if leader is not None and redirections > 0:
                 self._clock.after(_REDIRECTION_MS, lambda: self._propose(command, leader, redirections - 1))

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ...raft import Message, RaftCore
-from ...raft.messages import HeartbeatResponse, PreVoteResponse
+from ...raft.messages import AppendResponse, HeartbeatResponse, PreVoteResponse
 from ...trace import Event
 from ..violations import Finding
 from .scenarios import ServiceScenario
@@ -25,7 +25,7 @@ class Leadership:
         self._scenario = scenario
         # For each follower, the end of the last lease that it has confirmed.
         self._leased_until_ms = dict.fromkeys(scenario.all_ids, 0)
-        # For each leader, the time of each follower's last answer to a round.
+        # For each leader, the time of each follower's last answer to it.
         self._answered_ms: dict[str, dict[str, int]] = {name: {} for name in scenario.all_ids}
         # The servers that have asked for a successor since they last became leader.
         self._handed_over: set[str] = set()
@@ -34,10 +34,12 @@ class Leadership:
         """Check a message that `core` sends."""
         source = message.source
         dest = message.dest
-        if isinstance(message, HeartbeatResponse):
+        is_following = core is not None and core.leader == dest
+        # A follower is loyal after any request of its leader, so a changed core may renew its lease by entries too.
+        if isinstance(message, HeartbeatResponse) or (is_following and isinstance(message, AppendResponse)):
             self._answered_ms[dest][source] = now_ms
-            if core is not None and core.leader == dest:
-                self._leased_until_ms[source] = now_ms + self._scenario.lease_ticks * self._scenario.tick_ms
+        if is_following and isinstance(message, HeartbeatResponse):
+            self._leased_until_ms[source] = now_ms + self._scenario.lease_ticks * self._scenario.tick_ms
         if isinstance(message, PreVoteResponse) and message.vote_granted and now_ms < self._leased_until_ms[source]:
             return Finding("lease", f"{source} supports {dest} during a lease that it gave")
         return None
@@ -59,7 +61,7 @@ class Leadership:
                     matched = event.observations.get(f"matchIndex[{name}][{successor}]")
                     if matched != event.observations[f"lastIndex[{name}]"]:
                         yield Finding("transfer", f"{name} hands over to {successor}, which may lack entries")
-                case "HandleTimeoutNow", {"m": {"mterm": term}} if term == core.current_term:
+                case "HandleTimeoutNow", {"m": {"mterm": term}} if term == core.current_term and core._may_campaign():
                     # An election would have raised the term.
                     yield Finding("transfer", f"{name} is asked to take over, but starts no election")
                 case "ReadByLease", _ if name in self._handed_over:

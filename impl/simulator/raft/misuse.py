@@ -59,7 +59,7 @@ def _wrong_calls(core: RaftCore) -> Iterator[tuple[type[Exception], Callable[[],
     yield ValueError, lambda: DurableState(core.current_term, None, (Entry(core.current_term + 1, b""),))
     yield ValueError, lambda: replace(config, max_inflight_messages=0)
     yield ValueError, lambda: replace(config, retained_entries=-1)
-    yield ValueError, lambda: replace(config, heartbeat_ticks=config.election_ticks)
+    yield ValueError, lambda: replace(config, check_quorum=True, heartbeat_ticks=config.election_ticks)
     yield ValueError, lambda: replace(config, lease_ticks=config.election_ticks - 1)
 
 

@@ -75,4 +75,4 @@ class RaftNode(Node[RaftCore, Input, Effects, Snapshot, Message, DurableState]):
         return isinstance(cause, Tick) and effects == Effects()
 
     def outgoing(self, effects: Effects) -> Iterable[tuple[str, Message]]:
-        return ((message.dest, message) for message in effects.send)
+        return ((message.dest, message) for message in (*effects.early, *effects.send))

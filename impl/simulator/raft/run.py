@@ -6,7 +6,6 @@ from collections.abc import Callable
 
 from ...raft import Effects, Message, RaftCore, Role, Snapshot
 from ...raft.inputs import Input
-from ...raft.tracing import crash_event, derive_events, make_header, restart_event
 from ..entry import scenario_of
 from ..faults import FaultInjector
 from ..simulation import Simulation
@@ -17,6 +16,7 @@ from .oracles import Oracles
 from .outcome import LAST_COMMANDS, Run
 from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario
 from .service_run import ServiceSimulation
+from .traces import BasicTrace, ExtendedTrace
 
 
 def simulate(
@@ -40,7 +40,8 @@ def simulate(
 class _RaftSimulation(Simulation[Message]):
     def __init__(self, seed: int, scenario: RaftScenario, make_core: CoreFactory, judge: Judging) -> None:
         commands = [f"v{number}".encode() for number in range(1, scenario.commands + LAST_COMMANDS + 1)]
-        super().__init__(seed, scenario, make_header(scenario.node_ids, commands), judge)
+        self._trace = (ExtendedTrace if scenario.is_extended else BasicTrace)(scenario.node_ids, commands)
+        super().__init__(seed, scenario, self._trace.header, judge)
         stream = self.randomness.stream
         self._scenario = scenario
         self._last_commands = commands[scenario.commands :]
@@ -72,7 +73,7 @@ class _RaftSimulation(Simulation[Message]):
     # Callbacks from the nodes ----------------------------------------------------------------------------------------
 
     def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
-        self.recorder.record(derive_events(node, cause, before, effects, after))
+        self.recorder.record(self._trace.stepped(node, cause, before, effects, after))
         self.report_finding(self._oracles.stepped(node, before, effects, after))
 
     def applied(self, node: str, effects: Effects, after: Snapshot) -> None:
@@ -82,18 +83,23 @@ class _RaftSimulation(Simulation[Message]):
                 self.report_finding(self._oracles.acknowledge(committed.index, committed.entry, after.current_term))
 
     def crashed(self, node: str) -> None:
-        self.recorder.record([crash_event(node)])
+        self.recorder.record(self._trace.crashed(node))
         self._client.server_crashed(node)
         self._faults.restart_later(self._nodes[node])
 
     def restarted(self, node: str, after: Snapshot) -> None:
-        self.recorder.record([restart_event(node, after)])
+        self._trace_start(self._nodes[node], is_restart=True)
+
+    def _trace_start(self, node: RaftNode, *, is_restart: bool) -> None:
+        assert node.core is not None
+        self.recorder.record(self._trace.started(node.core, is_restart=is_restart))
 
     # The course of a run ---------------------------------------------------------------------------------------------
 
     def _run_phases(self) -> None:
         for node in self._nodes.values():
             node.start()
+            self._trace_start(node, is_restart=False)
         self.clock.run_until(self._scenario.safety_phase_ms)
         self._faults.stop()
         self._client.set_commands(())

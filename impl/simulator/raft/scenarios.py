@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from random import Random
 
 from ..load import NO_LOAD, ONE_LARGE_WRITE, PART_BYTES, Workload, draw_backlog, vary_load
@@ -12,7 +12,10 @@ from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters
 
 @dataclass(frozen=True, slots=True)
 class RaftScenario(Scenario):
-    """The parameters of a run of Raft as in the paper, with one client."""
+    """The parameters of a run of Raft as in the paper, with one client.
+
+    Its trace is for Raft.tla. With `is_extended` it is for RaftExtended.tla, as that of a service always is.
+    """
 
     nodes: int = 3
     heartbeat_ticks: int = 4
@@ -20,6 +23,7 @@ class RaftScenario(Scenario):
     max_entries_per_message: int = 4
     commands: int = 24
     command_interval_ms: Range = (40, 120)
+    is_extended: bool = field(default=False, kw_only=True)
 
     @property
     def node_ids(self) -> tuple[str, ...]:

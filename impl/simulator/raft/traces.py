@@ -1,0 +1,47 @@
+"""Traces a run of Raft as in the paper, for either specification. Both report a step only once it is durable."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from ...raft import Effects, RaftCore, Snapshot
+from ...raft.inputs import Input
+from ...raft.tracing import Tracer, crash_event, derive_events, make_extended_header, make_header, restart_event
+from ...trace import Event
+
+
+class BasicTrace:
+    """Infers the actions of Raft.tla from the effects of each input, in the order of the bundled core."""
+
+    def __init__(self, nodes: Sequence[str], commands: Iterable[bytes]) -> None:
+        self.header = make_header(nodes, commands)
+
+    def started(self, core: RaftCore, *, is_restart: bool) -> list[Event]:
+        return [restart_event(core.node_id, core.snapshot())] if is_restart else []
+
+    def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> list[Event]:
+        return derive_events(node, cause, before, effects, after)
+
+    def crashed(self, node: str) -> list[Event]:
+        return [crash_event(node)]
+
+
+class ExtendedTrace:
+    """Records the actions of RaftExtended.tla, in the order in which each core reports them."""
+
+    def __init__(self, nodes: Sequence[str], commands: Iterable[bytes]) -> None:
+        self.header = make_extended_header(nodes, commands, has_pre_vote=False)
+        self._tracers: dict[str, Tracer] = {}
+
+    def started(self, core: RaftCore, *, is_restart: bool) -> list[Event]:
+        tracer = self._tracers[core.node_id] = Tracer(core, is_restart)
+        return tracer.take()
+
+    def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> list[Event]:
+        tracer = self._tracers[node]
+        events = tracer.take()
+        return events + tracer.saved() if effects.persist or effects.send else events
+
+    def crashed(self, node: str) -> list[Event]:
+        """Return no event, since those of the restart begin with the crash."""
+        return []
