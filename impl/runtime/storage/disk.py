@@ -109,7 +109,8 @@ class DiskStorage:
     def recover(self) -> Recovered:
         assert self._lock is None, "a storage is recovered once"
         try:
-            make_folder(self.folder)
+            if not (self.folder / _IDENTITY).exists():
+                make_folder(self.folder)
             self._lock = _take_lock(self.folder)
             self._claim()
             self._locate()

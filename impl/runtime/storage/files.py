@@ -60,11 +60,21 @@ def sync_folder(folder: Path) -> None:
 
 
 def make_folder(folder: Path) -> None:
-    """Create `folder` and its missing parents, and make their names durable. Raises OSError."""
+    """Create `folder` and its missing parents, and make the names of its whole path durable. Raises OSError."""
     missing = [path for path in (folder, *folder.parents) if not path.exists()]
     folder.mkdir(parents=True, exist_ok=True)
     for path in missing:
         sync_folder(path.parent)
+
+    # The other names may be volatile too, if a killed process or the user has just created them.
+    path = folder.resolve()
+    for _ in missing:
+        path = path.parent
+    while not os.path.ismount(path):
+        path = path.parent
+        if os.access(path, os.W_OK):
+            with suppress(PermissionError):  # A member may have no right to read the folders above its own.
+                sync_folder(path)
 
 
 def replace(path: Path, parts: Iterable[bytes]) -> int:

@@ -168,11 +168,26 @@ def test_damage_in_an_older_segment_or_a_missing_one_is_refused(tmp_path):
         DiskStorage(folder).recover()
 
 
-def test_the_names_of_new_folders_are_synced(tmp_path, monkeypatch):
+@pytest.mark.pinned
+@pytest.mark.parametrize("existing", [".", "data", "data/new", "data/new/n1"])
+@pytest.mark.parametrize("is_relative", [False, True])
+def test_the_path_of_a_new_folder_is_synced_whoever_has_created_it(existing, is_relative, tmp_path, monkeypatch):
     synced = set()
-    monkeypatch.setattr(files, "sync_folder", synced.add)
-    recovered(tmp_path / "data" / "n1")
-    assert synced == {tmp_path, tmp_path / "data", tmp_path / "data" / "n1"}
+    monkeypatch.setattr(files, "sync_folder", lambda folder: synced.add(folder.resolve()))
+    (tmp_path / existing).mkdir(parents=True, exist_ok=True)
+    monkeypatch.chdir(tmp_path / existing)
+    folder = tmp_path.resolve() / "data" / "new" / "n1"
+    recovered(Path(os.path.relpath(folder)) if is_relative else folder)
+    assert synced >= {folder, *folder.parents[:3]}
+
+
+def test_an_unreadable_folder_above_an_existing_one_is_no_obstacle(tmp_path, monkeypatch):
+    def sync_own(folder):
+        if not folder.is_relative_to(tmp_path):
+            raise PermissionError(errno.EACCES, "Permission denied")
+
+    monkeypatch.setattr(files, "sync_folder", sync_own)
+    assert recovered(tmp_path / "n1") == ()
 
 
 def test_a_damaged_checkpoint_is_refused(tmp_path):
