@@ -90,11 +90,15 @@ class OpenLoop:
         # With load in the safety phase, the timer is already running.
         if self._workload.chaos_interval_ms is None:
             self._schedule()
+        self.send_burst()
+
+    def send_burst(self) -> None:
+        """Send the burst of writes to a leader, unless there is none or the last burst still waits."""
         leaders = self._leaders()
-        if leaders:
+        if leaders and all(ticket.fate is not Fate.WAITING for ticket in self._burst):
             server = leaders[0]
             burst = [self.request(server, read_share=0.0) for _ in range(self._workload.burst)]
-            self._burst = burst if server in quorum else []
+            self._burst = burst if server in self._quorum else []
 
     @property
     def waiting(self) -> int:
@@ -108,11 +112,13 @@ class OpenLoop:
 
     def has_served_since(self, time_ms: int) -> bool:
         """Return True if nothing has starved since `time_ms`: no leader of the quorum, and neither reads nor writes."""
-        recent = [ticket for ticket in self._watched if ticket.sent_ms >= time_ms and ticket.server in self._quorum]
+        recent = [ticket for ticket in self._watched if ticket.sent_ms >= time_ms]
         asked = Counter((ticket.server, ticket.is_read) for ticket in recent)
         # A server that has led only briefly may have served nothing.
         steadily_asked = [kind for kind, count in asked.items() if count >= STARVING_REQUESTS]
-        return bool(steadily_asked) and all(self._served_ms.get(kind, -1) >= time_ms for kind in steadily_asked)
+        starved = [kind for kind in steadily_asked if self._served_ms.get(kind, -1) < time_ms]
+        # The quorum may follow a leader outside it. That one may serve, but need not, since it still has faults.
+        return len(starved) < len(steadily_asked) and not any(server in self._quorum for server, _ in starved)
 
     def is_answered(self, server: str) -> bool:
         """Return True if no request waits at `server`."""

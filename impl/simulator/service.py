@@ -18,6 +18,7 @@ from .simulation import Simulation
 from .traffic import TrafficMeter
 from .violations import Finding
 
+WRITE_ATTEMPTS = 3
 AnyServer = TypeVar("AnyServer", bound=BatchingServer[Any, Any, Any, Any, Any])
 
 
@@ -91,14 +92,27 @@ class ServicePhases(Simulation[Any], ABC, Generic[AnyServer]):
         if not has_progressed():
             # Steady service within the usual latency is a budget. Any service at all is a guarantee.
             halfway_ms = self.clock.now_ms - scenario.liveness_phase_ms // 2
-            is_slow = not is_single and self._has_applied(applied) and self._load.has_served_since(halfway_ms)
             detail = f"{self._describe_stall()}; requests: {self._load.describe()}"
+            if is_single:
+                is_slow = self._repeat_single_write()
+            else:
+                is_slow = self._has_applied(applied) and self._load.has_served_since(halfway_ms)
             self.report_finding(Finding("progress", detail, is_budget=is_slow))
         self._load.stop()
         for name, server in self._servers.items():
             if server.core is not None and scenario.max_items is not None:
                 self.report_finding(check_memory(name, server.core, scenario.max_items))
         self.report_finding(self._traffic.check(count_writes()))
+
+    def _repeat_single_write(self) -> bool:
+        """Repeat a write that has found no leader, or has lost it. Return True if it succeeds within a few attempts."""
+        for _ in range(WRITE_ATTEMPTS):
+            self._load.send_burst()
+            end_ms = self.clock.now_ms + self._scenario.liveness_phase_ms
+            self.clock.run_until(end_ms, lambda: self._load.has_served_burst)
+            if self._load.has_served_burst:
+                return True
+        return False
 
     def _run_quietly(self, has_converged: Callable[[], bool]) -> None:
         """Run the quiet phase if the scenario has one, and complete the trace."""

@@ -121,7 +121,7 @@ def test_a_commit_index_that_rises_too_little_is_not_reported_as_falling() -> No
 
     run = simulate(0, "lossy", make_core=Lagging, judge=False)
     report = text_report(replay(raft_validator(), run.trace_lines))
-    assert report.splitlines()[1].startswith("  CommitVerifiedOnly: ")
+    assert report.splitlines()[1].startswith("  FollowLeadersCommit: ")
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])

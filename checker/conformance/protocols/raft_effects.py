@@ -31,10 +31,12 @@ SENTENCES = {
     "MatchPrevious": "A follower accepts entries only if its log has the entry before them, with the same term.",
     "TruncateOnConflictOnly": "A follower appends new entries, and removes its own exactly from the first conflict on.",
     "CommitVerifiedOnly": "A follower commits what the leader has committed, up to the last entry of the request.",
+    "FollowLeadersCommit": "A follower commits all that it knows the leader to have committed.",
     "CommitMonotone": "A running server never lowers its commit index.",
     "MatchMonotone": "A leader's matchIndex is the highest index that the follower has acknowledged in this term.",
     "RetryAfterRejection": "A leader goes back only for a current rejection, and never to an acknowledged entry.",
     "CommitOwnTermByQuorum": "A leader commits the last entry of its own term that a quorum has stored.",
+    "CommitQuorumRule": "A leader commits every entry of its own term that a commit quorum has stored.",
     "KeepSuffix": "A follower keeps the entries after a snapshot exactly if it has the snapshot's last entry.",
     "SnapshotMembers": "A snapshot has the membership at its index.",
     "PersistState": "A server saves its term, its vote and its log before it answers, and restarts with them.",
@@ -52,6 +54,8 @@ _BY_EFFECT = {
     ("Restart", "votedFor"): "PersistState",
     ("Restart", "log"): "PersistState",
 }
+_TOO_CAUTIOUS = {"CommitVerifiedOnly": "FollowLeadersCommit", "CommitOwnTermByQuorum": "CommitQuorumRule"}
+"""A server that commits too little obeys each of these safety rules. The value is the rule that it breaks instead."""
 VARIABLES = "currentTerm", "log", "commitIndex"
 """The variables that `broken_rule` needs."""
 
@@ -71,6 +75,9 @@ def raft_breach(action: ir.Definition, step: Step, refusal: Refusal, variables: 
     wrong = {mismatch.path.partition("[")[0]: plain(mismatch.got) for mismatch in refusal.mismatches}
     message = plain(arguments["m"]) if "m" in arguments else {}
     rule = broken_rule(action.name, message, before, wrong)
+    commits = [mismatch for mismatch in refusal.mismatches if mismatch.path.startswith("commitIndex[")]
+    if rule in _TOO_CAUTIOUS and any(_is_lower(mismatch.got, mismatch.expected) for mismatch in commits):
+        rule = _TOO_CAUTIOUS[rule]
     return None if rule is None else Breach(rule, SENTENCES[rule], is_rule=False, values=())
 
 
@@ -111,6 +118,10 @@ def broken_rule(
         if name == action and variable in variables:
             return rule
     return None
+
+
+def _is_lower(got: object, expected: object) -> bool:
+    return isinstance(got, int) and isinstance(expected, int) and got < expected
 
 
 def _is_up_to_date(request: Mapping[str, Any], log: Any) -> bool:

@@ -199,6 +199,10 @@ class RaftNode(CoreNode[RaftCore]):
             self.core._elapsed_ticks = -1
             if super().drive(ctx, methodcaller("tick")).send:
                 owes_answer = False
+        if self.model.is_live and self.core.role is Role.LEADER and _has_work(self.core):
+            # The work may wait for a heartbeat. A hunt grants too few of them between two elections to rely on.
+            self.expire(ctx, "heartbeat")
+            super().drive(ctx, methodcaller("tick"))
         return effects
 
     def _give(self, ctx: Context, *inputs: Input) -> None:

@@ -165,6 +165,13 @@ class ServiceSimulation(ServicePhases[ServiceNode]):
         members = self._members()
         return members is not None and all(core.last_applied >= commands for core in members)
 
+    def _repeat_single_write(self) -> bool:
+        """Also accept a write that the next leader commits, after an impatient one has stepped down."""
+        if super()._repeat_single_write():
+            return True
+        values = (entry.value for entry in self._oracles.committed.values())
+        return any(isinstance(value, bytes) and value.startswith(b"load") for value in values)
+
     def _send_load(self, ticket: Ticket) -> None:
         node = self._servers[ticket.server]
 
