@@ -7,7 +7,11 @@ Byzantine members among n >= 3f + 1, any two quorums must share f + 1 members, a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import TypeAlias
+
+QuorumRule: TypeAlias = Callable[[frozenset[str], frozenset[str]], bool]
+"""A function of one group of voters and a subset of it, which returns True if the subset is a quorum."""
 
 
 def distinct_peers(member: str, peers: Sequence[str]) -> tuple[str, ...]:
@@ -26,6 +30,21 @@ def majority(members: int) -> int:
     """Return the smallest size at which any two groups share a member."""
     _require_members(members)
     return members // 2 + 1
+
+
+def is_majority(voters: frozenset[str], servers: frozenset[str]) -> bool:
+    """Return True if `servers`, a subset of `voters`, are more than half of them."""
+    return 2 * len(servers) > len(voters)
+
+
+def index_held_by_quorum(voters: frozenset[str], indexes: Mapping[str, int], rule: QuorumRule) -> int:
+    """Return the highest index that a quorum of one group of voters has reached, or 0 if the group has no quorum."""
+    holders: frozenset[str] = frozenset()
+    for index, voter in sorted([(indexes.get(voter, 0), voter) for voter in voters], reverse=True):
+        holders |= {voter}
+        if rule(voters, holders):
+            return index
+    return 0
 
 
 def index_held_by_majority(indexes: Iterable[int]) -> int:

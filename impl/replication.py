@@ -17,10 +17,11 @@ servers. `restore` never moves it back to an earlier state.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol, TypeAlias
 
+from .quorum import majority
 from .trace import Event
 
 
@@ -125,7 +126,10 @@ class Effects:
 
 
 class Core(Protocol):
-    """One server of a protocol. Its messages have the fields `source` and `dest`."""
+    """One server of a protocol. Its messages have the fields `source` and `dest`.
+
+    A core whose quorums are not majorities also has a method `can_serve(servers)`; see the function of that name.
+    """
 
     @property
     def node_id(self) -> str: ...
@@ -154,6 +158,12 @@ class Core(Protocol):
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and protocol-specific values, for operators and metrics."""
         ...
+
+
+def can_serve(core: Core, servers: Collection[str], cluster_size: int) -> bool:
+    """Return True if `servers` need no other server to make progress. Ask `core`, or else require a majority."""
+    ask_core = getattr(core, "can_serve", None)
+    return ask_core(servers) if ask_core else len(servers) >= majority(cluster_size)
 
 
 class Tracer(Protocol):

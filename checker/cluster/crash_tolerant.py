@@ -11,7 +11,6 @@ from typing import Any, Literal
 
 from ...impl import raft, replication
 from ...impl.protocols import find_protocol
-from ...impl.quorum import majority
 from ...impl.replication import Proposal, Read, Receipt
 from ...impl.simulator.adapters import RaftAdapter, ReplicationAdapter
 from ...impl.trace import Header
@@ -150,7 +149,11 @@ class ReplicationDriver(CrashTolerantDriver):
         return self._protocol.make_header(self.setup.founders, sorted(self.commands), **keys)
 
     def has_quorum(self, name: str) -> bool:
-        return len(self.side_of(name)) >= majority(len(self.disks))
+        cores = self.cores
+        side = self.side_of(name)
+        if self.has_elections and any(cores[other].leader == other for other in side):
+            return cores[name].can_commit(side)
+        return cores[name].can_serve(side)
 
     def followers_of(self, leader: str) -> Collection[str]:
         return self.side_of(leader) if self.has_elections else ()

@@ -18,6 +18,27 @@ FILES_TO_EDIT = {
 
 `RaftGeneral.tla` judges other people's logs, and keeps majorities. So `refinement-any-size` fails for a smaller quorum,
 even a safe one.""",
+    "paxos": """\
+- `Paxos.tla` decides one value. Its `ElectionQuorumRule` and `CommitQuorumRule` govern phases 1 and 2. In `PaxosCore`,
+  they are `_is_election_quorum` and `_is_commit_quorum`.
+- `PaxosLog.tla` and `PaxosReads.tla` add slots and reads. The Python core follows them.
+
+An edit of a quorum rule invalidates `agreement-any-size` until you run it again. `Voting.tla` keeps majorities. So the
+model `refinement` fails for a smaller election quorum, even a safe one.""",
+    "multipaxos": """\
+- `MultiPaxos.tla` is the protocol. Its `ElectionQuorumRule` and `CommitQuorumRule` also govern the next module. In the
+  core, they are `_is_election_quorum` and `_is_commit_quorum`.
+- `MultiPaxosReads.tla` adds reads. The Python core follows it.
+
+An edit of a quorum rule invalidates `agreement-any-size` until you run it again. The bundled `Paxos.tla` keeps
+majorities. So `refinement` and `refinement-trimming` fail for a smaller election quorum, even a safe one.""",
+    "zab": """\
+- `Zab.tla` is the protocol. Its `ElectionQuorumRule` and `CommitQuorumRule` also govern the next module. In the core,
+  they are `_is_election_quorum` and `_is_commit_quorum`.
+- `ZabReads.tla` adds reads. The Python core follows it.
+
+An edit of a quorum rule invalidates all three proofs until you run them again. Only `total-order-any-size` covers more
+than three servers.""",
     "pbft": """\
 - `PBFTReplicas.tla` has `PrepareQuorumSize`, `CommitQuorumSize`, `ViewChangeQuorumSize` and `CheckpointQuorumSize`. In
   the core, they are `_prepares_needed` (one less), `_commits_needed`, `_view_changes_needed` and `_checkpoints_needed`.

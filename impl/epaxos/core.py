@@ -146,6 +146,8 @@ class EPaxosCore:
         self.fast_quorum = servers - self.fast_faults
 
         self.steps: list[Step] = []
+        self.is_traced = False
+        """True if a tracer takes `steps`. Otherwise each `handle` discards the earlier ones."""
         self.log = Log(durable or DurableState(), servers, keys is not None)
         self.applied = self.log.applied
         self.execution = Execution(self.log.base, self._committed_deps)
@@ -220,7 +222,8 @@ class EPaxosCore:
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
         """Process a batch of inputs and return their effects."""
-        self.steps = []
+        if not self.is_traced:
+            self.steps = []
         for cause in inputs:
             match cause:
                 case Receipt(message):
@@ -241,9 +244,17 @@ class EPaxosCore:
         self._conclude_all()
         return self._effects()
 
+    def stop_proposing(self) -> None:
+        """Hold back all further commands, barriers included. Call this before an input whose effects are dropped."""
+        self._max_in_flight = 0
+
     def durable_state(self) -> DurableState:
         """Return the state that is on disk once the last effects are carried out."""
         return self.log.durable_state()
+
+    def can_serve(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` suffice for the slow path and for recovery, and so need no other server."""
+        return len(servers) >= self.quorum
 
     def __repr__(self) -> str:
         return describe_core(self, self.node_id, self.status())

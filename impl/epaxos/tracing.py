@@ -60,6 +60,7 @@ class Tracer:
         if not isinstance(core, EPaxosCore):
             raise TypeError(f"this tracer is for EPaxosCore, not for {type(core).__name__}")
         self._core = core
+        core.is_traced = True
         self._members = core.members
         self._restart: list[Event] = []
         if is_restart:
@@ -78,7 +79,7 @@ class Tracer:
         return Event(node, "Restart", {"r": node, "cut": cut}, observed)
 
     def take(self) -> list[Event]:
-        """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
+        """Return the events since the last call, preceded by the restart event on the first call after a crash."""
         events = self._restart
         self._restart = []
         # `Count` is no action of the specification. Its observation joins the `Learn` event that follows it.
@@ -91,6 +92,7 @@ class Tracer:
             if action == "Learn" and id in counted:
                 event = replace(event, observations={**event.observations, **counted.pop(id)})
             events.append(event)
+        self._core.steps = []
         return events
 
     def _observe_votes(self, id: Id, ballot: int, voters: Sequence[str]) -> dict[str, Value]:

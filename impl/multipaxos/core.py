@@ -11,7 +11,7 @@ A *slot* is a position in the log. Its command is *chosen* once a quorum has vot
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from enum import Enum
 from typing import Any, TypeAlias
 
@@ -19,7 +19,7 @@ from ..common.ballots import Ballots
 from ..common.printing import describe_core
 from ..common.reads import Reads, ReadStep
 from ..common.transfers import BYTES_PER_BACKOFF, Hold, SnapshotTransfers, backoff_factor, waits_for
-from ..quorum import distinct_peers, index_held_by_majority, majority
+from ..quorum import distinct_peers, index_held_by_quorum, is_majority, majority
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from .log import DurableState, Log
 from .messages import (
@@ -87,6 +87,8 @@ class MultiPaxosCore:
         self.log = Log(durable or DurableState(), retained_slots)
         self.applied = self.log.base
         self.steps: list[Step] = []
+        self.is_traced = False
+        """True if a tracer takes `steps`. Otherwise each `handle` discards the earlier ones."""
 
         self._draw_timeout_ticks = draw_timeout_ticks
         self._heartbeat_ticks = heartbeat_ticks
@@ -94,6 +96,7 @@ class MultiPaxosCore:
         self._max_applied = max_applied
         self._window = window
         self._ballots = Ballots([node_id, *peers])
+        self._all_servers = frozenset([node_id, *peers])
         self._quorum = majority(len(peers) + 1)
 
         # The highest ballot that this server has promised or heard of in a refusal.
@@ -152,7 +155,8 @@ class MultiPaxosCore:
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
         """Process a batch of inputs and return their effects."""
-        self.steps = []
+        if not self.is_traced:
+            self.steps = []
         for cause in inputs:
             match cause:
                 case Receipt(message):
@@ -174,6 +178,14 @@ class MultiPaxosCore:
     def durable_state(self) -> DurableState:
         """Return the state that is on disk once the last effects are carried out."""
         return self.log.durable_state()
+
+    def can_serve(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` could both elect and commit, and so need no other server."""
+        return self._can_elect(servers) and self.can_commit(servers)
+
+    def can_commit(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include a commit quorum."""
+        return self._is_commit_quorum(self._all_servers, self._all_servers.intersection(servers))
 
     def __repr__(self) -> str:
         return describe_core(self, self.node_id, self.status())
@@ -253,7 +265,7 @@ class MultiPaxosCore:
         self._ticks += 1
         if self.role is Role.LEADER:
             if self._patience <= 0:
-                if len(self._heard) + 1 < self._quorum:
+                if not self.can_commit([self.node_id, *self._heard]):
                     self._step_down()
                     return
                 self._heard = set()
@@ -521,7 +533,7 @@ class MultiPaxosCore:
 
         Promises omit the chosen slots, so the candidate first fetches those that it lacks.
         """
-        if len(self._promises) < self._quorum:
+        if not self._can_elect(self._promises):
             return
         latest = max(self._promises.values(), key=lambda promise: promise.chosen)
         if latest.chosen > self.log.chosen:
@@ -546,6 +558,13 @@ class MultiPaxosCore:
         for command in commands:
             self._cast(command)
         self._send_heartbeats()
+
+    def _can_elect(self, servers: Collection[str]) -> bool:
+        return self._is_election_quorum(self._all_servers, self._all_servers.intersection(servers))
+
+    def _is_election_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if the promises of `servers`, a subset of `voters`, elect a leader (phase 1)."""
+        return len(servers) >= self._quorum
 
     def _recover(self) -> list[bytes | None]:
         """Return the commands to propose for the slots after `start` in which a value may have been chosen.
@@ -634,7 +653,15 @@ class MultiPaxosCore:
 
     def _held_by_quorum(self) -> int:
         """Return the last slot up to which a quorum has voted for all open slots."""
-        return index_held_by_majority([self._last, *self._peer_held.values()])
+        held = {self.node_id: self._last, **self._peer_held}
+        return index_held_by_quorum(self._all_servers, held, self._is_commit_quorum)
+
+    def _is_commit_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if the votes of `servers`, a subset of `voters`, choose a command (phase 2).
+
+        A commit quorum must meet every election quorum. Its answers therefore also confirm reads.
+        """
+        return is_majority(voters, servers)
 
     def _send(self, peers: Iterable[str], first: int) -> None:
         """Send `peers` the proposals from slot `first` on. Chosen slots are skipped, because peers can fetch them."""
@@ -647,7 +674,7 @@ class MultiPaxosCore:
 
     def _round_answered(self, answers: Mapping[str, int]) -> int:
         """Return the last heartbeat round that a quorum has answered."""
-        return index_held_by_majority(answers.get(member, 0) for member in (self.node_id, *self.peers))
+        return index_held_by_quorum(self._all_servers, answers, self._is_commit_quorum)
 
     def _step_down(self) -> None:
         """Become a follower and wait for a leader."""

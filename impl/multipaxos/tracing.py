@@ -37,6 +37,7 @@ class Tracer:
         if not isinstance(core, MultiPaxosCore):
             raise TypeError(f"this tracer is for MultiPaxosCore, not for {type(core).__name__}")
         self._core = core
+        core.is_traced = True
         self._reads = ReadTracer(core.node_id, "a", "b")
         # The ballot and the last slot of the latest `Acknowledge` event.
         self._acknowledged = 0, 0
@@ -48,7 +49,7 @@ class Tracer:
             self._restart.append(Event(node, "Restart", {"a": node, "n": log.chosen}, observed))
 
     def take(self) -> list[Event]:
-        """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
+        """Return the events since the last call, preceded by the restart event on the first call after a crash."""
         events = self._restart
         self._restart = []
         core = self._core
@@ -60,6 +61,7 @@ class Tracer:
                     events += self._acknowledgement(ballot, last)
                 case _:
                     events.append(_event(core.node_id, step))
+        core.steps = []
         if core.role is Role.LEADER:
             events += self._reads.commit(core.ballot, core.log.chosen)
         return events

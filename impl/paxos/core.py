@@ -13,7 +13,7 @@ Each safety rule is a separate method, so that a test can remove it and check th
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
@@ -109,6 +109,7 @@ class PaxosCore:
         self._durable = self._persisted = durable or DurableState()
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ballots = Ballots([node_id, *peers], first=slot)
+        self._all_servers = frozenset([node_id, *peers])
         self._quorum = majority(len(peers) + 1)
 
         # The first value that a client has proposed here.
@@ -196,6 +197,12 @@ class PaxosCore:
         """True if this server has proposed or accepted a value."""
         return self._wish is not None or self._durable.accepted != NO_VOTE
 
+    def can_serve(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` suffice for both phases, and so need no other server."""
+        voters = self._all_servers
+        present = voters.intersection(servers)
+        return self._is_election_quorum(voters, present) and self._is_commit_quorum(voters, present)
+
     def snapshot(self) -> Snapshot:
         """Return a frozen copy of the state."""
         state = self._durable
@@ -277,7 +284,7 @@ class PaxosCore:
         return answer.ballot == self._ballot
 
     def _propose_if_promised(self) -> None:
-        if len(self._promises) < self._quorum:
+        if not self._is_election_quorum(self._all_servers, frozenset(self._promises)):
             return
         value = self._value_to_propose()
         if value is None:
@@ -292,6 +299,10 @@ class PaxosCore:
             self._accept(Vote(self._ballot, value))
             self._count(self.node_id)
 
+    def _is_election_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if the promises of `servers`, a subset of `voters`, allow a proposal (phase 1)."""
+        return len(servers) >= self._quorum
+
     def _value_to_propose(self) -> bytes | None:
         """Return the latest vote's value, which may have been chosen. Without votes, use the client's (phase 2a)."""
         latest = max(self._promises.values(), key=lambda vote: vote.ballot)
@@ -303,10 +314,17 @@ class PaxosCore:
 
     def _count(self, voter: str) -> None:
         self._votes.add(voter)
-        if len(self._votes) >= self._quorum:
+        if self._is_commit_quorum(self._all_servers, frozenset(self._votes)):
             assert self._proposal is not None
             self._outbox += [Chosen(self.node_id, peer, self._proposal, self.slot) for peer in self.peers]
             self._learn(self._proposal)
+
+    def _is_commit_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if the votes of `servers`, a subset of `voters`, choose a value (phase 2).
+
+        A commit quorum must meet every election quorum.
+        """
+        return len(servers) >= self._quorum
 
     # Learner, and time -----------------------------------------------------------------------------------------------
 

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 import struct
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias, TypeGuard
 
@@ -121,7 +121,10 @@ def _drop_slots_up_to(by_slot: dict[int, Any], last: int) -> None:
 
 @dataclass(slots=True)
 class ReadSteps:
-    """The steps of one `handle` that concern reads, for the tracer. Reads are numbered from 1 after each start."""
+    """The steps that concern reads, for the tracer. Reads are numbered from 1 after each start.
+
+    Their order is: `asked`, `made`, the steps of the slots, `applied`, `answered`.
+    """
 
     asked: list[int] = field(default_factory=list)
     made: list[tuple[bytes, bytes]] = field(default_factory=list)
@@ -130,6 +133,10 @@ class ReadSteps:
     """The reads answered, each as its number and the slot that it waited for."""
     applied: int = 0
     """The last slot applied, or 0 if none was."""
+
+
+SlotSteps: TypeAlias = list[tuple[int, Snapshot, Snapshot]]
+"""The steps of the slots, each as a slot with its core's state before and after."""
 
 
 @dataclass(slots=True)
@@ -225,9 +232,13 @@ class PaxosLog:
         self._transfers = SnapshotTransfers[int](draw_timeout_ticks)
         # For each peer: the slot of the last large chosen value that it was sent, and when that must have arrived.
         self._on_its_way: dict[str, tuple[int, int]] = {}
-        self.steps: list[tuple[int, Snapshot, Snapshot]] = []
-        """The steps of the last `handle`, each as a slot with its core's state before and after."""
+
+        # The steps for the tracer, in segments. A new one begins where a step would not fit the order of `ReadSteps`.
+        self.steps: SlotSteps = []
         self.read_steps = ReadSteps()
+        self._segments: list[tuple[SlotSteps, ReadSteps]] = []
+        self.is_traced = False
+        """True if a tracer calls `take_steps`. Otherwise each `handle` discards the earlier steps."""
         for slot in self._acceptors:
             self._core(slot)
 
@@ -244,8 +255,8 @@ class PaxosLog:
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
         """Process a batch of inputs and return their effects; see `comitia.impl.replication`."""
-        self.steps.clear()
-        self.read_steps = ReadSteps()
+        if not self.is_traced:
+            self.take_steps()
         for cause in inputs:
             match cause:
                 case Tick(slow_peers):
@@ -260,6 +271,8 @@ class PaxosLog:
                 case Read(context):
                     self._reads_asked += 1
                     self._reads.append((self._reads_asked, context))
+                    if self.steps or self.read_steps.made or self.read_steps.applied:
+                        self._end_segment()
                     self.read_steps.asked.append(self._reads_asked)
                 case Compaction(data):
                     self._compact(data)
@@ -270,6 +283,12 @@ class PaxosLog:
 
     def durable_state(self) -> DurableLog:
         return DurableLog(self._starts, dict(self._acceptors), dict(self._chosen), self._snapshot)
+
+    def can_serve(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` can decide the next slot, and so need no other server."""
+        # This core is thrown away, so it must not use up a random timeout.
+        instance = self._make_slot(self.node_id, self.peers, lambda: 1, DurableState(), self._undecided)
+        return instance.can_serve(servers)
 
     def __repr__(self) -> str:
         return describe_core(self, self.node_id, self.status())
@@ -297,6 +316,18 @@ class PaxosLog:
         """The state of the cores whose slots are not decided, for observers."""
         return {slot: instance.snapshot() for slot, instance in self._cores.items()}
 
+    def take_steps(self) -> list[tuple[SlotSteps, ReadSteps]]:
+        """Remove and return the segments of steps, oldest first."""
+        self._end_segment()
+        segments = self._segments
+        self._segments = []
+        return segments
+
+    def _end_segment(self) -> None:
+        self._segments.append((self.steps, self.read_steps))
+        self.steps = []
+        self.read_steps = ReadSteps()
+
     # Slots -----------------------------------------------------------------------------------------------------------
 
     def _core(self, slot: int) -> PaxosCore:
@@ -309,6 +340,8 @@ class PaxosLog:
 
     def _step_slot(self, slot: int, take: Callable[[PaxosCore], core.Effects]) -> None:
         """Run `take` on the core of `slot`, and collect its effects."""
+        if self.read_steps.applied:
+            self._end_segment()
         instance = self._core(slot)
         before = instance.snapshot()
         effects = take(instance)
@@ -388,6 +421,8 @@ class PaxosLog:
         value = _encode_value(tag, proposals)
         self._attempt = _Attempt(slot, value, proposals, self._reads)
         self._reads = []
+        if self.steps or self.read_steps.applied:
+            self._end_segment()
         self.read_steps.made.append((tag, value))
         self._step_slot(slot, lambda instance: instance.propose(value, self._defeats))
 

@@ -1,8 +1,8 @@
 """Derives trace events by comparing a core's state before and after an input.
 
 Events are named after the actions of specs/paxos/Paxos.tla. One input may produce several, in this order: Promise,
-Propose, Accept, Learn. Learn is not an acceptor's step: it asserts that the learnt value is the one that the
-specification has chosen.
+Propose, Accept, Learn. A vote in a ballot below the new promise comes first. Learn is not an acceptor's step: it
+asserts that the learnt value is the one that the specification has chosen.
 
 The events of a `PaxosLog` also name their slot (specs/paxos/PaxosLog.tla), and use short names for values, which may be
 long. They include the actions for reads of specs/paxos/PaxosReads.tla.
@@ -16,7 +16,7 @@ from dataclasses import replace
 
 from ..trace import Event, Header, Value
 from .core import Snapshot
-from .log import PaxosLog
+from .log import PaxosLog, ReadSteps, SlotSteps
 from .messages import NO_VOTE, Vote
 
 SPEC = "Paxos"
@@ -35,6 +35,10 @@ def derive_events(node: str, before: Snapshot, after: Snapshot) -> list[Event]:
     """Return the events that took `node` from one state to the other."""
     events: list[Event] = []
     voted = after.accepted != before.accepted
+    if voted and before.promised <= after.accepted.ballot < after.promised:
+        between = replace(before, promised=after.accepted.ballot, accepted=after.accepted)
+        return [*derive_events(node, before, between), *derive_events(node, between, after)]
+
     proposed = after.proposal is not None and (after.ballot, after.proposal) != (before.ballot, before.proposal)
     # A vote raises the promise by itself. So there is a separate Promise only without one, or for a new own ballot.
     promise = after.promised if after.ballot > before.ballot or not voted else before.promised
@@ -72,28 +76,32 @@ class LogTracer:
 
     def __init__(self, core: PaxosLog, is_restart: bool = False) -> None:
         self._core = core
+        core.is_traced = True
         self._events: list[Event] = []
         if is_restart:
             for slot, state in core.open_slots.items():
                 self._add(slot, [restart_event(core.node_id, _with_names(state))])
 
     def take(self) -> list[Event]:
+        for steps, reads in self._core.take_steps():
+            self._add_segment(steps, reads)
+        events = self._events
+        self._events = []
+        return events
+
+    def _add_segment(self, steps: SlotSteps, reads: ReadSteps) -> None:
         node = self._core.node_id
-        reads = self._core.read_steps
         for number in reads.asked:
             self._events.append(Event(node, "AskRead", {"a": node, "k": number}, {"reads # {}": True}))
         for tag, value in reads.made:
             name = _name(value).decode()
             self._events.append(Event(node, "Make", {"t": tag.hex(), "v": name}, {"made[Len(made)]": name}))
-        for slot, before, after in self._core.steps:
+        for slot, before, after in steps:
             self._add(slot, derive_events(node, _with_names(before), _with_names(after)))
         if reads.applied:
             self._events.append(Event(node, "Apply", {"n": reads.applied}, {"applied > 0": True}))
         for number, slot in reads.answered:
             self._add(slot, [Event(node, "AnswerRead", {"a": node, "k": number}, {"slot <= applied": True})])
-        events = self._events
-        self._events = []
-        return events
 
     def _add(self, slot: int, events: Iterable[Event]) -> None:
         self._events += [replace(event, args={**event.args, "slot": slot}) for event in events]

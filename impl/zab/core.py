@@ -17,13 +17,13 @@ one leader. A server first *acknowledges* an epoch (`accepted_epoch`), and so pr
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum
 
 from ..common.printing import describe_core
 from ..common.reads import Reads, ReadStep
 from ..common.transfers import Hold, waits_for
-from ..quorum import distinct_peers, index_held_by_majority, majority
+from ..quorum import distinct_peers, index_held_by_quorum, is_majority, majority
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from .history import DurableState, History
 from .messages import (
@@ -90,13 +90,15 @@ class ZabCore:
         self.applied = 0
         self.committed = 0
         self.steps: list[Step] = []
-        """The steps of the last `handle`, for the tracer."""
+        self.is_traced = False
+        """True if a tracer takes `steps`. Otherwise each `handle` discards the earlier ones."""
 
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ping_ticks = heartbeat_ticks if ping_ticks is None else ping_ticks
         self._max_message_bytes = max_message_bytes
         self._max_unanswered = max_unanswered
         self._max_applied = max_applied
+        self._all_servers = frozenset([node_id, *peers])
         self._quorum = majority(len(peers) + 1)
 
         self._ticks = 0
@@ -146,7 +148,8 @@ class ZabCore:
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
         """Process a batch of inputs and return their effects."""
-        self.steps = []
+        if not self.is_traced:
+            self.steps = []
         # A `Compaction` has the state as of now, even if a snapshot earlier in the batch advances `self.applied`.
         applied = self.applied
         # Consecutive proposals are appended together. `_propose` empties this list.
@@ -203,6 +206,14 @@ class ZabCore:
     def durable_state(self) -> DurableState:
         """Return the state that is on disk once the last effects are carried out."""
         return self.history.durable_state()
+
+    def can_serve(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` could both elect and commit, and so need no other server."""
+        return self._can_elect(servers) and self.can_commit(servers)
+
+    def can_commit(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include a commit quorum."""
+        return self._is_commit_quorum(self._all_servers, self._all_servers.intersection(servers))
 
     def __repr__(self) -> str:
         return describe_core(self, self.node_id, self.status())
@@ -277,7 +288,7 @@ class ZabCore:
         """Handle a timeout: stand for election, unless this server leads and a quorum has answered recently."""
         if self.role is Role.LEADING:
             recent = [peer for peer, follower in self._followers.items() if follower.is_heard]
-            if len(recent) + 1 >= self._quorum:
+            if self.can_commit([self.node_id, *recent]):
                 for follower in self._followers.values():
                     follower.is_heard = False
                 self._patience = self._draw_timeout_ticks()
@@ -316,7 +327,7 @@ class ZabCore:
         """Count a supporter. With a quorum of them, offer an epoch that none of them has acknowledged."""
         self._highest_epoch = max(self._highest_epoch, accepted_epoch)
         self._supporters[supporter] = accepted_epoch
-        if len(self._supporters) < self._quorum or self._highest_epoch >= MAX_NUMBER:
+        if not self._can_elect(self._supporters) or self._highest_epoch >= MAX_NUMBER:
             return
         self.role = Role.DISCOVERING
         self._accept_epoch(self._next_epoch(), self.node_id)
@@ -358,7 +369,7 @@ class ZabCore:
         """Count an acknowledgement, unless its history is more recent than this server's. With a quorum, lead."""
         if not self._is_behind(self.history.recency, ack.recency):
             self._electors[ack.source] = ack
-        if len(self._electors) < self._quorum:
+        if not self._can_elect(self._electors):
             return
 
         history = self.history
@@ -373,6 +384,16 @@ class ZabCore:
             if elector.source != self.node_id:
                 self._synchronise(elector)
         self._ping()
+
+    def _can_elect(self, servers: Collection[str]) -> bool:
+        return self._is_election_quorum(self._all_servers, self._all_servers.intersection(servers))
+
+    def _is_election_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if `servers`, a subset of `voters`, suffice to offer and to establish an epoch.
+
+        Any two election quorums must meet, because several candidates may offer the same epoch.
+        """
+        return len(servers) >= self._quorum
 
     def _is_behind(self, leader: Recency, follower: Recency) -> bool:
         return leader < follower
@@ -529,10 +550,19 @@ class ZabCore:
             self._send_to(peer, follower)
 
     def _held_by_quorum(self, acked: list[int]) -> int:
-        return index_held_by_majority([self.history.last, *acked])
+        held = dict(zip(self._followers, acked, strict=True))
+        held[self.node_id] = self.history.last
+        return index_held_by_quorum(self._all_servers, held, self._is_commit_quorum)
+
+    def _is_commit_quorum(self, voters: frozenset[str], servers: frozenset[str]) -> bool:
+        """Return True if copies on `servers`, a subset of `voters`, commit a transaction or an initial history.
+
+        A commit quorum must meet every election quorum. Its answers therefore also confirm reads.
+        """
+        return is_majority(voters, servers)
 
     def _round_of_quorum(self, answered: Mapping[str, int]) -> int:
-        return index_held_by_majority(answered.get(member, 0) for member in (self.node_id, *self.peers))
+        return index_held_by_quorum(self._all_servers, answered, self._is_commit_quorum)
 
     def _send_to(self, peer: str, follower: Follower) -> None:
         """Send a follower the next part of its transfer, or else new proposals and the commit point.

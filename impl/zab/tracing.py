@@ -31,6 +31,7 @@ class Tracer:
         if not isinstance(core, ZabCore):
             raise TypeError(f"this tracer is for ZabCore, not for {type(core).__name__}")
         self._core = core
+        core.is_traced = True
         self._reads = ReadTracer(core.node_id, "s", "e")
         self._restart: list[Event] = []
         if is_restart:
@@ -44,7 +45,7 @@ class Tracer:
             self._restart.append(Event(node, "Restart", {"s": node}, observed))
 
     def take(self) -> list[Event]:
-        """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
+        """Return the events since the last call, preceded by the restart event on the first call after a crash."""
         events = self._restart
         self._restart = []
         core = self._core
@@ -53,6 +54,7 @@ class Tracer:
                 events += _events(core.node_id, step)
             else:
                 events += self._reads.events(step.epoch, step.read)
+        core.steps = []
         if core.role is Role.LEADING:
             events += self._reads.commit(core.history.current_epoch, core.committed)
         return events

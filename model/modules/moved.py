@@ -8,6 +8,7 @@ changes its meaning.
   So RaftGeneral stands for RaftPipelined.
 - Up to 0.6.0, each module stated its own quorums. They have moved to Raft and PBFTReplicas. An older copy of just one
   of those two gains the definitions with which the bundled modules mean what they meant in 0.6.0.
+- Up to 0.7.0, Paxos, MultiPaxos and Zab had one kind of quorum. An older copy of one of them gains the two kinds too.
 """
 
 from __future__ import annotations
@@ -28,13 +29,17 @@ WARNING = old_warning(
     "RaftGeneral is read as RaftPipelined, to which GeneralSpec and the other definitions that this model needs have "
     "moved; name that module instead"
 )
+QUORUM_PREDICATES = {"SufficeToElect": "(Q_) == IsQuorum(Q_)", "SufficeToCommit": "(Q_) == IsQuorum(Q_)"}
+QUORUM_SETS = {"ElectionQuorums": " == Quorum", "CommitQuorums": " == Quorum"}
 QUORUM_DEFINITIONS = {
     "Raft.tla": {
         "ElectionQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
         "CommitQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
-        "SufficeToElect": "(Q_) == IsQuorum(Q_)",
-        "SufficeToCommit": "(Q_) == IsQuorum(Q_)",
+        **QUORUM_PREDICATES,
     },
+    "Paxos.tla": QUORUM_SETS,
+    "MultiPaxos.tla": QUORUM_SETS,
+    "Zab.tla": QUORUM_PREDICATES,
     "PBFTReplicas.tla": {
         f"{phase}QuorumSize": " == Quorum" for phase in ("Prepare", "Commit", "ViewChange", "Checkpoint")
     },

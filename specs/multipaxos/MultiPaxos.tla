@@ -61,6 +61,27 @@ Kept(guard) == guard \notin DroppedGuards
 Quorum == {Q \in SUBSET Acceptor : 2 * Cardinality(Q) > Cardinality(Acceptor)}
 
 (*****************************************************************************)
+(* A leader needs the promises of an election quorum.                        *)
+(*                                                                           *)
+(* Q is a subset of the voters, and isMajority is TRUE if it is a majority   *)
+(* of them.                                                                  *)
+(*****************************************************************************)
+ElectionQuorumRule(voters, Q, isMajority) == isMajority
+
+(*****************************************************************************)
+(* A proposal needs the votes of a commit quorum, and a read its answers.    *)
+(*                                                                           *)
+(* For safety, each election quorum must meet every commit quorum. A         *)
+(* superset of a quorum must be a quorum.                                    *)
+(*****************************************************************************)
+CommitQuorumRule(voters, Q, isMajority) == isMajority
+
+ElectionQuorums ==
+  {Q \in SUBSET Acceptor : ElectionQuorumRule(Acceptor, Q, Q \in Quorum)}
+CommitQuorums ==
+  {Q \in SUBSET Acceptor : CommitQuorumRule(Acceptor, Q, Q \in Quorum)}
+
+(*****************************************************************************)
 (* Ballots and slots are numbered from 1. A model bounds these sets.         *)
 (*****************************************************************************)
 Ballot == Nat \ {0}
@@ -150,7 +171,7 @@ ValueFor(cast) ==
 (*****************************************************************************)
 Elect(b) ==
   /\ ~ HasLeader(b)
-  /\ \E Q \in Quorum :
+  /\ \E Q \in ElectionQuorums :
        LET P        == {p \in promises : p.ballot = b /\ p.acceptor \in Q}
            start    == MaxOf({p.learnt : p \in P})
            reported == UNION {p.log : p \in P}
@@ -203,7 +224,7 @@ Accept(a, p) ==
 (* A proposal is chosen when a quorum has voted for it.                      *)
 (*****************************************************************************)
 IsChosen(b, s) ==
-  \E Q \in Quorum :
+  \E Q \in CommitQuorums :
      \A a \in Q : [acceptor |-> a, ballot |-> b, slot |-> s] \in votes
 
 Chosen(s) ==

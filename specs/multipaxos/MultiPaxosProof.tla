@@ -48,7 +48,7 @@ PromisesCoverVotes ==
 (* that has left b without voting in s.                                      *)
 (*****************************************************************************)
 NeverChosen(b, s) ==
-  \A Q \in Quorum : \E a \in Q :
+  \A Q \in CommitQuorums : \E a \in Q :
      /\ promised[a] > b
      /\ [acceptor |-> a, ballot |-> b, slot |-> s] \notin votes
 

@@ -114,7 +114,7 @@ AnswerRound(a, b, r) ==
 IsConfirmed(read) ==
   LET first == IF Obeys("CountRound") THEN read.round ELSE 1
       Q == {a \in Acceptor : office[read.ballot].answered[a] >= first}
-  IN  IF Obeys("AskQuorum") THEN Q \in Quorum ELSE Q # {}
+  IN  IF Obeys("AskQuorum") THEN Q \in CommitQuorums ELSE Q # {}
 
 (*****************************************************************************)
 (* The leader of ballot b has applied the slots up to `applied', and answers *)

@@ -23,7 +23,7 @@ SlotsAreIndependent ==
 (* Every applied slot has a chosen value. These models have one ballot.      *)
 (*****************************************************************************)
 AppliedIsChosen ==
-  \A s \in 1..applied : IsQuorum({w.acceptor : w \in StateOf(s)[5]})
+  \A s \in 1..applied : {w.acceptor : w \in StateOf(s)[5]} \in CommitQuorums
 
 AppliedGrows == [][applied <= applied']_allVars
 

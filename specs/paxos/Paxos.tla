@@ -67,6 +67,27 @@ IsQuorum(Q) == IF Kept("Majority")
 Quorum      == {Q \in SUBSET Acceptor : IsQuorum(Q)}
 
 (*****************************************************************************)
+(* A proposer needs the promises of an election quorum.                      *)
+(*                                                                           *)
+(* Q is a subset of the voters, and isMajority is TRUE if it is a majority   *)
+(* of them.                                                                  *)
+(*****************************************************************************)
+ElectionQuorumRule(voters, Q, isMajority) == isMajority
+
+(*****************************************************************************)
+(* A value needs the votes of a commit quorum.                               *)
+(*                                                                           *)
+(* For safety, each election quorum must meet every commit quorum. A         *)
+(* superset of a quorum must be a quorum.                                    *)
+(*****************************************************************************)
+CommitQuorumRule(voters, Q, isMajority) == isMajority
+
+ElectionQuorums ==
+  {Q \in SUBSET Acceptor : ElectionQuorumRule(Acceptor, Q, Q \in Quorum)}
+CommitQuorums ==
+  {Q \in SUBSET Acceptor : CommitQuorumRule(Acceptor, Q, Q \in Quorum)}
+
+(*****************************************************************************)
 (* Ballots are numbered from 1, and 0 means that there is no vote. A model   *)
 (* bounds this set.                                                          *)
 (*****************************************************************************)
@@ -140,7 +161,7 @@ MayPropose(P, v) ==
 (*****************************************************************************)
 Propose(b, v) ==
   /\ Kept("OneProposal") => ~ HasProposal(b)
-  /\ \E Q \in Quorum :
+  /\ \E Q \in ElectionQuorums :
         /\ {p.acceptor : p \in PromisesOf(Q, b)} = Q
         /\ MayPropose(PromisesOf(Q, b), v)
   /\ proposals' = proposals \cup {[ballot |-> b, value |-> v]}
@@ -188,12 +209,12 @@ Spec == Init /\ [][Next]_vars
 (*****************************************************************************)
 Voted(a, b, v) == [acceptor |-> a, ballot |-> b, value |-> v] \in votes
 
-HasQuorum(b, v) == \E Q \in Quorum : \A a \in Q : Voted(a, b, v)
+HasQuorum(b, v) == \E Q \in CommitQuorums : \A a \in Q : Voted(a, b, v)
 
 Elected(w) ==
   IF Kept("CountVotesOfBallot")
     THEN HasQuorum(w.ballot, w.value)
-    ELSE \E Q \in Quorum :
+    ELSE \E Q \in CommitQuorums :
            Q \subseteq {u.acceptor : u \in {u \in votes : u.value = w.value}}
 
 Chosen == {w.value : w \in {w \in votes : Elected(w)}}

@@ -42,7 +42,7 @@ PromisesReportLastVote ==
 (* without voting for v.                                                     *)
 (*****************************************************************************)
 NeverChosen(b, v) ==
-  \A Q \in Quorum : \E a \in Q : promised[a] > b /\ ~ Voted(a, b, v)
+  \A Q \in CommitQuorums : \E a \in Q : promised[a] > b /\ ~ Voted(a, b, v)
 
 ProposalsSafe ==
   \A p \in proposals, b \in Ballot, v \in Value :

@@ -11,6 +11,16 @@ CONSTANTS
 
 ASSUME BoundsAssumption == {MaxEpoch, MaxPlace} \subseteq Nat
 
+(*****************************************************************************)
+(* ElectionQuorumRule adds no quorums that are disjoint. They could give an  *)
+(* epoch two leaders. No behaviour would show that, because Establish        *)
+(* discards the reports to other candidates.                                 *)
+(*****************************************************************************)
+ASSUME ElectionQuorumsMeet ==
+  \A Q \in SUBSET Server :
+     SufficeToElect(Q) /\ SufficeToElect(Server \ Q) =>
+       IsQuorum(Q) /\ IsQuorum(Server \ Q)
+
 MCEpoch  == 1..MaxEpoch
 MCPlace  == 1..MaxPlace
 Symmetry == Permutations(Server)

@@ -15,5 +15,5 @@ OneQuorumPerEpoch ==
   \A e \in Epoch :
      LET Backers(l) ==
            {r.server : r \in {r \in reports : r.epoch = e /\ r.leader = l}}
-     IN  Cardinality({l \in Server : IsQuorum(Backers(l))}) <= 1
+     IN  Cardinality({l \in Server : SufficeToElect(Backers(l))}) <= 1
 =============================================================================

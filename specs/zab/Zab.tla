@@ -72,6 +72,32 @@ IsQuorum(Q) == IF Kept("Majority")
                  ELSE 2 * Cardinality(Q) >= Cardinality(Server)
 
 (*****************************************************************************)
+(* A candidate needs the acknowledgements of an election quorum.             *)
+(*                                                                           *)
+(* Q is a subset of the voters, and isMajority is TRUE if it is a majority   *)
+(* of them.                                                                  *)
+(*****************************************************************************)
+ElectionQuorumRule(voters, Q, isMajority) == isMajority
+
+(*****************************************************************************)
+(* A transaction needs copies on a commit quorum, and a read its answers.    *)
+(*                                                                           *)
+(* For safety, each election quorum must meet every quorum of both kinds. A  *)
+(* superset of a quorum must be a quorum.                                    *)
+(*****************************************************************************)
+CommitQuorumRule(voters, Q, isMajority) == isMajority
+
+SatisfiesQuorumRule(rule(_, _, _), Q) ==
+  \* This is just the rule. IsQuorum is the guard wherever the two agree,
+  \* because mappings waive it.
+  IF rule(Server, Q, IsQuorum(Q)) <=> IsQuorum(Q)
+    THEN IsQuorum(Q)
+    ELSE rule(Server, Q, IsQuorum(Q))
+
+SufficeToElect(Q)  == SatisfiesQuorumRule(ElectionQuorumRule, Q)
+SufficeToCommit(Q) == SatisfiesQuorumRule(CommitQuorumRule, Q)
+
+(*****************************************************************************)
 (* Epochs are numbered from 1, and so are the places of a history. A model   *)
 (* bounds these sets. ZooKeeper identifies a transaction by its zxid, an     *)
 (* epoch and a counter; here the place is the counter.                       *)
@@ -173,7 +199,7 @@ Establish(l, e) ==
                                /\ r.leader = l
                                /\ Kept("RecentLeader") =>
                                     ~ IsBehind(Recency(l), r.recency)}
-     IN  Offers(l, e) /\ IsQuorum({r.server : r \in R})
+     IN  Offers(l, e) /\ SufficeToElect({r.server : r \in R})
   /\ currentEpoch' = [currentEpoch EXCEPT ![l] = e]
   /\ reports' = {r \in reports : ~ (/\ r.epoch = e
                                     /\ r.leader = l \/ Kept("AckEpochOnce"))}
@@ -287,7 +313,7 @@ Spec == Init /\ [][Next]_vars
 (*****************************************************************************)
 AckedByQuorum(e) ==
   {acked[e][s] : s \in {s \in DOMAIN acked[e] :
-     IsQuorum({t \in DOMAIN acked[e] : acked[e][t] >= acked[e][s]})}}
+     SufficeToCommit({t \in DOMAIN acked[e] : acked[e][t] >= acked[e][s]})}}
 
 CommittedLength(e) ==
   LET lengths == {0} \cup AckedByQuorum(e) \cup

@@ -64,7 +64,8 @@ ReportsBind ==
                      /\ r.epoch \notin Established
 
 QuorumHasAccepted ==
-  \A e \in Established : IsQuorum({s \in Server : acceptedEpoch[s] >= e})
+  \A e \in Established :
+     SufficeToElect({s \in Server : acceptedEpoch[s] >= e})
 
 AcksAreInRange ==
   \A e \in Established :
@@ -123,7 +124,7 @@ LEMMA EpochsAreEntered /\ HistoriesHaveOrigin /\ EpochsAscend => HistoriesAscend
 HasAcked(s, e, n) == HasEntered(s, e) /\ acked[e][s] >= n
 
 Committable(e, n) ==
-  IsQuorum({s \in Server : HasAcked(s, e, n) \/ acceptedEpoch[s] <= e})
+  SufficeToCommit({s \in Server : HasAcked(s, e, n) \/ acceptedEpoch[s] <= e})
 
 LeadersInherit ==
   \A d, e \in Established, n \in Place :

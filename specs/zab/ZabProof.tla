@@ -50,7 +50,8 @@ ReportsBind ==
 (* The quorum that established an epoch follows no earlier one.              *)
 (*****************************************************************************)
 QuorumHasAccepted ==
-  \A e \in Established : IsQuorum({s \in Server : acceptedEpoch[s] >= e})
+  \A e \in Established :
+     SufficeToElect({s \in Server : acceptedEpoch[s] >= e})
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Histories. A leader starts with transactions of earlier epochs, and       *)
@@ -101,7 +102,7 @@ HistoriesHaveOrigin ==
 HasAcked(s, e, n) == HasEntered(s, e) /\ acked[e][s] >= n
 
 Committable(e, n) ==
-  IsQuorum({s \in Server : HasAcked(s, e, n) \/ acceptedEpoch[s] <= e})
+  SufficeToCommit({s \in Server : HasAcked(s, e, n) \/ acceptedEpoch[s] <= e})
 
 (*****************************************************************************)
 (* A server that has acknowledged a committable prefix reports to later      *)

@@ -113,7 +113,7 @@ AnswerRound(s, e, r) ==
 IsConfirmed(read) ==
   LET first == IF Obeys("CountRound") THEN read.round ELSE 1
       Q == {s \in Server : office[read.epoch].answered[s] >= first}
-  IN  IF Obeys("AskQuorum") THEN IsQuorum(Q) ELSE Q # {}
+  IN  IF Obeys("AskQuorum") THEN SufficeToCommit(Q) ELSE Q # {}
 
 (*****************************************************************************)
 (* The leader of epoch e has applied the places up to `applied', and answers *)

@@ -42,12 +42,19 @@ def test_a_mistake_in_an_edited_copy_is_reported(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("protocol", "base", "module"), [("raft", "Raft", "RaftRefinement"), ("pbft", "PBFTReplicas", "PBFT")]
+    ("protocol", "base", "module"),
+    [
+        ("raft", "Raft", "RaftRefinement"),
+        ("pbft", "PBFTReplicas", "PBFT"),
+        ("paxos", "Paxos", "PaxosProof"),
+        ("multipaxos", "MultiPaxos", "MultiPaxosReads"),
+        ("zab", "Zab", "ZabReads"),
+    ],
 )
 def test_a_lone_module_without_quorum_definitions_serves_the_bundled_ones(tmp_path, protocol, base, module):
     bundled = specs_folder() / protocol
     text = (bundled / f"{base}.tla").read_text()
-    (tmp_path / f"{base}.tla").write_text(re.sub("Quorum(?=Rule|Size)|Suffice", "Own", text))
+    (tmp_path / f"{base}.tla").write_text(re.sub("Quorum(?=Rule|Size|s)|Suffice", "Own", text))
     (tmp_path / "Mine.tla").write_text(f"---- MODULE Mine ----\nEXTENDS {module}\n====\n")
     arguments = ["parse", str(tmp_path / "Mine.tla"), f"--library={bundled}"]
     assert CliRunner().invoke(main, arguments).exit_code == 0
@@ -56,4 +63,4 @@ def test_a_lone_module_without_quorum_definitions_serves_the_bundled_ones(tmp_pa
     for path in bundled.glob("*.tla"):
         if path.stem != base:
             shutil.copyfile(path, tmp_path / path.name)
-    assert re.search("Quorum(Rule|Size)", CliRunner().invoke(main, arguments).stderr)
+    assert re.search("Quorum(Rule|Size|s)|Suffice", CliRunner().invoke(main, arguments).stderr)

@@ -24,8 +24,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ...codec.frames import FrameCodec
 from ...protocols import REGISTERED, ReplicationProtocol, find_protocol
-from ...quorum import majority
-from ...replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tail, Tick
+from ...replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tail, Tick, can_serve
 from ...trace import Event, Value
 from ..logs import Log
 from ..machine import StateMachine, require_state_size
@@ -60,6 +59,13 @@ class _RetainsEntries(Protocol):
     """A core that keeps some compacted entries in memory, for peers that are slightly behind."""
 
     retained_entries: int
+
+
+@runtime_checkable
+class _ProposesLater(Protocol):
+    """A core that may propose a command after any input, such as the barrier that follows a compaction in EPaxos*."""
+
+    def stop_proposing(self) -> None: ...
 
 
 class _Checkpoint(NamedTuple):
@@ -376,6 +382,9 @@ class CoreMember(SessionMember):
         if not (self._has_unsaved_commands or is_unfinished):
             return None
         state = self.states.save(self.sessions.save)
+        # This checkpoint only stands for the log. A proposal in it would be missing from the log and from the trace.
+        if isinstance(self.core, _ProposesLater):
+            self.core.stop_proposing()
         self.core.handle([Compaction(require_state_size(state, MAX_STATE_BYTES))])
         return self._encode_checkpoint()
 
@@ -397,19 +406,21 @@ class CoreMember(SessionMember):
     def hand_over(self, peers: Sequence[str], reporting: Sequence[str]) -> bool:
         # There is nothing to hand over if the others have no quorum. Otherwise finish the accepted requests. A leader
         # then names its `successors`, and waits until another member leads.
-        quorum = majority(len(self.voters))
         name = self.core.node_id
         self._is_leaving = True
-        if len(peers) < quorum:
+        if not self._can_serve(peers):
             return True
         if self._taken or _requests_in(self._inputs):
             return False
         if self.successors:
             return self.core.leader not in (None, name)
-        if not self._protocol.has_leader or self.core.leader != name or len(reporting) < quorum:
+        if not self._protocol.has_leader or self.core.leader != name or not self._can_serve(reporting):
             return True
         self.successors = tuple(reporting)
         return False
+
+    def _can_serve(self, servers: Sequence[str]) -> bool:
+        return can_serve(self.core, servers, len(self.voters))
 
     def leader_resigned(self, successors: Sequence[str]) -> None:
         name = self.core.node_id

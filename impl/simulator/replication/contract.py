@@ -1,8 +1,8 @@
 """Checks that one core, from a start to a crash, keeps the contract of `comitia.impl.replication`.
 
 requests    a request gets at most one outcome, and a command is returned with its own context
-durability  the writes add up to `Core.durable_state`, and each of them changes something
-refusals    a batch without inputs, or with only a malformed message, has no effect
+durability  the writes add up to `Core.durable_state`. That each of them changes something is a budget
+refusals    a batch with only a malformed message has no effect, although the core may count it
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ...replication import Core, Effects, Input, Proposal, Read, Receipt
-from ..violations import Finding
+from ..violations import Finding, over_budget
 
 
 class Contract:
@@ -44,13 +44,20 @@ class Contract:
         """Check a completed write, given the states of the disk around it. `before` is None for a compaction."""
         if after != self._core.durable_state():
             return Finding("durability", f"the writes of {self._core.node_id} do not add up to its durable state")
-        return Finding("durability", f"a write of {self._core.node_id} changes nothing") if after == before else None
+        if after == before:
+            return over_budget("durability", f"a write of {self._core.node_id} changes nothing")
+        return None
 
     def ignores(self, garbled: Sequence[object]) -> Finding | None:
         """Give malformed messages to the core, which must be idle."""
         core = self._core
-        status = core.status()
+        state = self._visible_state()
         for message in garbled:
-            if core.handle([Receipt(message)]) != Effects() or core.status() != status:
+            if core.handle([Receipt(message)]) != Effects() or self._visible_state() != state:
                 return Finding("refusals", f"{core.node_id} does not ignore {message!r:.300}")
         return None
+
+    def _visible_state(self) -> list[object]:
+        """Return the status without the protocol's own values, which may be statistics."""
+        status = self._core.status()
+        return [status.get(key) for key in ("role", "leader", "applied")]

@@ -55,6 +55,8 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
     ) -> None:
         super().__init__(node_id, scenario, clock, network, stream, None)
         self.machine = Registers()
+        self.last_core: Core | None = None
+        """The running core, or the one that has crashed last."""
         self._scenario = scenario
         self._protocol = protocol
         self._make_core = make_core
@@ -86,6 +88,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         super().receive(envelope)
 
     def _started(self, core: Core) -> None:
+        self.last_core = core
         self._contract = Contract(core)
         if self._lives == 1:
             # Only the core knows its protocol's empty durable state, so the disk has held None until now.

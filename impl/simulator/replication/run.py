@@ -15,6 +15,7 @@ result, and attach a `Request`. The open-loop load does not wait, and attaches a
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from functools import partial
 from itertools import permutations
@@ -22,8 +23,7 @@ from random import Random
 from typing import Any
 
 from ...protocols import CoreFactory, ReplicationProtocol, find_protocol
-from ...quorum import majority
-from ...replication import Decided, Proposal, Read
+from ...replication import Decided, Proposal, Read, can_serve
 from ...trace import Header
 from .. import simulation
 from ..entry import Simulator, scenario_of
@@ -127,7 +127,7 @@ class _ServiceSimulation(ServicePhases[ReplicatedServer]):
         self.repeat(scenario.pause_interval_ms, self._pause, self.randomness.stream("pauses"))
         self.repeat(scenario.duel_interval_ms, self._duel, self.randomness.stream("duels"))
 
-        self._run_with_faults(lambda members: len(members) >= majority(scenario.nodes))
+        self._run_with_faults(self._is_quorum)
         for client in self._clients.values():
             client.finish(0)
         self._run_without_work(self._has_caught_up)
@@ -154,6 +154,11 @@ class _ServiceSimulation(ServicePhases[ReplicatedServer]):
             restored=self._restored,
             findings=tuple(self.findings),
         )
+
+    def _is_quorum(self, members: Collection[str]) -> bool:
+        """Return True if each server finds that `members` need no other one."""
+        cores = [server.last_core for server in self._servers.values() if server.last_core is not None]
+        return all(can_serve(core, members, self._scenario.nodes) for core in cores)
 
     def _header(self) -> Header:
         nodes = self._scenario.node_ids

@@ -115,7 +115,7 @@ def test_a_variant_passes_only_against_its_own_specification():
     assert comitia.verify("raft/second-term", core=HalfCommits).verdict == "action"
 
 
-@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+@pytest.mark.parametrize("protocol", ["raft", "pbft", "paxos", "multipaxos", "zab"])
 def test_the_readme_names_rules_that_exist(protocol):
     folder = copy(protocol)
     readme = (folder / "README.md").read_text()

@@ -109,7 +109,7 @@ BUGS = {
     ),
     # Bugs that an earlier simulator missed.
     "multipaxos-confirms-reads-alone": _bug(
-        34, "linearizability", (MultiPaxos._round_answered, "index_held_by_majority", "max")
+        34, "linearizability", (MultiPaxos._round_answered, "self._is_commit_quorum", "lambda *_: True")
     ),
     "multipaxos-reads-before-recovery": _bug(9, "linearizability", (MultiPaxos._read, "self._recovered", "0")),
     "multipaxos-claims-old-votes": _bug(7, "trace", (MultiPaxos._obeys, "self._held = 0", "pass")),
