@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import zlib
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar, Generic, TypeVar
 
@@ -113,6 +113,8 @@ class Ledger:
     def __init__(self) -> None:
         self.applied: set[tuple[bytes, ...]] = {()}
         """The sequences that nodes have applied, without prefixes of others. There is one, unless they disagree."""
+        self.served = 0
+        """The most commands that a node has applied while it could answer clients."""
         self.reads: dict[str, int] = {}
         """The number of commands that each open read must see."""
         self.lags: set[int] = set()
@@ -120,11 +122,13 @@ class Ledger:
 
     def on_record(self, node: str, event: tuple[Any, ...]) -> None:
         match event:
-            case "applied", new:
+            case "applied" | "followed" as kind, new:
+                if kind == "applied":
+                    self.served = max(self.served, len(new))
                 if not any(_is_prefix(new, old) for old in self.applied):
                     self.applied = {new} | {old for old in self.applied if not _is_prefix(old, new)}
             case "asked", read:
-                self.reads[read] = max(map(len, self.applied))
+                self.reads[read] = self.served
             case "answered", read, length:
                 self.lags.add(max(0, self.reads.pop(read) - length))
 
@@ -141,13 +145,20 @@ def read_is_answered(history: Ledger) -> bool:
     return bool(history.lags)
 
 
-def probe_is_applied(history: Ledger) -> bool:
-    return any(PROBE.encode() in command for applied in history.applied for command in applied)
+def need_faulty_member(nodes: Mapping[str, CoreNode[Any]]) -> bool:
+    """Return True if the core's own quorums allow no progress among the correct nodes."""
+    return not next(iter(nodes.values())).can_serve(nodes.keys())
+
+
+def probe_is_applied(history: Ledger, nodes: Mapping[str, CoreNode[Any]]) -> bool:
+    is_applied = any(PROBE.encode() in command for applied in history.applied for command in applied)
+    return is_applied or need_faulty_member(nodes)
 
 
 def members_have_caught_up(nodes: Mapping[str, CoreNode[Any]]) -> bool:
     furthest = max(nodes.values(), key=lambda node: len(node.commands))
-    return all(node.commands == furthest.commands for name, node in nodes.items() if furthest.has_member(name))
+    members = (node for name, node in nodes.items() if furthest.has_member(name))
+    return all(node.commands == furthest.commands for node in members) or need_faulty_member(nodes)
 
 
 class CoreNode(ABC, Generic[Core]):
@@ -177,6 +188,11 @@ class CoreNode(ABC, Generic[Core]):
         return [name for name in cls.model.nodes if name != cls.model.faulty]
 
     @classmethod
+    def uses_own_clock(cls) -> bool:
+        """Return True if the core's progress may depend on time that a hunt does not let pass."""
+        return False
+
+    @classmethod
     def liveness(cls) -> dict[str, Any]:
         """Return the fields `converged`, `probes` and `progress` of the system."""
         probes = [(text, cls.correct_nodes()) for text in cls.model.probes]
@@ -186,6 +202,15 @@ class CoreNode(ABC, Generic[Core]):
     def commands(self) -> list[bytes]:
         """The applied commands, without HotStuff's empty blocks."""
         return [command for command in self.machine.applied if command]
+
+    @property
+    def is_serving(self) -> bool:
+        """True if a client may learn what this node applies, so that later reads must see it."""
+        return True
+
+    def can_serve(self, correct: Collection[str]) -> bool:
+        """Return True if the correct nodes need no Byzantine member for a quorum."""
+        return True
 
     def has_member(self, name: str) -> bool:
         """Return True if this node counts `name` as a member of the cluster."""
@@ -270,7 +295,7 @@ class CoreNode(ABC, Generic[Core]):
     def report(self, ctx: Context, has_applied: object, reads: Iterable[object] = ()) -> None:
         """Tell the history about the state machine, and about the reads that it has answered."""
         if has_applied:
-            ctx.record(("applied", self.machine.applied))
+            ctx.record(("applied" if self.is_serving else "followed", self.machine.applied))
         for read in reads:
             ctx.record(("answered", read, len(self.machine.applied)))
 
