@@ -158,6 +158,10 @@ class HotStuffCore(CheckpointingReplica[Position, Message, Block]):
         """The view of the last decided block."""
         return self._tree.root_view
 
+    def can_serve(self, replicas: Collection[str]) -> bool:
+        """Return True if `replicas` form each of this core's quorums, and so need no other replica."""
+        return self._is_enough(replicas) and self._is_given_up(replicas)
+
     def commitment(self, height: int) -> Commitment:
         """Return the proof of the decision at `height`; see `comitia.impl.hotstuff.accountability`.
 

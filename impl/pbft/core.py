@@ -34,7 +34,7 @@ number and view until that number is committed. Faulty members alone cannot make
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import cast
 
 from ..common.contracts import ContractError
@@ -1071,6 +1071,11 @@ class PbftCore:
     def quorum_sizes(self) -> QuorumSizes:
         """The sizes that this replica's rule methods give to the quorums of the three phases."""
         return QuorumSizes(self._prepares_needed() + 1, self._commits_needed(), self._view_changes_needed())
+
+    def can_serve(self, replicas: Collection[str]) -> bool:
+        """Return True if `replicas` form each of this core's quorums, and so need no other replica."""
+        sizes = self.quorum_sizes
+        return len(replicas) >= max(sizes.prepare, sizes.commit, sizes.view_change, self._checkpoints_needed())
 
     # A subclass that waits for more votes still accepts a certificate of the default size, wherever that is safe. Its
     # peers may run the unchanged core, and its own disk may have such a certificate from release 0.6.0.

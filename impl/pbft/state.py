@@ -97,3 +97,12 @@ class Snapshot:
     waiting: Mapping[str, int]
     is_missing_state: bool
     last_checkpoint: int = 0
+
+    def may_need(self, sequence: int, digest: Digest) -> bool:
+        """Return True unless the replica knows that no view can choose this batch, or has discarded its slot."""
+        slot = self.slots.get(sequence)
+        if slot is None:
+            return sequence > self.low
+        if slot.is_committed:
+            return digest == slot.digest
+        return sequence > self.executed or slot.prepared is None or digest == slot.prepared[1]

@@ -1,15 +1,18 @@
 """Derives trace events from a PBFT core's state before an input, its effects, and its state after.
 
 The cores know nothing about traces. Events are named after the actions of specs/pbft/PBFT.tla. One input to a replica
-may cause several steps, in this order:
+may cause several steps:
 
     AcceptRequest                   a client's request is queued (not an action: the specification has no queue)
-    Timeout                         the replica has waited too long
+    Execute, TakeCheckpoint         the replica has executed a batch; it votes for a checkpoint
+    Timeout                         it has waited too long
     SendViewChange                  it leaves its view and reports what it has prepared
     SendNewView or AcceptNewView    it enters a view, as primary or as backup
-    Execute, TakeCheckpoint         it has executed a batch; it votes for a checkpoint
     CollectGarbage, TransferState   its low water mark rises to a stable checkpoint, with its own or a fetched state
     SendPrePrepare, AcceptPrePrepare, SendCommit
+
+The last two lines may also precede a change of view. The sent messages and the content of the VIEW-CHANGE give that
+order. A step counts once it is on the disk, so a core may send its message later, and more than once.
 
 A `Restart` event also observes the votes, the prepared certificates and the service state that the replica recovered.
 
@@ -37,8 +40,11 @@ from .messages import (
     NULL_BATCH,
     Batch,
     BatchBody,
+    Commit,
     Message,
     NewView,
+    Prepare,
+    PrePrepare,
     Proposal,
     Request,
     Signed,
@@ -50,6 +56,7 @@ SPEC = "PBFT"
 
 # A sequence of requests as records of the specification: a batch, or all that a replica has executed.
 _History = tuple[Function, ...]
+_Vote = PrePrepare | Prepare | Commit
 
 
 UNKNOWN = record(client="nobody", timestamp=0, operation="unknown")
@@ -235,39 +242,85 @@ class _Steps:
         self._node = node
 
     def take(self, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
-        """Add the events of one input, in the order that the module's docstring lists."""
+        """Add the events of one input, in the order in which the core has taken the steps."""
         for client, timestamp in after.waiting.items():
             if timestamp > before.waiting.get(client, 0):
                 self.add("AcceptRequest", {"c": client, "t": timestamp}, self.spec_state)
-        self._change_view(cause, before, effects, after)
         if isinstance(cause, Executed):
             self._execute(cause, before)
-        if effects.restore is not None:
+
+        sent = self._own_statements(effects)
+        votes = self._votes(sent, after)
+        for change in self._changes_of_view(cause, sent, effects, after):
+            earlier = [vote for vote in votes if vote.view == self.spec_state.view and _precedes(vote, change, sent)]
+            low = change.stable.sequence if isinstance(change, ViewChange) else self.spec_state.low
+            self._advance(earlier, min(low, after.low), effects, after)
+            if isinstance(change, ViewChange):
+                self._leave(cause, change.view)
+            else:
+                stored = effects.persist and effects.persist.new_view
+                is_own = change in sent or (stored and stored.sender == self._node)
+                self._enter("SendNewView" if is_own else "AcceptNewView", change)
+        self._advance(votes, after.low, effects, after)
+
+    def _own_statements(self, effects: Effects) -> list[object]:
+        """Return the contents that the replica has sent in its own name, in order."""
+        sent = (send.message for send in effects.send)
+        messages = (message.pre_prepare if isinstance(message, Proposal) else message for message in sent)
+        return [message.content for message in messages if isinstance(message, Signed) and message.sender == self._node]
+
+    def _votes(self, sent: list[object], after: Snapshot) -> list[_Vote]:
+        """Return the votes in the slots, and the sent ones, whose slots the same input may have cleared."""
+        votes: list[_Vote] = []
+        for sequence, slot in after.slots.items():
+            if slot.digest is None or slot.view is None:
+                continue
+            kind = PrePrepare if self._tracer.config.primary(slot.view) == self._node else Prepare
+            votes.append(kind(slot.view, sequence, slot.digest))
+            if slot.is_prepared:
+                votes.append(Commit(slot.view, sequence, slot.digest))
+        views = range(self.spec_state.view, after.view + 1)
+        return votes + [vote for vote in sent if isinstance(vote, _Vote) and vote.view in views]
+
+    def _changes_of_view(
+        self, cause: Input, sent: list[object], effects: Effects, after: Snapshot
+    ) -> list[ViewChange | NewView]:
+        """Return the VIEW-CHANGEs with which the replica has left views and the NEW-VIEWs of those it has entered."""
+        contents = list(sent)
+        if after.is_active and (received := _received_new_view(cause)) and received.view == after.view:
+            contents.append(received)
+        persist = effects.persist
+        if persist is not None and persist.view_change is not None:
+            contents.append(persist.view_change.content)
+        if persist is not None and persist.new_view is not None:
+            new_view = persist.new_view.content
+            contents.append(new_view)
+            if persist.new_view.sender == self._node:
+                contents += [message.content for message in new_view.view_changes if message.sender == self._node]
+
+        changes: dict[tuple[int, bool], ViewChange | NewView] = {}
+        for content in contents:
+            if isinstance(content, ViewChange | NewView):
+                changes.setdefault((content.view, isinstance(content, NewView)), content)
+        current = self.spec_state.view, self.spec_state.is_active
+        # A core that returns to an earlier view has taken a step too, which validation must see.
+        reached = after.view, after.is_active
+        return [changes[place] for place in sorted(changes) if place > current or place == reached != current]
+
+    def _leave(self, cause: Input, view: int) -> None:
+        if isinstance(cause, Tick):
+            self.add("Timeout", {}, self.spec_state)
+        self.add("SendViewChange", {"v": view}, replace(self.spec_state, view=view, is_active=False))
+
+    def _advance(self, votes: list[_Vote], low: int, effects: Effects, after: Snapshot) -> None:
+        """Add the events within one view: the low water mark rises to `low`, between the votes on its two sides."""
+        self._agree(vote for vote in votes if vote.sequence <= low)
+        is_restored = any(event.action == "TransferState" for event in self.events)
+        if effects.restore is not None and not is_restored and low == after.low:
             self._transfer_state(after.executed, effects.restore)
-        if after.low > self.spec_state.low:
-            self.add("CollectGarbage", {"n": after.low}, replace(self.spec_state, low=after.low))
-        self._agree(after)
-
-    def _change_view(self, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
-        """Add the events for leaving a view and for entering one, if there are any."""
-        sent = [send.message.content for send in effects.send if isinstance(send.message, Signed)]
-        new_view = effects.persist and effects.persist.new_view
-        if new_view and new_view.sender == self._node and len(self._tracer.config.replicas) == 1:
-            # The only replica has nobody to send its VIEW-CHANGE and NEW-VIEW to.
-            sent += [new_view.content.view_changes[0].content, new_view.content]
-
-        for content in sent:
-            if isinstance(content, ViewChange) and content.view > self.spec_state.view:
-                if isinstance(cause, Tick):
-                    self.add("Timeout", {}, self.spec_state)
-                spec_state = replace(self.spec_state, view=content.view, is_active=False)
-                self.add("SendViewChange", {"v": content.view}, spec_state)
-        if after.is_active and (before.view, before.is_active) != (after.view, True):
-            own = [content for content in sent if isinstance(content, NewView)]
-            if own:
-                self._enter("SendNewView", own[0])
-            elif received := _received_new_view(cause):
-                self._enter("AcceptNewView", received)
+        if low > self.spec_state.low:
+            self.add("CollectGarbage", {"n": low}, replace(self.spec_state, low=low))
+        self._agree(votes)
 
     def _transfer_state(self, sequence: int, state: bytes) -> None:
         history = self._tracer.history_of(sequence, state)
@@ -303,19 +356,19 @@ class _Steps:
         if is_checkpoint and not is_repeated:
             self.add("TakeCheckpoint", {"n": number}, self.spec_state, has_history=True)
 
-    def _agree(self, after: Snapshot) -> None:
-        """Add an event for each pre-prepare and each COMMIT in the replica's slots that has none yet."""
-        is_primary = self._tracer.config.primary(after.view) == self._node
-        for sequence, slot in after.slots.items():
-            if slot.digest is None or slot.view is None:
+    def _agree(self, votes: Iterable[_Vote]) -> None:
+        """Add an event for each of these votes that has none yet."""
+        for vote in votes:
+            state = self.spec_state
+            place = (vote.view, vote.sequence, vote.digest)
+            if place in (state.commits if isinstance(vote, Commit) else state.votes):
                 continue
-            place = (slot.view, sequence, slot.digest)
-            args: dict[str, Value] = {"n": sequence, "b": self._tracer.batch(slot.digest)}
-            if place not in self.spec_state.votes:
-                action = "SendPrePrepare" if is_primary else "AcceptPrePrepare"
-                self.add(action, args, replace(self.spec_state, votes=self.spec_state.votes | {place}))
-            if slot.is_prepared and place not in self.spec_state.commits:
-                self.add("SendCommit", args, replace(self.spec_state, commits=self.spec_state.commits | {place}))
+            args: dict[str, Value] = {"n": vote.sequence, "b": self._tracer.batch(vote.digest)}
+            if isinstance(vote, Commit):
+                self.add("SendCommit", args, replace(state, commits=state.commits | {place}))
+            else:
+                action = "SendPrePrepare" if isinstance(vote, PrePrepare) else "AcceptPrePrepare"
+                self.add(action, args, replace(state, votes=state.votes | {place}))
 
     def add(self, action: str, args: Mapping[str, Value], spec_state: _SpecState, *, has_history: bool = False) -> None:
         """Append the event for a step that leads to `spec_state`."""
@@ -354,6 +407,16 @@ def make_header(config: Config, faulty: Iterable[str], operations: Iterable[byte
     }
     nodes = (*config.replicas, *config.clients)
     return Header(SPEC, constants, nodes, ("view", "active", "low", "executed", "history"))
+
+
+def _precedes(vote: _Vote, change: ViewChange | NewView, sent: list[object]) -> bool:
+    """Return True if a vote of the old view was cast before the change of view."""
+    if isinstance(change, NewView):
+        return vote.view < change.view
+    place = vote.view, vote.sequence, vote.digest
+    if any((report.view, report.sequence, report.digest) == place for report in change.prepared):
+        return True
+    return vote not in sent or change not in sent or sent.index(vote) < sent.index(change)
 
 
 def _received_new_view(cause: Input) -> NewView | None:

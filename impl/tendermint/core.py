@@ -22,7 +22,8 @@ Safety depends only on `position`, which is persisted before any signed message 
 votes and proposal, so a restarted replica signs nothing that conflicts with them.
 
 The public inputs are in `comitia.impl.agreement.Replica`. It calls `_take` for a message, and `_expire` and `_ask` for
-a tick. `_advance` applies the rules that these have enabled.
+a tick. `_advance` applies the rules that these have enabled. `Effects.steps` has each new proposal and vote, and the
+position at the end of each round.
 """
 
 from __future__ import annotations
@@ -166,6 +167,10 @@ class TendermintCore(CheckpointingReplica[Position, Message, Certified]):
     def votes_stored(self) -> int:
         """The number of stored votes. It stays bounded under any attack."""
         return sum(1 for _ in self._ballots)
+
+    def can_serve(self, replicas: Collection[str]) -> bool:
+        """Return True if `replicas` form each of this core's quorums, and so need no other replica."""
+        return self._is_polka(replicas) and self._is_commit(replicas)
 
     def polkas(self, height: int) -> tuple[Certificate, ...]:
         """Return the polkas that justify this replica's votes at `height`; see `accountability.investigate`.
@@ -498,6 +503,7 @@ class TendermintCore(CheckpointingReplica[Position, Message, Certified]):
         return False
 
     def _start_round(self, round_: int) -> None:
+        self._steps.append(self.position)
         votes = tuple(vote for vote in self.position.votes if vote.content.round >= round_ - 1)
         locked = self._locked_after(self.position.round)
         entry = self._ballots.votes(Precommit, round_ - 1)
@@ -535,6 +541,7 @@ class TendermintCore(CheckpointingReplica[Position, Message, Certified]):
         proposal = Proposal(propose, value, polka)
         self._proposals[round_] = proposal
         self.position = replace(position, proposal=proposal)
+        self._steps.append(proposal)
         self._publish(proposal)
         return True
 
@@ -581,10 +588,11 @@ class TendermintCore(CheckpointingReplica[Position, Message, Certified]):
         self._ballots.add(vote, self.position.round)
         step = "prevote" if kind is Prevote else "precommit"
         self.position = replace(self.position, step=step, votes=(*self.position.votes, vote))
+        self._steps.append(vote)
         self._publish(vote)
 
     def _publish(self, message: Message) -> None:
-        """Send a new proposal or vote to all peers. It is listed even without peers, because traces record it."""
+        """Send a new proposal or vote to all peers. It is listed even without peers."""
         self._outbox.append(Send(message, self.others))
 
 

@@ -1,8 +1,7 @@
-"""Derives trace events from a core's position before an input, the messages that it sends, and its position after.
+"""Derives trace events from a core's position before an input, its effects, and its position after.
 
 The core itself knows nothing about traces. Events are named after the actions of specs/tendermint/Tendermint.tla. One
-input may cause several steps. Most are inferred from the messages that the replica signed, in this order, and the rest
-from its position:
+input may cause several steps. Most are inferred from what the replica has signed, and the rest from its position:
 
     StartRound      the replica has entered a later round
     LearnPolka      it has learnt that a quorum has prevoted for a value
@@ -10,21 +9,26 @@ from its position:
     Decide          it has decided, and is at the next height
     Transfer        it has loaded another replica's snapshot, and is at the height after it
 
+A proposal or vote is a step when it is signed. A core may send it later or again, and may forward those of others.
+
 A trace identifies a value by a prefix of its digest.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import TypeAlias, TypeGuard
 
 from ..common.encoding import Digest, digest_of
 from ..trace import Event, Function, Header, Value
 from .config import Config
 from .core import TendermintCore
 from .effects import Choice, Effects, Position
-from .messages import NEW, Precommit, Prevote, Proposal, Signed
+from .messages import NEW, Precommit, Prevote, Proposal, Signed, Vote
 
 NIL = "nil"
+
+_Step: TypeAlias = Position | Proposal | Signed[Vote]
 
 
 def name_of(digest: Digest | None) -> str:
@@ -72,14 +76,13 @@ def make_header(config: Config, faulty: Iterable[str], invalid: Iterable[bytes])
 def derive_events(node: str, before: Position, effects: Effects, after: Position) -> list[Event]:
     """Return the events for the steps that `node` took on one input."""
     steps = _Steps(node, before)
-    for send in effects.send:
-        message = send.message
-        if isinstance(message, Proposal) and message.propose.sender == node:
-            # The stored proposal is only being sent again, which is no step.
-            if message is not before.proposal:
-                steps.propose(message)
-        elif isinstance(message, Signed) and isinstance(message.content, Prevote | Precommit):
-            steps.vote(message.content, after)
+    for step in _new_steps(node, before, effects):
+        if isinstance(step, Position):
+            steps.start(step.round)
+        elif isinstance(step, Proposal):
+            steps.propose(step)
+        else:
+            steps.vote(step.content)
     if effects.restore is not None:
         height = effects.restore.height
         name = name_of(effects.restore.offer.checkpoint.tip)
@@ -92,6 +95,34 @@ def derive_events(node: str, before: Position, effects: Effects, after: Position
         observed = {f"decided[{node}][{vote.height}]": name, **_observed(node, after)}
         steps.add("Decide", {"r": vote.round, "v": name}, observed)
     return steps.events
+
+
+def _new_steps(node: str, before: Position, effects: Effects) -> list[_Step]:
+    """Return the recorded steps, and the new messages that a subclass has sent without recording them."""
+    steps: list[_Step] = list(effects.steps)
+    for send in effects.send:
+        if _is_new(node, before, send.message) and send.message not in steps:
+            steps.append(send.message)
+    # One write holds all these steps, so the order of the messages within a round has no meaning.
+    return sorted(steps, key=_rank)
+
+
+def _is_new(node: str, before: Position, message: object) -> TypeGuard[_Step]:
+    """Return True for an own proposal or vote that `before` would hold if it had been signed earlier."""
+    match message:
+        case Proposal(Signed(sender, content)):
+            return sender == node and content.place >= (before.height, before.round) and message != before.proposal
+        case Signed(sender, Prevote() | Precommit() as vote):
+            return sender == node and vote.place >= (before.height, before.round - 1) and message not in before.votes
+    return False
+
+
+def _rank(step: _Step) -> tuple[int, int]:
+    if isinstance(step, Position):
+        return step.round, 3
+    if isinstance(step, Proposal):
+        return step.propose.content.round, 0
+    return step.content.round, 1 if isinstance(step.content, Prevote) else 2
 
 
 def restart_event(node: str, after: Position) -> Event:
@@ -127,14 +158,14 @@ class _Steps:
 
     def propose(self, proposal: Proposal) -> None:
         content = proposal.propose.content
-        self._start(content.round)
+        self.start(content.round)
         name = name_of(content.digest)
         if content.proof_round != NEW:
             self._learn((content.proof_round, name))
         self.add("SendProposal", {"v": name}, {f"step[{self._node}]": "propose", f"valid[{self._node}]": self._valid})
 
-    def vote(self, vote: Prevote | Precommit, after: Position) -> None:
-        self._start(vote.round)
+    def vote(self, vote: Vote) -> None:
+        self.start(vote.round)
         name = name_of(vote.digest)
         if isinstance(vote, Prevote):
             self.add("SendPrevote", {"v": name}, {f"step[{self._node}]": "prevote"})
@@ -150,14 +181,14 @@ class _Steps:
         valid = _choice(after.valid)
         if after.valid is not None and after.valid.round <= self._round:
             self._learn(valid)
-        self._start(after.round)
+        self.start(after.round)
         self._learn(valid)
         if self.events:
             last = self.events.pop()
             observed = {**last.observations, **_observed(self._node, after)}
             self.events.append(Event(last.node, last.action, last.args, observed))
 
-    def _start(self, round_: int) -> None:
+    def start(self, round_: int) -> None:
         if round_ != self._round:
             self._round = round_
             self.add("StartRound", {"r": round_}, {f"round[{self._node}]": round_})

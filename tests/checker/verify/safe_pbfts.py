@@ -24,7 +24,7 @@ class Delaying(PbftCore):
     held = ()
 
     def tick(self, slow_peers=frozenset()):
-        if self._ticks % 3 == 2 and self._abandoned_view != self.view and self._elapsed_ticks + 1 < self.timeout_ticks:
+        if self._ticks % 3 == 2:
             super()._propose()
             for message, dests in self.held:
                 super()._send(message, *dests)
