@@ -6,6 +6,7 @@ with the members, requests and bounds of one search. `system_of` combines the tw
 node: `CoreNode`, which gives a core the handlers of a node. Start there.
 raft, pbft, replication, agreement: its subclasses.
 forging, pbft_forging, agreement_forging: assemble the messages of a Byzantine member.
+clocks: recognises a subclass with timers of its own.
 tampering: forges a message by changing a real one.
 """
 
@@ -46,7 +47,11 @@ def system_of(
     node_class = _node_class(model, make_core)
     header = node_class.header()
     spec = Spec(folder.module(header.spec), header.constants)
+    notes = _notes(model)
     liveness = node_class.liveness() if model.is_live else {}
+    if liveness and node_class.uses_own_clock():
+        notes.append("no progress is demanded, since the core changes timers")
+        liveness = {}
 
     def entries_are_applied(nodes: dict[str, CoreNode[Any]]) -> bool:
         return all(len(nodes[name].machine.applied) >= count for name, count in model.applied.items())
@@ -72,7 +77,7 @@ def system_of(
         spec=spec if model.has_spec else None,
         show=methodcaller("summary"),
         trusted=True,
-        notes=_notes(model),
+        notes=notes,
         **liveness,
         **model.bounds,
     )

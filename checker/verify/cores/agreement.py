@@ -6,7 +6,7 @@ node.py explains the methods that are overridden here, and why they set the core
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from types import ModuleType
 from typing import Any, ClassVar, TypeVar
 
@@ -17,8 +17,20 @@ from ....impl.tendermint import tracing as tendermint_tracing
 from ....impl.trace import Header
 from ..handlers import Context
 from .agreement_forging import HotStuffForger, TendermintForger
+from .clocks import uses_clock
 from .forging import keys_of
-from .node import NEVER, ORDER_OF_VOTES, CoreNode, Ledger, Machine, members_have_caught_up, sort_keys, trace, uncounted
+from .node import (
+    NEVER,
+    ORDER_OF_VOTES,
+    CoreNode,
+    Ledger,
+    Machine,
+    members_have_caught_up,
+    need_faulty_member,
+    sort_keys,
+    trace,
+    uncounted,
+)
 
 Core = TypeVar("Core", bound=tendermint.TendermintCore | hotstuff.HotStuffCore)
 
@@ -45,13 +57,15 @@ class _Application(Machine):
         assert height == len(self.applied), "values are decided out of order"
 
 
-def another_value_is_decided(history: Ledger) -> bool:
+def another_value_is_decided(history: Ledger, nodes: Mapping[str, AgreementNode[Any]]) -> bool:
     """Test whether more values are decided than at the probe, which the ledger has noted as an open read."""
-    return any(len(applied) > count for count in history.reads.values() for applied in history.applied)
+    is_decided = any(len(applied) > count for count in history.reads.values() for applied in history.applied)
+    return is_decided or need_faulty_member(nodes)
 
 
 def all_work_is_decided(nodes: Mapping[str, AgreementNode[Any]]) -> bool:
-    return members_have_caught_up(nodes) and not any(node.machine.has_work() for node in nodes.values())
+    is_decided = members_have_caught_up(nodes) and not any(node.machine.has_work() for node in nodes.values())
+    return is_decided or need_faulty_member(nodes)
 
 
 class AgreementNode(CoreNode[Core]):
@@ -73,6 +87,13 @@ class AgreementNode(CoreNode[Core]):
         if cls.model.falls_idle:
             return {"progress": all_work_is_decided}
         return {"probes": [("probe", cls.correct_nodes())], "progress": another_value_is_decided}
+
+    @classmethod
+    def uses_own_clock(cls) -> bool:
+        return uses_clock(cls.CORE, tendermint.TendermintCore, hotstuff.HotStuffCore)
+
+    def can_serve(self, correct: Collection[str]) -> bool:
+        return self.core.can_serve(correct)
 
     def _ask_probe(self, ctx: Context) -> None:
         ctx.record(("asked", "probe"))

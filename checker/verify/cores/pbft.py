@@ -5,7 +5,7 @@ node.py explains the methods that are overridden here, and why they set the core
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Any
 
 from ....impl.common.encoding import digest_of
@@ -17,6 +17,7 @@ from ....impl.simulator.adapters import PbftAdapter
 from ....impl.trace import Header, record
 from ..handlers import Context
 from ..introspection import attributes
+from .clocks import uses_clock
 from .forging import keys_of
 from .node import NEVER, ORDER_OF_VOTES, CoreNode, Machine, sort_keys, trace, uncounted
 from .pbft_forging import PbftForger, request_of
@@ -72,6 +73,13 @@ class PbftNode(CoreNode[PbftCore]):
     @classmethod
     def header(cls) -> Header:
         return make_header(cls.config(), cls.model.faulty, cls.model.commands)
+
+    @classmethod
+    def uses_own_clock(cls) -> bool:
+        return uses_clock(cls.CORE, PbftCore)
+
+    def can_serve(self, correct: Collection[str]) -> bool:
+        return self.core.can_serve(correct)
 
     @property
     def epoch(self) -> int:

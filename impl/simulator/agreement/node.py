@@ -81,6 +81,7 @@ class AgreementNode(ReplicaNode[AnyCore, Input, AnyEffects, AnyPosition, AnyMess
         self.ledger = Ledger(node_id, scenario)
         self.config = scenario.config
         self._make_core = make_core
+        self._has_accused = False
 
     def make_core(self, durable: AnyState) -> AnyCore:
         """Rebuild `ledger` from the snapshot and the decisions on the disk, and return a core that uses it."""
@@ -113,7 +114,9 @@ class AgreementNode(ReplicaNode[AnyCore, Input, AnyEffects, AnyPosition, AnyMess
                 return core.got_work()
             case Receipt(message):
                 effects = core.step(message)
-                assert effects.evidence or effects.refused is not Refusal.CONFLICTING, "a conflict lacks its evidence"
+                # A core need not prove again that a replica is faulty.
+                self._has_accused |= bool(effects.evidence)
+                assert self._has_accused or effects.refused is not Refusal.CONFLICTING, "a conflict lacks its evidence"
                 self.report(cause, effects.refused)
                 return effects
             case Applied():

@@ -24,7 +24,7 @@ from ...agreement.evidence import Statement, contradict, is_convincing
 from ...agreement.snapshots import DECISION_OVERHEAD_BYTES, Checkpoint, Snapshot, split_state
 from ...signing import Authentication, Signed
 from ..byzantine.mutations import nearby_values, parts_of, with_part
-from ..violations import Finding
+from ..violations import Finding, over_budget
 from .ledger import INVALID
 from .node import AnyCore
 
@@ -93,14 +93,14 @@ class Oracles(ABC):
         finding = (
             self._check_signatures(node, effects)
             or self._check_evidence(node, effects)
-            or self._check_bounds(node, core)
             or self._check_checkpoints(node, effects)
         )
         if finding is None and effects.restore is not None:
             finding = self._check_snapshot(node, effects.restore)
         if finding is None and effects.decided is not None:
             finding = self._check_decision(node, core, effects.decided)
-        return finding
+        # A budget comes last, so that it hides no violation.
+        return finding or self._check_bounds(node, core)
 
     def audit(self, core: AnyCore) -> Finding | None:
         """Check the proofs that a replica gives for its first and last heights, and for those around the pruned."""
@@ -206,4 +206,4 @@ class Oracles(ABC):
     def _check_bounds(self, node: str, core: AnyCore) -> Finding | None:
         history = 0 if core.snapshot is None else core.snapshot.height - core.pruned
         excess = f"{history} old decisions" if history > self.max_history(core) else self.excess(core)
-        return None if excess is None else Finding("bounds", f"{node} stores {excess}")
+        return None if excess is None else over_budget("bounds", f"{node} stores {excess}")

@@ -96,7 +96,7 @@ class AgreementSimulation(AttackSimulation):
         else:
             self.run_phases()
             # The audit assumes valid certificates, which a run with a violation may lack.
-            if not self.findings:
+            if all(finding.is_budget for finding in self.findings):
                 self.report_finding(self._oracles.audit(self.cores[0]))
         return Run(
             self.seed,

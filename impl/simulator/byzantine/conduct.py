@@ -53,7 +53,8 @@ def check_malformed(member: str, message: Any, refusal: Enum | None) -> Finding 
     if refusal is not None and (refusal.name in _SHAPE_REFUSALS or is_checkpoint_message(message)):
         return None
     answer = "accepts" if refusal is None else f"answers {refusal.name} to"
-    return Finding("rejection", f"{member} {answer} the malformed {repr(message)[:400]}")
+    # A changed core may refuse it for another reason first, such as a rate limit.
+    return Finding("rejection", f"{member} {answer} the malformed {repr(message)[:400]}", is_budget=refusal is not None)
 
 
 def check_signed(keys: Authentication, claim: Signed[Any]) -> Finding | None:

@@ -53,7 +53,8 @@ class History:
 class Transfers:
     """Counts the bytes of state that replicas send each other, and those that each replica installs."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_budget: bool = False) -> None:
+        self._is_budget = is_budget
         self._sent: Counter[tuple[str, str]] = Counter()
         self._installed: Counter[str] = Counter()
         self._largest = 0
@@ -69,4 +70,5 @@ class Transfers:
         installed = self._installed[dest]
         if sent <= MAX_BYTES_PER_BYTE * (installed + self._largest):
             return None
-        return Finding("transfer", f"{source} has sent {dest} {sent} bytes of state, which has installed {installed}")
+        detail = f"{source} has sent {dest} {sent} bytes of state, which has installed {installed}"
+        return Finding("transfer", detail, self._is_budget)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum
 from random import Random
 from typing import Any, ClassVar
@@ -24,7 +24,7 @@ from ..resources import check_memory
 from ..rounds import RoundFaults
 from ..simulation import Simulation
 from ..twins import sides_of
-from ..violations import Finding, Judging
+from ..violations import Finding, Judging, over_budget
 from .behaviours import Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
 from .cluster import Cluster
@@ -32,10 +32,12 @@ from .conduct import Budget, check_accepted, check_malformed, check_signed
 from .delivery import Router
 from .mutations import kind_of
 from .oracles import History, Transfers
-from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, AttackScenario, Theme
+from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, PROGRESS_BOUND_MS, AttackScenario, Theme
 
 _IDLE_MS = 400
 """The time for which a cluster with a `Budget` is watched after its last command."""
+_SLOW_BOUND_MS = 4 * PROGRESS_BOUND_MS
+"""The time for progress that a changed core gets, whose timeouts may be longer."""
 
 
 class AttackSimulation(Simulation[Any], ABC):
@@ -52,6 +54,8 @@ class AttackSimulation(Simulation[Any], ABC):
     """The groups of kinds of messages that an outage may affect."""
     first_leader: ClassVar[int]
     """The index of the replica that leads first."""
+    sends_whole_states: ClassVar[bool] = False
+    """True if a state is one message. Needless copies then block a slow link, so their limit is more than a budget."""
 
     def __init__(self, seed: int, scenario: AttackScenario, judge: Judging) -> None:
         self.scenario = scenario
@@ -67,8 +71,10 @@ class AttackSimulation(Simulation[Any], ABC):
         self.correct = self._cluster.correct
         self.clients = self._cluster.clients
         self.quorum: tuple[str, ...] = ()
+        # A core of the correct replicas, which answers questions about their rules even while they are down.
+        self.rules: Any = None
         self.history = History()
-        self.transfers = Transfers()
+        self.transfers = Transfers(is_budget=not self.sends_whole_states)
         self._milestones = self.randomness.stream("milestones")
 
         self._cluster.make_replicas(self, self.randomness)
@@ -185,6 +191,8 @@ class AttackSimulation(Simulation[Any], ABC):
         self._check_memory(*self.correct)
 
         self.begin_liveness_phase()
+        if self._needs_more_replicas():
+            return
         # A new command can hide a stall, so the quorum must first converge without one.
         if self.converges_when_idle() and not self._converge():
             return
@@ -203,24 +211,43 @@ class AttackSimulation(Simulation[Any], ABC):
         finding = self.budget().check(latencies, self._messages_between_replicas, delay_ms, self.scenario.tick_ms)
         self.report_finding(finding)
 
+    def _can_serve(self, members: Collection[str]) -> bool:
+        return self.scenario.must_progress(members) and self.rules.can_serve(members)
+
+    def _needs_more_replicas(self) -> bool:
+        """Return True if the protocol promises progress, but the core's larger quorums do not."""
+        groups = [[name for name in self.quorum if name != dest] for _, dest in self.broken_links] or [self.quorum]
+        return any(self.scenario.must_progress(group) and not self._can_serve(group) for group in groups)
+
     def _converge(self) -> bool:
         """Run until the clients are served and the quorum has caught up. Report a finding if that never happens."""
-        end_ms = self.clock.now_ms + self.scenario.liveness_phase_ms
-        is_done = self._wait(end_ms, lambda: all(client.is_done for client in self.clients.values()))
-        if is_done:
-            has_caught_up = self.goal()
-            nodes = [self.correct[name] for name in self._connected]
-            is_done = self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
+        limit_ms = self.scenario.liveness_phase_ms
+        is_done = self._catch_up(limit_ms)
+        # A changed core may need a timer that the scenario has switched off, or derive a delay from it.
+        is_budget = self.scenario.has_endless_timer
+        if not is_done and not is_budget and self.judge == "without budgets" and limit_ms < _SLOW_BOUND_MS:
+            self.report_finding(over_budget("progress", self._describe_stall(limit_ms)))
+            is_done = self._catch_up(_SLOW_BOUND_MS - limit_ms)
+            limit_ms = _SLOW_BOUND_MS
         self._check_memory(*self.correct)
         if not is_done:
-            self.report_finding(self._describe_stall())
+            self.report_finding(Finding("progress", self._describe_stall(limit_ms), is_budget))
         return is_done
+
+    def _catch_up(self, limit_ms: int) -> bool:
+        end_ms = self.clock.now_ms + limit_ms
+        if not self._wait(end_ms, lambda: all(client.is_done for client in self.clients.values())):
+            return False
+        has_caught_up = self.goal()
+        nodes = [self.correct[name] for name in self._connected]
+        return self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
 
     def start_replicas(self) -> None:
         """Start all replicas, and schedule the faults of the scenario's theme."""
         for copies in self._cluster.copies.values():
             for node in copies:
                 node.start()
+        self.rules = self.cores[0]
         if self.scenario.theme is Theme.FAILOVER and self.faulty:
             self._cluster.attacker_of(self.faulty[0]).settle_on(Halting)
         elif self.scenario.theme in (Theme.ABSENCE, Theme.TRANSFER):
@@ -236,7 +263,7 @@ class AttackSimulation(Simulation[Any], ABC):
         """Heal the quorum. With lasting faults, most attackers keep one behaviour."""
         if self.scenario.has_power_cut:
             self._crash(*self.correct)
-        self.quorum = self._faults.end_chaos(self.scenario.must_progress)
+        self.quorum = self._faults.end_chaos(self._can_serve)
 
         chance = self.randomness.stream("lasting")
         if self.scenario.theme is Theme.TRANSFER and self._cluster.repertoire:
@@ -282,12 +309,11 @@ class AttackSimulation(Simulation[Any], ABC):
             self.clock.run_until(end_ms, holds)
         return holds()
 
-    def _describe_stall(self) -> Finding:
+    def _describe_stall(self, limit_ms: int) -> str:
         places = ", ".join(f"{name} {self.describe(self.correct[name].core)}" for name in self.quorum)
         waiting = [name for name, client in self.clients.items() if not client.is_done]
         problem = "not served" if waiting else "not caught up"
-        limit = self.scenario.liveness_phase_ms
-        return Finding("progress", f"{problem} within {limit} ms: {', '.join(waiting) or 'the quorum'}; {places}")
+        return f"{problem} within {limit_ms} ms: {', '.join(waiting) or 'the quorum'}; {places}"
 
     def _check_memory(self, *names: str) -> None:
         for name in names:

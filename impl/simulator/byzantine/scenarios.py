@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from enum import Enum
 from random import Random
 from typing import Any, NamedTuple, TypeVar
@@ -102,6 +102,11 @@ class AttackScenario(Scenario):
     @property
     def has_budget(self) -> bool:
         return self.theme in (Theme.CALM, Theme.FAILOVER)
+
+    @property
+    def has_endless_timer(self) -> bool:
+        """True if one of the core's timers is set to `NEVER_TICKS`."""
+        return any(getattr(self, each.name) == NEVER_TICKS for each in fields(self) if each.name.endswith("_ticks"))
 
     @property
     def replica_ids(self) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
+from ...agreement.evidence import Statement
 from ...agreement.snapshots import Checkpoint
 from ...hotstuff import BasicHotStuffCore, DurableState, Effects, HotStuffCore, Position
 from ...hotstuff.messages import Chain, NewView, Proposal, Timeout, Vote, fault_of
@@ -73,6 +74,10 @@ class _HotStuffSimulation(AgreementSimulation):
         if isinstance(message, Proposal):
             return message.header if message.header.content.view >= core.position.view else None
         return message.timeout if isinstance(message, NewView) and message.vote is None else None
+
+    def must_remember(self, core: HotStuffCore, statement: Statement) -> bool:
+        """Return True if the replica must notice a contradiction of `statement`. It may drop those of past views."""
+        return statement.place[0] >= core.position.view
 
     def budget(self) -> Budget:
         """Return the time and the messages that the client's commands may take, in the themes CALM and FAILOVER.

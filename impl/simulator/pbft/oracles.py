@@ -10,6 +10,8 @@ durability    a restarted replica has the view, the checkpoints, the votes and t
 progress      no replica waits for an executed request, and an idle primary proposes those that are pending. Otherwise
               a view change still serves the clients, so their answers would not show the fault
 
+The primary's delay and the own votes that a restarted replica counts are budgets.
+
 The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
 
@@ -19,7 +21,7 @@ from ...pbft import Effects, PbftCore, Request, Snapshot
 from ...pbft.encoding import Digest
 from ...pbft.inputs import Executed, Input, Receipt, Tick
 from ..byzantine.oracles import History
-from ..violations import Finding
+from ..violations import Finding, over_budget
 
 
 class Oracles:
@@ -50,11 +52,17 @@ class Oracles:
     def restarted(self, node: str, after: Snapshot) -> Finding | None:
         """Check what a replica has recovered from its disk."""
         self._timestamps[node] = dict(after.timestamps)
-        expected = _durable(node, self._latest.get(node, after))
-        recovered = _durable(node, after)
+        before = self._latest.get(node, after)
         self._latest[node] = after
+        expected = _durable(node, before)
+        recovered = _durable(node, after)
         if expected != recovered:
             return Finding("durability", f"{node} had {expected}, and recovers {recovered}")
+        # A changed core may count its own vote later, or drop the votes that it no longer needs.
+        counted = _own_votes(node, before)
+        recounted = _own_votes(node, after)
+        if counted != recounted:
+            return over_budget("durability", f"{node} counted its votes {counted}, and now counts {recounted}")
         return None
 
     def stepped(
@@ -73,7 +81,7 @@ class Oracles:
                 return finding
         return (
             self._check_execution(node, effects, before)
-            or self._check_bounds(node, core)
+            or self._check_bounds(node, core, after)
             or self._check_pending(node, core, cause)
         )
 
@@ -87,10 +95,9 @@ class Oracles:
             self._idle_ticks.pop(node, None)
         elif isinstance(cause, Tick):
             self._idle_ticks[node] = self._idle_ticks.get(node, 0) + 1
-            # A changed core may wait a little, to fill a batch.
             if self._idle_ticks[node] > core.config.request_timeout_ticks // 2:
                 clients = ", ".join(core.clients.pending)
-                return Finding("progress", f"{node} is the idle primary of view {core.view}, but ignores {clients}")
+                return over_budget("progress", f"{node} is the idle primary of view {core.view}, but ignores {clients}")
         return None
 
     def _check_execution(self, node: str, effects: Effects, before: Snapshot) -> Finding | None:
@@ -126,12 +133,12 @@ class Oracles:
             return Finding("order", f"{node} executes {after.executed} after {before.executed}")
         return None
 
-    def _check_bounds(self, node: str, core: PbftCore) -> Finding | None:
+    def _check_bounds(self, node: str, core: PbftCore, after: Snapshot) -> Finding | None:
         bodies = {(slot.sequence, digest) for slot in core.log for digest in slot.bodies}
         dropped = self._bodies.get(node, set()) - bodies
         self._bodies[node] = bodies
-        if any(sequence > core.low for sequence, _ in dropped):
-            return Finding("durability", f"{node} drops a batch at {max(dropped)[0]} that a later view may choose")
+        if needed := [sequence for sequence, digest in dropped if after.may_need(sequence, digest)]:
+            return Finding("durability", f"{node} drops a batch at {max(needed)} that a later view may choose")
         for slot in core.log:
             if not core.low < slot.sequence <= core.low + core.config.window:
                 return Finding("bounds", f"{node} stores {slot.sequence} with low water mark {core.low}")
@@ -152,9 +159,15 @@ def _could_propose(core: PbftCore) -> bool:
 
 def _durable(node: str, state: Snapshot) -> tuple[object, ...]:
     """Return the part of a replica's state that must survive a crash."""
-    slots: list[tuple[object, ...]] = []
-    for slot in state.slots.values():
-        if slot.digest or slot.prepared:
-            own_votes = (slot.prepares.get(node), slot.commits.get(node)) if state.is_active else ()
-            slots.append((slot.sequence, slot.digest, slot.prepared, slot.has_body, *own_votes))
+    slots = [
+        (slot.sequence, slot.digest, slot.prepared, slot.has_body)
+        for slot in state.slots.values()
+        if slot.digest or slot.prepared
+    ]
     return state.view, state.is_active, state.low, state.last_checkpoint, state.view_changes.get(node), slots
+
+
+def _own_votes(node: str, state: Snapshot) -> list[tuple[int, Digest | None, Digest | None]]:
+    """Return the replica's PREPARE and COMMIT in each slot of its current view."""
+    slots = [slot for slot in state.slots.values() if state.is_active and (slot.digest or slot.prepared)]
+    return [(slot.sequence, slot.prepares.get(node), slot.commits.get(node)) for slot in slots]

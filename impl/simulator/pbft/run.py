@@ -89,6 +89,7 @@ class _PbftSimulation(AttackSimulation):
     # The first group is listed three times, to make it more likely.
     outage_kinds = (*[(Checkpoint, StableCheckpoint)] * 3, (Commit,), (NewView,), (Proposal, StateBody))
     first_leader = 0
+    sends_whole_states = True
 
     def __init__(
         self,
@@ -127,6 +128,11 @@ class _PbftSimulation(AttackSimulation):
             refusals=self.refusals,
             findings=tuple(self.findings),
         )
+
+    def start_replicas(self) -> None:
+        super().start_replicas()
+        # A changed core may have its own order of primaries.
+        self._tracer.config = self.rules.config
 
     # Members and messages --------------------------------------------------------------------------------------------
 
