@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from .....impl.common.printing import brief
@@ -30,13 +31,14 @@ from .....impl.trace import Event, Value
 from ..harness import Harness, MakeCore, Unsupported
 from .disks import implied_messages
 from .evidence import Evidence
+from .liars import Liars
 from .peers import History, Peers
 
 RULES = {
     "SendValidMessages": "A replica sends only well-formed messages with genuine signatures and complete certificates.",
     "StoreValidMessages": "A replica stores only genuine signatures, complete certificates and certified states.",
     "PersistBeforeSending": "A replica's votes, checkpoints and view changes are on its disk before it sends them.",
-    "KeepBatches": "A replica keeps each stored batch until a stable checkpoint covers it.",
+    "KeepBatches": "A replica keeps each stored batch that a later view may choose.",
     "StoreWithinWindow": "A replica has slots only between its water marks.",
     "RememberReplies": "A replica knows each client's last executed request, and waits only for later ones.",
     "ExecuteNextBatch": "The service gets the batches in the order of their sequence numbers.",
@@ -70,6 +72,7 @@ class Driver:
         # Received statements become events only before the next step, since most inputs cause no step.
         self._arrived: dict[Signed[Any], None] = {}
         self._recorded: set[tuple[str, object]] = set()
+        self._new_views: set[Signed[Any]] = set()
         self._checked_sends: set[Send] = set()
         self._boot()
         self.restart()
@@ -91,6 +94,8 @@ class Driver:
         state = self.disk.state
         self.history: History = () if state is None else peers.histories[state.service]
         self._applied = 0 if state is None else state.sequence
+        self.liars = Liars(partial(self._make_core, self.disk), peers.config.primary)
+        self.liars.note(self.disk, self.evidence.statements(self.disk))
         self._events.append(self.evidence.restart_event(self.core))
         self._check_state()
 
@@ -98,25 +103,33 @@ class Driver:
         self.ticks += 1
         self._handle(Tick())
 
-    def receive(self, message: Message) -> None:
-        for statement in self.evidence.statements(message):
+    def abandon_view(self) -> None:
+        self.core.abandon_view()
+        self.liars.record_abandonment()
+
+    def receive(self, message: Message, *, is_damaged: bool = False) -> None:
+        statements = self.evidence.statements(message)
+        is_lie = self.liars.note(message, statements, is_damaged=is_damaged)
+        for statement in statements:
             if (known := self.views_of_peers.get(statement.sender)) is not None:
                 self.views_of_peers[statement.sender] = max(known, getattr(statement.content, "view", 0))
             # The specification takes the replica's own messages for its log.
             if statement.sender != self._peers.replica and (statement.sender, statement.content) not in self._recorded:
                 self._arrived[statement] = None
-        self._handle(Receipt(message))
+        self._handle(Receipt(message), is_lie)
         if isinstance(message, Signed) and isinstance(message.content, NewView):
-            # The tracer has no step for a NEW-VIEW that takes effect later.
+            # A NEW-VIEW is costly to validate, so one without an effect is recorded only if the core enters it later.
             self._arrived.pop(message, None)
+            self._new_views.update({message}.intersection(statements))
 
     def receive_malformed(self, message: object) -> None:
+        before = self.core.snapshot()
         effects = self.core.step(message)
-        is_unchanged = effects.persist is None and effects.apply is None and self.core.snapshot() == self.state
+        is_unchanged = effects.persist is None and effects.apply is None and self.core.snapshot() == before
         self._require("RefuseMalformed", is_unchanged, "the core accepts the message")
 
-    def _handle(self, cause: Input) -> None:
-        effects = self._give(cause)
+    def _handle(self, cause: Input, is_lie: bool = False) -> None:
+        effects = self._give(cause, is_lie)
         while effects.apply is not None:
             effects = self._give(Executed(self._execute(effects.apply)))
 
@@ -129,8 +142,9 @@ class Driver:
         state = self._peers.make_state(sequence, self.history)
         return Outcome(results, state.service if execution.is_checkpoint else None)
 
-    def _give(self, cause: Input) -> Effects:
+    def _give(self, cause: Input, is_lie: bool = False) -> Effects:
         effects = give(self.core, cause)
+        self.liars.record(cause, effects, is_lie)
         is_empty = not (effects.persist or effects.send or effects.apply) and effects.restore is None
         if is_empty and (effects.refused is not None or isinstance(cause, Tick)):
             return effects
@@ -143,6 +157,8 @@ class Driver:
         if effects.restore is not None:
             self._restore(effects.restore)
         self._learn_batches(effects)
+        if self.disk.new_view != old_disk.new_view and self.disk.new_view in self._new_views:
+            self._record_again(self.disk.new_view)
 
         sends = [send for send in effects.send if send not in self._checked_sends]
         self._checked_sends.update(sends)
@@ -161,6 +177,10 @@ class Driver:
             self._support_new_view(effects.persist)
         self._check_state()
         return effects
+
+    def _record_again(self, new_view: Signed[Any]) -> None:
+        statements = self.evidence.statements(new_view)
+        self._arrived |= {statement: None for statement in statements if statement.sender != self._peers.replica}
 
     def _restore(self, service: bytes) -> None:
         self._applied = self.state.executed
@@ -267,7 +287,8 @@ class Driver:
         for value in filter(None, (persist.stable, state, persist.new_view, *persist.slots)):
             invalid = self.evidence.invalid_part(value)
             self._require("StoreValidMessages", invalid is None, f"the disk gets the invalid {brief(invalid)}")
-        lost = max((sequence for sequence, _ in stored_batches(old) - stored_batches(disk)), default=0)
+        dropped = stored_batches(old) - stored_batches(disk)
+        lost = max((sequence for sequence, digest in dropped if self.state.may_need(sequence, digest)), default=0)
         self._require("KeepBatches", lost <= disk.stable.sequence, f"the disk loses a batch at {lost}")
         is_kept = old.last_checkpoint <= max(disk.last_checkpoint, disk.stable.sequence)
         self._require("PersistBeforeSending", is_kept, f"the disk loses the vote for checkpoint {old.last_checkpoint}")

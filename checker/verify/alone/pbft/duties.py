@@ -2,13 +2,13 @@
 
 A safe core may delay a step, or drop a message and rely on its retransmission. So an open duty is no finding yet. The
 core first gets ticks and further copies of the messages. It may also leave its view, which ends all duties. The sizes
-of quorums and of the window are the core's own.
+of quorums and of the window are the core's own. No duty rests on a member that has proved itself faulty (`liars`).
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from .....impl.pbft.encoding import digest_of
@@ -49,7 +49,7 @@ RULES = {
     "MustEnterView": "A primary begins its view with a quorum of VIEW-CHANGEs, and a backup with a valid NEW-VIEW.",
     "MustRetransmit": "A replica reports its status, and sends a peer the messages, batches and state that it lacks.",
 }
-PERIODIC_RULES = "MustFetch", "MustTimeOut", "MustRetransmit"
+PERIODIC_RULES = "MustFetch", "MustTimeOut", "MustRetransmit", "MustReply"
 """These depend on a core's timers and rate limits, so they may take many timeouts."""
 
 
@@ -69,6 +69,7 @@ class Duties:
         self._peers = peers
         self._config = peers.config
         self._core = driver.core
+        self._liars: set[str] = set()
         # By type, view and sequence number, and then by sender. The entry of a sender that equivocates is None.
         self._votes: defaultdict[tuple[object, ...], dict[str, Signed[Any] | None]] = defaultdict(dict)
         self._view_changes: dict[str, Signed[ViewChange]] = {}
@@ -80,6 +81,14 @@ class Duties:
 
     def begin_move(self) -> None:
         self._first_send = len(self._driver.sends)
+
+    def waive_for_liars(self, unmet: Duty) -> bool:
+        """Drop the duties that rest on liars, if the core reacts to lies. Return True if there are new liars."""
+        liars = self._driver.liars
+        if liars.names <= self._liars or not (self._liars or liars.affect(self._core, unmet.reminders)):
+            return False
+        self._liars |= liars.names
+        return True
 
     def note(self, message: Message) -> None:
         """Record a received message, if it is valid."""
@@ -111,8 +120,11 @@ class Duties:
 
     def _votes_for(self, content: Prepare | Commit | Checkpoint) -> list[Signed[Any]]:
         view = None if isinstance(content, Checkpoint) else content.view
-        votes = self._votes[type(content), view, content.sequence].values()
-        return [vote for vote in votes if vote is not None and vote.content == content]
+        votes = self._trusted(self._votes[type(content), view, content.sequence])
+        return [vote for vote in votes if vote.content == content]
+
+    def _trusted(self, by_sender: Mapping[str, Signed[Any] | None]) -> list[Signed[Any]]:
+        return [message for sender, message in by_sender.items() if message and sender not in self._liars]
 
     def _sent(self, kind: type, dest: str | None = None) -> list[Any]:
         """Return the contents of this type that the core has sent during the current move."""
@@ -123,9 +135,8 @@ class Duties:
 
     def _waiting_requests(self) -> list[Signed[Request]]:
         executed = self._driver.state.timestamps
-        waiting = [
-            request for name, request in self._requests.items() if request.content.timestamp > executed.get(name, 0)
-        ]
+        requests = self._trusted(self._requests)
+        waiting = [request for request in requests if request.content.timestamp > executed.get(request.sender, 0)]
         return list(filter(self._core._is_genuine, waiting))
 
     # Duties that follow from the state -------------------------------------------------------------------------------
@@ -137,7 +148,8 @@ class Duties:
             yield Duty("MustRecover", state.executed >= promised, f"execute up to {promised} again")
         yield from self._checkpoint_duties()
         yield from self._view_duties()
-        if not state.is_active or state.executed < state.low:
+        # A core may abstain while it fetches a state.
+        if not state.is_active or state.is_missing_state or state.executed < state.low:
             return
         yield from self._proposal_duties()
         for slot in state.slots.values():
@@ -155,6 +167,9 @@ class Duties:
         state = self._driver.state
         if not self._core.is_primary or not self._core._is_in_window(state.executed + 1):
             return
+        # A primary may wait for its checkpoint to become stable, so that it stays within the windows of slower peers.
+        if state.executed >= state.low + self._config.checkpoint_interval:
+            return
         is_busy = any(slot.digest is not None and slot.sequence > state.executed for slot in state.slots.values())
         # A fetched state may have replaced a proposal of this view. A later view has then begun.
         proposed = [request.content for batch in self._peers.batches_of(state.view) for request in batch]
@@ -167,13 +182,11 @@ class Duties:
         state, core, heard = self._driver.state, self._core, self._peers.heard
         place = state.view, slot.sequence, digest
         recovered = self._recovered.get(place)
-        if not core.is_primary and recovered is None:
-            is_sent = Prepare(*place) in heard
-            # A core may fetch the batch before it votes.
-            bodies = [] if is_sent or slot.has_body else self._answers_to(FetchBatch(slot.sequence, digest))
-            yield Duty("MustPrepare", is_sent, f"send PREPARE for {slot.sequence}", bodies)
+        is_primary_trusted = core.primary not in self._liars
+        if is_primary_trusted and not core.is_primary and recovered is None:
+            yield Duty("MustPrepare", Prepare(*place) in heard, f"send PREPARE for {slot.sequence}")
         prepares = [vote for vote in self._votes_for(Prepare(*place)) if core._may_prepare(vote.sender)]
-        if slot.has_body and len(prepares) + (not core.is_primary) >= core._prepares_needed():
+        if is_primary_trusted and slot.has_body and len(prepares) + (not core.is_primary) >= core._prepares_needed():
             is_sent = slot.is_prepared and (
                 Commit(*place) in heard or (recovered is not None and recovered.is_prepared)
             )
@@ -182,12 +195,18 @@ class Duties:
         if slot.is_prepared and slot.has_body and len(commits) + 1 >= core._commits_needed():
             yield Duty("MustExecute", state.executed >= slot.sequence, f"execute {slot.sequence}", commits)
 
-    def _answers_to(self, fetch: FetchBatch) -> list[BatchBody]:
-        """Return the batch if the core has asked for it, in any move."""
+    def fetched(self) -> list[Message]:
+        """Return the missing batches and states that the core has asked for. It may wait for them before it acts."""
+        state, peers = self._driver.state, self._peers
         messages = (send.message for send in self._driver.sends)
-        has_asked = any(isinstance(message, Signed) and message.content == fetch for message in messages)
-        batch = self._peers.batches.get(fetch.digest)
-        return [BatchBody(fetch.sequence, batch)] if has_asked and batch is not None else []
+        answers: list[Message] = []
+        for content in dict.fromkeys(message.content for message in messages if isinstance(message, Signed)):
+            match content:
+                case FetchBatch(sequence, digest) if digest in peers.batches and sequence > state.low:
+                    answers.append(BatchBody(sequence, peers.batches[digest]))
+                case FetchState(sequence) if state.is_missing_state and sequence > state.executed:
+                    answers.append(StateBody(peers.stable(sequence, state.view), peers.state_at(sequence, state.view)))
+        return answers
 
     def _checkpoint_duties(self) -> Iterator[Duty]:
         state = self._driver.state
@@ -201,7 +220,8 @@ class Duties:
 
     def _view_duties(self) -> Iterator[Duty]:
         state, core = self._driver.state, self._core
-        later = [message for message in self._view_changes.values() if message.content.view > state.view]
+        view_changes = self._trusted(self._view_changes)
+        later = [message for message in view_changes if message.content.view > state.view]
         if later:
             needed = min(core._view_changes_to_join(), len(self._config.replicas) - self._config.faults)
             yield Duty(
@@ -211,7 +231,7 @@ class Duties:
                 self._among_replays(later),
             )
         if core.is_primary and not state.is_active:
-            current = [message for message in self._view_changes.values() if message.content.view == state.view]
+            current = [message for message in view_changes if message.content.view == state.view]
             lacks_quorum = len(current) + 1 < core._view_changes_needed()
             yield Duty("MustEnterView", lacks_quorum, "send NEW-VIEW", self._among_replays(current))
 
@@ -245,7 +265,8 @@ class Duties:
             reasons = self._waiting_requests()
             is_due = bool(reasons)
         else:
-            reasons = [message for message in self._view_changes.values() if message.content.view >= state.view]
+            view_changes = self._trusted(self._view_changes)
+            reasons = [message for message in view_changes if message.content.view >= state.view]
             is_due = len(reasons) + 1 >= self._core._view_changes_needed()
         if is_due:
             yield Duty("MustTimeOut", False, f"leave view {state.view}", [noise, *reasons])
@@ -253,6 +274,9 @@ class Duties:
     # Duties that follow from one valid message -----------------------------------------------------------------------
 
     def answers(self, message: Message) -> Iterator[Duty]:
+        signed = message.pre_prepare if isinstance(message, Proposal) else message
+        if isinstance(signed, Signed) and signed.sender in self._liars:
+            return iter(())
         reminders = [message]
         if isinstance(message, Signed) and isinstance(message.content, Status):
             reminders = self._among_replays([message])
@@ -297,6 +321,7 @@ class Duties:
         requests = [request.content for request in proposal.batch]
         return (
             state.is_active
+            and not state.is_missing_state
             and (content.view, proposal.pre_prepare.sender) == (state.view, core.primary)
             and state.low < content.sequence == state.executed + 1
             and core._is_in_window(content.sequence)
@@ -316,14 +341,16 @@ class Duties:
             yield "CHECKPOINT", bool(self._sent(Checkpoint, peer))
         if (status.view, status.is_active) < (state.view, True):
             name, kind = ("NEW-VIEW", NewView) if state.is_active else ("VIEW-CHANGE", ViewChange)
-            yield name, any(content.view == state.view for content in self._sent(kind, peer))
+            # If the primary withholds its NEW-VIEW, another view change restores progress.
+            if self._core.is_primary or not state.is_active:
+                yield name, any(content.view == state.view for content in self._sent(kind, peer))
             return
         slot = state.slots.get(status.executed + 1)
         if status.view != state.view or not state.is_active or slot is None or slot.digest is None:
             return
         place = state.view, slot.sequence, slot.digest
         if not self._core.is_primary:
-            if slot.has_body or Prepare(*place) in self._peers.heard:
+            if (slot.has_body and self._core.primary not in self._liars) or Prepare(*place) in self._peers.heard:
                 yield "PREPARE", Prepare(*place) in self._sent(Prepare, peer)
         elif PrePrepare(*place) in self._peers.heard and (slot.sequence, slot.digest) in stored_batches(
             self._driver.disk

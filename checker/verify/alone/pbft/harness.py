@@ -12,6 +12,7 @@ from typing import Any
 from .....impl.common.printing import brief
 from .....impl.pbft import Config, PbftCore, Scheme, Snapshot
 from .....impl.pbft.messages import Message, NewView, PreparedCertificate, Proposal, Signed, ViewChange
+from .....impl.pbft.state import SlotPicture
 from .....impl.pbft.tracing import make_header
 from .....impl.trace import Header
 from ..harness import BrokenRule, Harness, Json, MakeCore
@@ -127,7 +128,7 @@ class PbftHarness(Harness):
                 self._driver.restart()
                 self._duties = Duties(self._driver, self._peers)
             case Kind.ABANDON:
-                self._driver.core.abandon_view()
+                self._driver.abandon_view()
                 self._driver.tick()
             case Kind.TICK:
                 self._driver.tick()
@@ -151,9 +152,11 @@ class PbftHarness(Harness):
     def _deliver(self, move: Move) -> None:
         message = self._message(move)
         copies = self._bad_copies(move, message)
-        receive = self._driver.receive_malformed if move.delivery is Delivery.MALFORMED else self._receive
         for copy, _ in copies:
-            receive(copy)
+            if move.delivery is Delivery.MALFORMED:
+                self._driver.receive_malformed(copy)
+            else:
+                self._receive(copy, is_damaged=copy != message)
         if not copies:
             self._receive(message)
         if copies or move.kind is Kind.ECHO:
@@ -163,9 +166,9 @@ class PbftHarness(Harness):
         if move.delivery is Delivery.UNTIL_TIMEOUT:
             self._demand(partial(self._duties.timeout, message))
 
-    def _receive(self, message: Message) -> None:
+    def _receive(self, message: Message, *, is_damaged: bool = False) -> None:
         before = self._driver.state
-        self._driver.receive(message)
+        self._driver.receive(message, is_damaged=is_damaged)
         self._check_departure(before, message)
         self._duties.note(message)
 
@@ -176,8 +179,10 @@ class PbftHarness(Harness):
             return
         # A core may replace a primary that misbehaves or resigns, or change the primary after some batches.
         senders = {statement.sender for statement in self._driver.evidence.statements(message)}
+        is_suspect = self._peers.config.primary(before.view) in senders | self._driver.liars.names
+        is_contradicted = any(_count_dissenters(slot) >= self._config.witness for slot in after.slots.values())
         has_progressed = (after.executed, after.low) != (before.executed, before.low)
-        if after.view == before.view + 1 and (has_progressed or self._config.primary(before.view) in senders):
+        if after.view == before.view + 1 and (has_progressed or is_suspect or is_contradicted):
             return
         count = sum(view >= after.view for view in self._driver.views_of_peers.values())
         detail = f"the core asks for view {after.view}, which only {count} of its peers have reached"
@@ -199,12 +204,15 @@ class PbftHarness(Harness):
                 return
             ticks = waited.get(duty.step, 0)
             if ticks > (PATIENT_TIMEOUTS * timeout if duty.rule in PERIODIC_RULES else base_timeout // 2):
+                if self._duties.waive_for_liars(duty):
+                    continue
                 raise BrokenRule(duty.rule, f"the core does not {duty.step}, despite {ticks} ticks and retransmissions")
             pause = STATUS_TICKS if ticks else 1
             waited[duty.step] = ticks + pause
             for _ in range(pause):
                 driver.tick()
-            for message in duty.reminders:
+            is_waiting = ticks > 0 and duty.rule not in PERIODIC_RULES
+            for message in (*duty.reminders, *(self._duties.fetched() if is_waiting else ())):
                 driver.receive(message)
 
     def title(self, move: Json) -> str:
@@ -255,6 +263,11 @@ class PbftHarness(Harness):
             "ticks": self._driver.ticks,
             "sent": list(self._sent_texts()),
         }
+
+
+def _count_dissenters(slot: SlotPicture) -> int:
+    """Count the replicas that have voted for another batch than the one that the primary has shown this replica."""
+    return len({voter for voter, digest in (*slot.prepares.items(), *slot.commits.items()) if digest != slot.digest})
 
 
 def _parse(move: Json) -> Move:
