@@ -403,7 +403,7 @@ Execute(i, n) ==
   /\ StayAboveCheckpoint(i, n)
   /\ ExecuteInOrder(i, n)
   \* Rule ExecuteAfterOwnCommit: A replica executes a batch only after it has
-  \* sent its own COMMIT for that sequence number.
+  \* sent its own COMMIT for it, in the view in which a quorum has done so.
   /\ \E m \in {m \in messages : /\ m.sender = i
                                 /\ m.type = "COMMIT"
                                 /\ m.seqno = n} :

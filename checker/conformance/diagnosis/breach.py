@@ -66,6 +66,8 @@ class Breach:
     relation: tuple[ir.Expr, tuple[Value, ...]] | None = None
     """The formula and the values of its operands, if it is a relation."""
     is_empty_choice: bool = False
+    excludes_witness: bool = False
+    """True if the formula keeps a value out of a labelled set, and the refused guard would hold for that value."""
     parts: tuple[Location, ...] = ()
     """The parts of the state that the definition reads."""
     is_action: bool = False

@@ -10,7 +10,7 @@ A `Scope` has the state, the values of bound names, and the calls that led there
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from ....model.semantics import ir
@@ -34,8 +34,8 @@ class FormulaPath(NamedTuple):
     scope: Scope
     bound: tuple[ir.Local, ...] = ()
     """The variables that the quantifiers on the path have bound."""
-    labelled: Formula | None = None
-    """The last formula on the path that has a label."""
+    labelled: tuple[ir.Expr | ir.Bound, Scope] | None = None
+    """The last formula or set on the path that has a label."""
     is_cut_short: bool = False
     """True if the descent has stopped here because the formula has too many choices to compare."""
 
@@ -75,6 +75,31 @@ class Descent:
             if inner is None:
                 return path
             path = inner
+
+    def excluded_witness(self, guard: ir.Expr, scope: Scope) -> FormulaPath | None:
+        r"""Return the path to P, if the false `guard` of a labelled `\E x \in {x \in S : P}` holds for an x in S."""
+        evaluator = self._evaluator
+        bounds = self._labelled_bounds(scope.calls[-1].entered.body) if scope.calls else ()
+        for bound in bounds:
+            choices = bound.set
+            if not isinstance(choices, ir.SetFilter) or not all(local in scope.values for local in bound.locals):
+                continue
+            excluded: list[Formula] = []
+            for inner in evaluator.instances([choices.bound], scope) or ():
+                values = [inner.values[local] for local in choices.bound.locals]
+                witness = scope.bind(dict(zip(bound.locals, values, strict=False)))
+                if evaluator.truth(choices.predicate, inner) is False and evaluator.truth(guard, witness):
+                    excluded.append((choices.predicate, inner))
+            if (best := closest(evaluator, excluded)) is not None:
+                path = self.innermost(FormulaPath(choices.predicate, best.scope, tuple(choices.bound.locals)))
+                return path._replace(labelled=(bound, scope))
+        return None
+
+    def _labelled_bounds(self, node: ir.Node) -> Iterator[ir.Bound]:
+        if isinstance(node, ir.Quantifier) and not node.is_forall and node.bounds[0].span in self._labels:
+            yield node.bounds[0]
+        for child in ir.children(node):
+            yield from self._labelled_bounds(child)
 
     def _descend(self, path: FormulaPath) -> FormulaPath | None:
         """Return the part of a false formula that makes it false, or None if no single part does."""

@@ -118,7 +118,7 @@ class Explainer:
                 parts += [Location(observation.variable, observation.keys[:1]) for observation in event.after]
             refusal = replace(refusal, breach=breach, parts=tuple(dict.fromkeys(parts)))
 
-        if breach is None or not (breach.is_rule or breach.is_empty_choice):
+        if breach is None or not (breach.is_rule or breach.is_empty_choice or breach.excludes_witness):
             return refusal
         return _with_formula_of(breach, refusal)
 

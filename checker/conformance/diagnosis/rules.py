@@ -11,6 +11,8 @@ This is the **path** to the false formula. The report names the first of these t
 3. the outermost predicate;
 4. the innermost action with a comment, or else the event's action.
 
+If a labelled set excludes a value for which the false guard would hold, the path leads to that set's condition instead.
+
 A `Scope` has the state, the values of bound names, and the calls that led there. Each call is a `Called`, whose
 `scope` is the caller's, and whose `entered` has the definition with its own scope (see `explain/evaluator.py`).
 """
@@ -31,7 +33,7 @@ from ...interpreted.program import State
 from ..binding.labels import Label, Labels
 from ..binding.waivers import is_predicate
 from .breach import UNSHOWN, Breach, Computed, Location, Shown
-from .descent import MAX_DEPTH, Descent, Formula, FormulaPath, comment_of, empty_assignment, first_commented
+from .descent import MAX_DEPTH, Descent, FormulaPath, comment_of, empty_assignment, first_commented
 
 MAX_VALUES = 8
 """Maximum number of values shown with a false formula."""
@@ -132,7 +134,7 @@ class RuleFinder:
         is_rule: bool,
         values: tuple[Shown, ...] = (),
         callers: Sequence[str] = (),
-        context: Sequence[Formula] = (),
+        context: Sequence[tuple[ir.Node, Scope]] = (),
     ) -> Breach:
         """Describe the formula at the end of `path`. The parts of the state that `context` reads are listed too."""
         expr = path.expr
@@ -162,6 +164,7 @@ class RuleFinder:
             operands=tuple(islice(self._operands(operands, path), MAX_VALUES)),
             relation=relation,
             is_empty_choice=empty is not None or empty_assignment(self._evaluator, path) is not None,
+            excludes_witness=path.labelled is not None and isinstance(path.labelled[0], ir.Bound),
             parts=tuple(dict.fromkeys(parts)),
         )
 
@@ -194,6 +197,8 @@ class RuleFinder:
         closest = closest_guard(self._evaluator, guards)
         others = [guard for guard in latest_guards(guards) if guard is not closest]
         latest = [closest, *others][:MAX_VALUES]
+        if (excluded := self._descent.excluded_witness(closest.expr, closest.scope)) is not None:
+            return excluded
         paths = (self._descent.innermost(FormulaPath(guard.expr, guard.scope)) for guard in latest)
         return max(paths, key=lambda path: (self._label(path) is not None, path.rule() is not None))
 
