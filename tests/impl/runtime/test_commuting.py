@@ -8,6 +8,7 @@ import random
 
 import msgspec
 import pytest
+from comitia.impl.epaxos import EPaxosCore
 from comitia.impl.protocols import find_protocol
 from comitia.impl.runtime import Replicated, ServiceError, create_cluster, open_client, open_replica
 from comitia.impl.runtime.keyvalue import Command, KeyValueClient, KeyValueStore, Operation
@@ -94,6 +95,17 @@ def test_only_a_query_of_several_keys_goes_through_the_log():
     for query, result, applied in ((one_key, b"1", 3), (ALL_KEYS, ["a"], 4)):
         assert msgspec.msgpack.decode(cluster.ask({"n2": query}, Kind.READ)[0][0]) == result
         assert cluster.members["n3"].status()["applied"] == applied
+
+
+@pytest.mark.pinned
+def test_the_state_of_a_clean_stop_has_no_barrier_that_the_log_lacks(monkeypatch):
+    monkeypatch.setitem(EPaxosCore.__init__.__kwdefaults__, "barrier_commands", 1)
+    member = Members(commuting=True).members["n1"]
+    logged = member.core.durable_state().entries
+    saved = Recovered(member.parting_checkpoint())
+    restarted = Replicated(EPAXOS, commuting=True).make_member("n1", NODES, "test", KeyValueStore(), saved)
+    assert restarted.core.durable_state().entries == logged
+    assert restarted.status()["applied"] == 2
 
 
 @pytest.mark.parametrize("commuting", [True, False])
