@@ -105,7 +105,7 @@ def test_only_indices_that_cannot_decide_are_skipped(seed, monkeypatch):
         bound = random.randrange(2)
         indices = range(random.choice([0, 1, 1, 1, 1, 2]), size + random.choice([0, 1, 1, 1, 2]))
         site, tests = random.choice([("all", ()), ("even", (0,)), ("odd", (1,))])
-        inputs = Thunk(partial(sequence, [sequence(logs), sequence([bound])]))
+        inputs = Thunk(partial(sequence, [sequence(logs), sequence([0, bound, 0])]))
 
         wanted = [k for k in indices if not tests or k % 2 == tests[0]]
         deciding = [k for k in wanted if not 0 < k <= size or any(log[k] > bound for log in logs)]

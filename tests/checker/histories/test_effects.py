@@ -16,7 +16,8 @@ Ten == n' = n + 10
 Hundred == n' = n + 100
 Stay == n' = n
 Fail == n' = 1 \div (n - n)
-Next == One \/ Ten \/ Hundred \/ Stay \/ Fail
+Never == n < 0 /\ Stay
+Next == Never \/ One \/ Ten \/ Hundred \/ Stay \/ Fail
 ====
 """
 AFTER = 'observe = { n = "output" }'
@@ -35,6 +36,12 @@ def linearize(folder, mapping, output, start=(0,)):
     [
         ('call = { action = "One", before = { n = "output" } }', [0], [1]),
         (f'call = {{ sequence = ["One?", "Ten"], {AFTER} }}', [10, 11], [0, 1]),
+        (f'call = {{ sequence = ["One", "Ten?"], {AFTER} }}', [1, 11], [0, 10]),
+        (f'call = {{ sequence = ["One?", "Ten", "Never?", "Hundred?"], {AFTER} }}', [10, 11, 111], [0, 1, 100, 101]),
+        (f'call = {{ sequence = ["One", "Never", "Ten?"], {AFTER} }}', [], [0, 1, 11]),
+        ('call = { action = "Ten", before = { n = "output" } }\n[silent]\nOne = 1', [0, 1], [10]),
+        ('call = { action = "Ten", before = { n = "output", "2 * n" = "output" } }\n[silent]\nOne = 1', [0], [1, 2]),
+        ('call = { sequence = ["Ten", "Ten"], observe = { "n\' - n" = "output" } }\n[silent]\nOne = 1', [20], [10, 21]),
         (f'call = {{ any = ["One", "Ten"], {AFTER} }}', [1, 10], [11]),
         (f'call = {{ action = "Stay", {AFTER} }}\n[silent]\nOne = 2\nTen = 1', [0, 12], [3, 20]),
         (f'call = {{ action = "Stay", {AFTER} }}\n[silent]\nOne = 1\nTen = 1\nHundred = 2', [211], [2, 20, 300]),

@@ -27,6 +27,8 @@ Own = { action = "Put", args = { i = "$node", v = "*" }, ignore = ["v"] }
 Two = { sequence = [{ action = "Put", args = { i = "j" }, optional = true }, "Tick"] }
 Any = { any = [{ action = "Put", args = { i = "j" } }, { action = "Put", args = { i = "k" } }] }
 Where = { action = "Get", where = "m.v = n + o.n" }
+Pair = { sequence = [{ action = "Put", args = { i = "j" } }, { action = "Put", args = { i = "k" } }] }
+Crossed = { action = "Put", args = { i = "v", v = "i" } }
 Idle = { stutter = true }
 """
 
@@ -44,6 +46,7 @@ STEPS = [
     (event("Put", i="b", v=True), 'Put(i = "b", v = TRUE)'),
     (event("Put", i="b", v=[1]), 'Put(i = "b", v = <<1>>)'),
     (event("Put", i="b", v=[True]), 'Put(i = "b", v = <<TRUE>>)'),
+    (event("Put", i="b", v="[1]"), 'Put(i = "b", v = "[1]")'),
     (event("Put", i="b", v=1.5), "error"),
     (event("Put", v=2), "Put(v = 2)"),
     (event("Put", "a", v=2), 'Put(i = "a", v = 2)'),
@@ -64,6 +67,10 @@ STEPS = [
     (event("Any", "a", j="a", k="a"), 'Put(i = "a") | Put(i = "a")'),
     (event("Any", "a", j="b", k="a"), 'Put(i = "a")'),
     (event("Any", "a", j="b", k="b"), "error"),
+    (event("Pair", "a", j="a", k="a"), 'Put(i = "a") Put(i = "a")'),
+    (event("Pair", "a", j="a", k="b"), "error"),
+    (event("Pair", "a", j="b", k="a"), "error"),
+    (event("Crossed", i=1, v="a"), 'Put(i = "a", v = 1)'),
     (event("Get", "a", m={"to": "a"}), 'Get(m = [to |-> "a"])'),
     (event("Get", "a", m={"to": "b"}), "error"),
     (event("Get", "b"), 'Get(event_node = "b")'),
@@ -82,6 +89,7 @@ OBSERVATIONS = [
     ({"obs": {"x": True}}, "after x = TRUE"),
     ({"obs": {"x": [1]}}, "after x = <<1>>"),
     ({"obs": {"x": [True]}}, "after x = <<TRUE>>"),
+    ({"obs": {"x": "1"}}, 'after x = "1"'),
     ({"obs": {"x": "a"}}, 'after x = "a"'),
     ({"pre": {"x": 3}, "obs": {"g[a]": 1}}, 'before x = 3, after f["a"] = 1'),
     ({"obs": {"g[a]": 2, "f.b": 2}}, 'after f["a"] = 2, after f["b"] = 2'),
@@ -124,6 +132,23 @@ def test_an_event_is_bound_alike_whatever_precedes_it(table, text_of, tmp_path):
                 binder.events()
         else:
             assert list(map(text_of, binder.events())) == [first_text, text] * 2
+
+
+def test_events_that_share_their_data_are_bound_as_if_they_did_not(tmp_path):
+    rows = [(line, text) for line, text in STEPS if text != "error"]
+    trace = small_trace(*(line for line, _ in rows))
+    shared = {}
+
+    def share(data):
+        return shared.setdefault(repr(data), data)
+
+    def with_shared_data(one):
+        args, fields = ({}, one.args) if one.actions == ("Where",) else (one.args, {})
+        return replace(one, args=share(args), fields=share(fields))
+
+    trace = replace(trace, events=list(map(with_shared_data, trace.events)) * 2)
+    bound = Binder(small_subject(tmp_path, SPEC, MAPPING), trace).events()
+    assert list(map(steps_text, bound)) == [text for _, text in rows] * 2
 
 
 def test_the_caches_may_be_emptied_between_batches(tmp_path, monkeypatch):
@@ -204,6 +229,17 @@ def test_a_message_is_compared_with_the_first_that_had_its_id(forgets, monkeypat
         else:
             with pytest.raises(TraceError, match="two different messages"):
                 checker.check(one)
+
+
+@pytest.mark.parametrize("name", ["m", "o"])
+def test_each_message_of_an_event_is_compared(name):
+    args = {"m": {"v": 0}, "o": {"v": 0}}
+    lines = [event("Ask", **data) | {"msg_id": "1"} for data in (args, args | {name: {"v": 1}})]
+    first, second = small_trace(*lines).events
+    checker = messages.Messages()
+    checker.check(first)
+    with pytest.raises(TraceError, match="two different messages"):
+        checker.check(second)
 
 
 @pytest.mark.parametrize(("path", "unobserved"), [("x", ["f"]), ("g[a]", ["x"]), ("x + 1", ["f"]), ("x + f.a", [])])

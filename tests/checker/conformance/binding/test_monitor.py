@@ -34,6 +34,14 @@ PROPERTIES = {
     "([](x # 0) /\\ [](x # 2)) \\/ [](x # 1)": lambda xs: 1 not in xs or set(xs) == {1},
     "[](x = 0 => [](x = 1 => [](x # 2)))": lambda xs: (0, 1, 2) not in combinations(xs, 3),
     "\\A v \\in 1..2 : [](x = v => [](x # v - 1))": lambda xs: stays(xs, 1, 0) and stays(xs, 2, 1),
+    "\\A u \\in {1}, v \\in {0} : [](x = u + 2 * v => [](x # u * v))": lambda xs: stays(xs, 1, 0),
+    "\\A u \\in {2}, v \\in {3} : [](x = 1 => [][x' = 0]_(v + (x % u)))": lambda xs: all(
+        b == 0 or a % 2 == b % 2 for a, b in steps_after(xs, 1)
+    ),
+    "[](x > 0 => (x < 2 => [](x # 0)))": lambda xs: stays(xs, 1, 0),
+    "[](IF x = 0 THEN TRUE ELSE IF x = 1 THEN [](x # 0) ELSE [](x # 1))": lambda xs: (
+        stays(xs, 1, 0) and stays(xs, 2, 1)
+    ),
     "\\E v \\in 0..2 : [](x # v)": lambda xs: len(set(xs)) < 3,
     "[](x = 1 => [][x' > x]_x)": lambda xs: all(a <= b for a, b in steps_after(xs, 1)),
     "[](x = 1 => [][x' = 0]_(x % 2))": lambda xs: all(b == 0 or a % 2 == b % 2 for a, b in steps_after(xs, 1)),

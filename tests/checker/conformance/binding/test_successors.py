@@ -39,6 +39,9 @@ NEXT_ACTIONS = [
     r"\E a \in S : When(a > x, A(a, 1))",
     r"Each(A) \/ Each(LAMBDA c, d : c > d /\ A(d, c))",
     r"x' \in 1..2 /\ A(x', x)",
+    r"\E a, b \in 0..1 : A(a, b)",
+    r"Each(LAMBDA a, d : Each(LAMBDA b, e : a < b /\ A(a, b)))",
+    r"LET Some(Do(_)) == \E c \in S : Do(c) IN Some(LAMBDA a : Some(LAMBDA b : a < b /\ A(b, a)))",
     r"\E a \in S : ENABLED A(a, 0) /\ B /\ x = 0 /\ a = 0",
 ]
 
@@ -76,6 +79,27 @@ def test_a_call_that_is_not_followed_has_no_steps_and_is_reported(next_action, i
 def test_the_stuttering_of_a_box_is_no_step_of_its_action(tmp_path):
     subject = small_subject(tmp_path, SPEC + "[A(0, 0)]_<<x, last>>")
     assert subject.steps(subject.action("A"), ())((1, sequence(())), ()) == [(0, sequence((0, 0)))]
+
+
+INNER = r"""---- MODULE Inner ----
+EXTENDS Integers
+VARIABLE v
+Low == v < 1
+Add(k) == Low /\ v' = v + k
+===="""
+INSTANCES = r"""VARIABLES x, y
+L == INSTANCE Inner WITH v <- x
+R == INSTANCE Inner WITH v <- y
+Init == x = 0 /\ y = 0
+Next == (\E k \in 1..2 : L!Add(k) /\ UNCHANGED y) \/ (\E k \in 2..3 : R!Add(k) /\ UNCHANGED x)"""
+
+
+@pytest.mark.parametrize(("name", "states"), [("L!Add", [(1, 0), (2, 0)]), ("R!Add", [(0, 2), (0, 3)])])
+def test_two_instances_of_a_module_have_different_actions(name, states, tmp_path):
+    (tmp_path / "Inner.tla").write_text(INNER)
+    subject = small_subject(tmp_path, INSTANCES)
+    steps = subject.steps(subject.action(name), (0,))
+    assert [after for k in range(5) for after in steps((0, 0), (k,))] == states
 
 
 MAIL = r"""VARIABLES net, got
@@ -148,6 +172,17 @@ def test_a_condition_may_be_undefined_for_some_choices(condition, sizes, given, 
     net = frozenset(map(record, [{"kind": 0}, {"size": 1}, {"size": 2}, {"size": 3}]))
     found = outcome(subject.compiled(subject.program, action, given), (net, 0), (1,) * len(given))
     assert (found if found is FAILS else sorted(got[1][1] for _, got in found)) == sizes
+
+
+@pytest.mark.parametrize("is_indexed", [False, True])
+@pytest.mark.parametrize("odd_messages", [[], [{"kind": 0}]])
+def test_each_argument_and_field_keeps_its_place_in_a_condition(is_indexed, odd_messages, tmp_path):
+    subject = small_subject(tmp_path, MAIL % ("t < u", r"\E t, u \in 0..3, m \in net : Take(t, m, u)"))
+    action = subject.restricted(subject.action("Take"), r"m.size \in (low + t)..(high + u) /\ got = 0", ("low", "high"))
+    given = 0, 2, 3, 4
+    steps = subject.steps(action, given) if is_indexed else subject.compiled(subject.program, action, given)
+    for net, _ in mail_states([*odd_messages, *({"size": size} for size in range(9))])[::2]:
+        assert sorted(got[1][1] for _, got in steps((net, 0), (0, 1, 3, 5))) == [3, 4, 5, 6]
 
 
 def test_a_failing_call_is_harmless_only_if_another_accepts_the_given_arguments(tmp_path):

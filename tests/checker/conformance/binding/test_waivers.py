@@ -34,6 +34,7 @@ ACTIONS = [
     r"LET Try(v) == § /\ Set(v) IN Try(0) \/ Try(x)",
     r"LET RECURSIVE Down(_) Down(n) == IF n = 0 THEN Set(0) ELSE Down(n - 1) IN § /\ Down(2)",
     r"§ /\ Given(Rule)",
+    r"ENABLED (Rule /\ Set(0)) /\ Set(1)",
 ]
 
 

@@ -1,8 +1,11 @@
 """Compares incremental invariants with their full evaluation, on walks that keep close to a violation."""
 
+from itertools import permutations
 from random import Random
 
 import pytest
+from comitia.checker.conformance.binding.trace_program import entry
+from comitia.checker.conformance.replay.entries import MAX_CALLS
 from comitia.checker.conformance.replay.invariants import Invariants
 from comitia.model.values import function, record, sequence
 from comitia.model.values.core import LONG_SEQUENCE
@@ -21,7 +24,13 @@ IsSmall == n < 2
 RECURSIVE Sum(_)
 Sum(j) == IF j = 0 THEN 0 ELSE low[j] + Sum(j - 1)
 Inv == """
+DEEP_CALLS = " ".join(f"Deep{depth + 1}(j) == Deep{depth}(j)" for depth in range(MAX_CALLS + 1))
 PLAIN = [
+    r"\A i, j \in {1, 2}, l \in {1} : low[i] + low[j] + l < 5",
+    r"\A i \in 1..70 : i < 3 => low[i] < 2",
+    r"\A i, j \in 1..9 : i + j = 3 => low[i] + low[j] < 3",
+    r"\A i \in {1} : \E l \in {0}, j \in 0..low[2] : low[i] = j + l",
+    rf"\A i \in {{1}} : LET Deep0(j) == low[j] {DEEP_CALLS} IN low[i] + Deep{MAX_CALLS + 1}(2) < 3",
     r"IsSmall /\ low[1] < 2",
     r"IsSmall \/ low[1] < 2",
     r"\A i \in 1..2 : i \in {1, 2} /\ low[i] + n < 3",
@@ -60,6 +69,17 @@ SETS = [
     r"\A i \in {1, 2} : [k |-> i, v |-> low[i]] \notin sent",
     r"Cardinality(sent) + Cardinality(seen) < 5",
 ]
+SET_READS = [
+    r"\E o \in sent : o.k = i /\ o.v = 1",
+    r"\E o \in sent : o.k = 3 - i /\ o.v * o.v = 4",
+    r"\E o \in sent : o.v = i /\ o.k * o.k = 4",
+    r"[k |-> i, v |-> 0] \in sent",
+    r"[k |-> 1, v |-> i] \in sent",
+    r"[k |-> i, v |-> 2] \in seen",
+    r"Cardinality(sent) > 2",
+]
+# One instance reads the sets in two ways, and a change to either part can make it false.
+SETS += [rf"\A i \in {{1, 2}} : ~ (({first}) \/ ({second}))" for first, second in permutations(SET_READS, 2)]
 EACH = r"\A i \in {1, 2} : \A k \in DOMAIN log[i] : "
 PAIRS = r"\A i \in {1}, j \in {2} : \A k \in DOMAIN log[i] "
 LOGS = [
@@ -88,6 +108,8 @@ LOGS = [
     PAIRS + r"\cap 1..(n + 1) : log[i][k] < 2 /\ k < 3",
     PAIRS + r"\cup DOMAIN log[j] : log[i][k] < 2",
     r"\A k \in DOMAIN log[1] : log[1][k] < 2",
+    EACH + r"log[i][k] = 1 => \E l \in 1..k, p \in {k + 1} : log[i][p] = 0",
+    EACH + r"log[i][k] = 1 => \E l \in 2..(3 - 1) : log[i][l] = 0",
 ]
 MESSAGES = [{"k": k, "v": v} for k in (1, 2) for v in range(3)] + [{"k": 1}]
 SENT, SEEN, LOW, LOG, OLD, N = range(6)
@@ -124,11 +146,15 @@ def changed(random, variable, value, padding):
         return changed_set(random, value)
     if variable == N:
         return random.randrange(3)
-    entries = list(value[1:3])
-    node = random.randrange(2)
-    entries[node] = random.randrange(3) if variable == LOW else changed_log(random, entries[node], padding)
-    # Another domain moves the entries within the tuple.
-    return sequence(entries) if variable != LOW or random.random() < 0.9 else sequence([*entries, 0])
+    entries = {node: entry(value, node) for node in (1, 2)}
+    node = random.randint(1, 2)
+    if variable != LOW:
+        return function(entries | {node: changed_log(random, entries[node], padding)})
+    # Another domain, also of the same size, moves the entries within the tuple.
+    further_key = 3 if value[0].is_sequence else 0
+    if random.random() < 0.3:
+        further_key = random.choice([0, 1, 3])
+    return function({further_key: 0} | entries | {node: random.randrange(3)})
 
 
 @pytest.mark.parametrize(

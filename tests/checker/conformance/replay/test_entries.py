@@ -46,7 +46,7 @@ STEPS = [
     "x' = x /\\ UNCHANGED <<f, s>> /\\ f' # [f EXCEPT ![i] = s[1]]",
 ]
 ACT = {"action": "Act", "args": {"i": "a", "j": "b"}}
-EVENTS = [ACT, {"action": "Act", "args": {"j": "a"}}, {"action": "Act", "args": {"i": "b", "j": "b"}}]
+EVENTS = [ACT, *({"action": "Act", "args": args} for args in ({"j": "a"}, {"i": "a"}, {"i": "b", "j": "b"}))]
 IDLE = "UNCHANGED <<x, f, s>>"
 OBSERVING = [
     *(ACT | {kind: {path: 1}} for kind in ("pre", "obs") for path in ("x", "f[b]", "s[2]", "f.a + s[1]")),
@@ -62,8 +62,8 @@ def unordered(*events):
     return replace(trace, events=[replace(event, after=()) for event in trace.events])
 
 
-def search_of(folder, action, events):
-    validator = small_validator(folder, SPEC % action, '[events]\nBoth = { sequence = ["Act", "Mark"] }')
+def search_of(folder, action, events, spec=SPEC):
+    validator = small_validator(folder, spec % action, '[events]\nBoth = { sequence = ["Act", "Mark"] }')
     trace = unordered(*events)
     subject = validator.subject_for(trace)
     return Search(subject, Binder(subject, trace).events(), [], None)
@@ -78,9 +78,31 @@ def search_of(folder, action, events):
     ],
 )
 def test_the_cache_gives_the_successors_of_each_state(action, events, tmp_path):
-    search = search_of(tmp_path, action, events)
     functions = [function({"a": a, "b": b}) for a, b in product((0, 1), repeat=2)]
     functions += [function({"a": 0, "b": b, "c": 0}) for b in (0, 1)]
+    compare_with_plain_steps(search_of(tmp_path, action, events), functions)
+
+
+@pytest.mark.parametrize(
+    ("action", "event"),
+    [
+        ("f' = [f EXCEPT ![i][s[1] + 1] = 1] /\\ UNCHANGED <<x, s>>", ACT),
+        *((IDLE, ACT | {"obs": {path: 1}}) for path in ("f[a][2]", "f[1][2]")),
+    ],
+)
+def test_the_cache_follows_nested_keys_and_numerals(action, event, tmp_path):
+    rows = sequence((0, 0)), sequence((0, 1))
+    functions = [function({"a": a, "b": rows[0], "1": other}) for a, other in product(rows, repeat=2)]
+    compare_with_plain_steps(search_of(tmp_path, action, [event]), functions)
+
+
+def test_the_footprint_covers_each_call_of_the_action(tmp_path):
+    spec = SPEC.replace("Act(i, j) \\/", r"(x = 1 /\ Act(i, j)) \/ (f[j] = 1 /\ Act(j, i)) \/")
+    functions = [function({"a": a, "b": 0}) for a in (0, 1)]
+    compare_with_plain_steps(search_of(tmp_path, IDLE, EVENTS, spec), functions)
+
+
+def compare_with_plain_steps(search, functions):
     states = list(product((0, 1), functions, [sequence((0, 0)), sequence((1, 0)), sequence((0, 1))]))
     cache = StepCache(search, states[0])
     ready = search.precedence.first

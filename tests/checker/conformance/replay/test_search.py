@@ -3,6 +3,7 @@
 from collections import Counter
 from dataclasses import replace
 from functools import cache, partial
+from itertools import product
 from random import Random
 
 import pytest
@@ -276,3 +277,65 @@ def test_a_property_of_the_initial_state_applies_at_the_start_of_a_run(tmp_path)
         tmp_path, COUNTER.replace("Starts == n = 0", "Starts == n = 1"), 'properties = ["Starts"]'
     )
     assert validator.validate(small_trace(UP)).violation.invariant == "Starts"
+
+
+MANY_CHECKS = r"""VARIABLES n, goal
+Init == n = 0 /\ goal = 0
+Aim(g) == goal' = g /\ UNCHANGED n
+Go == n = 0 /\ n' = goal /\ UNCHANGED goal
+Back == n # 0 /\ n' = 0 /\ UNCHANGED goal
+Stay == UNCHANGED <<n, goal>>
+Never == n < 0 /\ Stay
+Next == Go \/ Back \/ Stay \/ Never \/ \E g \in 1..8 : Aim(g)
+Not1 == n # 1
+Not2 == n # 2
+Not3 == n # 3
+Not4 == [][n' # 4]_n
+Not5 == [][n # 5]_n
+Not6 == [](n = 6 => [](n # 0))
+Not7 == [](n = 7 => [](n # 0))"""
+ROUND_TRIPS = """invariants = ["Not1", "Not2", "Not3"]
+properties = ["Not4", "Not5", "Not6", "Not7"]
+[events]
+Trip.sequence = ["Go", "Back"]
+LateTrip.sequence = ["Stay", "Never?", "Go", "Back", "Stay?"]
+LateBack.sequence = ["Never?", "Back"]
+"""
+
+
+@pytest.mark.parametrize(
+    ("options", "ways"),
+    [
+        ("", ["Go Back", "Trip", "LateTrip"]),
+        ('[waivers]\nNot2 = "x"', ["Go Back", "LateTrip"]),
+        ("[silent]\nGo = 1", ["Back", "LateBack"]),
+        ("[silent]\nGo = 1\nBack = 1", ["Back"]),
+    ],
+)
+def test_each_of_several_checks_applies_to_each_step_of_an_event(options, ways, tmp_path):
+    validator = small_validator(tmp_path, MANY_CHECKS, ROUND_TRIPS + options)
+    for way, goal in product(ways, range(1, 9)):
+        names = [*way.split(), "Stay", "Stay"]
+        trace = small_trace({"action": "Aim", "args": {"g": goal}}, *({"action": name} for name in names))
+        result = validator.validate(trace, explained=False)
+        if goal == 8 or f"Not{goal}" in options:
+            assert result.verdict is Verdict.CONFORMS, (way, goal)
+        else:
+            assert (result.verdict, result.violation.invariant) == (Verdict.DOES_NOT_CONFORM, f"Not{goal}"), way
+
+
+@pytest.mark.parametrize(
+    ("steps", "observed", "sums"),
+    [
+        (["Up", "Up?", "Up"], lambda n: {"obs": {"n": n}}, [2, 3]),
+        (["Up", "Up?", "Up?"], lambda n: {"obs": {"n' - n": n}}, [1, 2, 3]),
+        (["Up", "Up", "Toss"], lambda n: {"obs": {"n' - n": n}}, [2]),
+        (["Up"], lambda n: {"pre": {"coin": 0, "n": n}}, [0]),
+        (["Up"], lambda n: {"pre": {"n": n, "coin": 0}}, [0]),
+        (["Up"], lambda n: {"pre": {"n": n}, "obs": {"n": n}}, []),
+    ],
+)
+def test_all_observations_apply_to_the_ends_of_a_sequence(steps, observed, sums, tmp_path):
+    validator = small_validator(tmp_path, COUNTER, f"events.Some.sequence = {steps}")
+    results = [validator.validate(small_trace({"action": "Some"} | observed(n)), explained=False) for n in range(5)]
+    assert [n for n, result in enumerate(results) if result.verdict is Verdict.CONFORMS] == sums
