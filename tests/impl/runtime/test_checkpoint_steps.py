@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from concurrent.futures import ThreadPoolExecutor
+from random import Random
 from unittest import mock
 
 import pytest
@@ -34,7 +35,8 @@ class Steps:
         machine = mock.Mock(files=self.files, saved_bytes=0)
         writer = ThreadPoolExecutor(1)
         self.checkpoints = Checkpoints(self.storage, writer, machine, COMPACT_BYTES, Counters(), self.log, self.wake)
-        self.checkpoints.resume(self.member, mock.Mock(note_stored=self._keep), self.storage.recover())
+        self.keeper = mock.Mock(note_stored=self._keep)
+        self.checkpoints.resume(self.member, self.keeper, self.storage.recover())
 
     def _keep(self, data, *, is_checkpoint=False):
         self.kept = [data] if is_checkpoint else [*self.kept, data]
@@ -83,6 +85,41 @@ def test_a_checkpoint_replaces_only_the_records_before_it_and_only_once_the_memb
         assert await steps.store(record=b"c") == Recovered(b"old", (b"a", b"b", b"c"))
         assert await steps.store(record=b"d", is_compacted=True) == Recovered(b"state", (b"c", b"d"))
         assert steps.kept == [b"state", b"c", b"d"]
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_the_storage_has_the_last_checkpoint_and_all_later_records_after_any_rounds_and_restarts():
+    random = Random(0)
+
+    def draw_data():
+        return random.randbytes(random.randrange(3))
+
+    async def main():
+        disk = []
+        steps = Steps(disk)
+        checkpoint, records, written = None, [], None
+        for _ in range(150):
+            effects = {"record": draw_data()} if random.random() < 0.7 else {}
+            match random.choice(["round", "round", "background", "background", "whole", "restart"]):
+                case "background" if written is None:
+                    steps.member.make_checkpoint.return_value = state = draw_data()
+                    written = state, len(records)
+                    await steps.write()
+                case "background":
+                    checkpoint, covered = written
+                    records, written = records[covered:], None
+                    effects["is_compacted"] = True
+                case "whole":
+                    checkpoint, records, written = draw_data(), [], None
+                    effects = {"checkpoint": checkpoint}
+                case "restart" if written is None:
+                    steps = Steps(disk)
+                    assert steps.kept == [checkpoint or b"", *records]
+            if "record" in effects:
+                records.append(effects["record"])
+            assert await steps.store(**effects) == Recovered(checkpoint, tuple(records))
 
     run(main)
 
@@ -204,5 +241,27 @@ def test_a_stop_writes_a_last_checkpoint_if_the_member_needs_one(is_needed, stor
         await steps.checkpoints.write_last()
         assert await steps.store() == stored
         assert member.handle.call_count == member.apply.call_count == is_needed
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_each_round_of_a_stop_is_durable_before_its_answers_and_before_files_are_deleted():
+    async def main():
+        steps = Steps()
+        member = steps.member
+        member.make_checkpoint.return_value = None
+        member.handle.side_effect = [Round(record=b"a"), Round(checkpoint=b"state")]
+        at_answers, at_deletions = [], []
+
+        def answer():
+            at_answers.append(steps.storage.recover())
+            member.needs_checkpoint = len(at_answers) < 2
+
+        member.saved.side_effect = answer
+        steps.keeper.delete_unused.side_effect = lambda: at_deletions.append(steps.storage.recover())
+        await steps.checkpoints.write_last()
+        assert at_answers == [Recovered(None, (b"a",)), Recovered(b"state")]
+        assert at_deletions == [Recovered(b"state")]
 
     run(main)

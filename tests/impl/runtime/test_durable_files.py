@@ -104,6 +104,68 @@ def test_a_successor_begins_empty_and_keeps_the_old_data_durably(syncs):
             assert b'"old"' in image.get("identity.json", b"")
 
 
+@pytest.mark.pinned
+def test_each_replaced_cluster_keeps_all_its_files_in_an_archive_of_its_own(syncs):
+    folder = syncs.folder.path
+    # These names all give the same name of a file.
+    clusters = "a.1", "a:1", "a 1"
+    for cluster in clusters:
+        with closing(DiskStorage(folder, {"cluster": cluster}, replaces=clusters)) as storage:
+            assert storage.recover() == Recovered()
+            assert not (folder / "state-0").exists()
+            (folder / "state-0").write_text(cluster)
+            mark = storage.mark()
+            storage.write_checkpoint(mark, cluster.encode())
+            storage.use_checkpoint(mark)
+    for cluster, name in (("a.1", "old-a_1"), ("a:1", "old-a_1.1")):
+        with closing(DiskStorage(folder / name, {"cluster": cluster})) as storage:
+            assert storage.inspect() == Recovered(cluster.encode())
+        assert (folder / name / "state-0").read_text() == cluster
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("data", [b"", b"#crc32 0 #end\n"])
+def test_data_that_is_empty_or_looks_like_a_mark_is_kept(syncs, data):
+    with closing(DiskStorage(syncs.folder.path)) as storage:
+        storage.recover()
+        (syncs.folder.path / "machine.draft").write_bytes(b"an earlier and longer draft" * 9)
+        storage.write_note("machine", data)
+        mark = storage.mark()
+        storage.write_checkpoint(mark, data)
+        storage.use_checkpoint(mark)
+        storage.append([data, b"a", data])
+        with pytest.raises(StorageRefused, match="another process"):
+            DiskStorage(syncs.folder.path).inspect()
+    with closing(DiskStorage(syncs.folder.path)) as storage:
+        assert (storage.recover(), storage.read_note("machine")) == (Recovered(data, (data, b"a", data)), data)
+
+
+@pytest.mark.pinned
+def test_a_start_after_a_crash_between_two_files_has_all_records(syncs):
+    """The power fails around each sync of a run with several segments and checkpoints."""
+    records = [b"%d" % number for number in range(6)]
+    images = []
+    with closing(DiskStorage(syncs.folder.path, segment_bytes=80)) as storage:
+        storage.recover()
+        for count, record in enumerate(records):
+            syncs.images = []
+            if count % 3 == 0:
+                mark = storage.mark()
+                storage.write_checkpoint(mark, b"".join(records[:count]))
+            storage.append([record])
+            if count % 3 == 2:
+                storage.use_checkpoint(mark)
+            images += [(image, count) for image in syncs.images if (image, count) not in images]
+            images.append((syncs.folder.durable(), count + 1))
+    for number, (image, acknowledged) in enumerate(images):
+        copy = syncs.folder.path.with_name(f"copy-{number}")
+        copy.mkdir()
+        for name, content in image.items():
+            (copy / name).write_bytes(content)
+        stored = DiskStorage(copy).inspect()
+        assert b"".join([stored.checkpoint or b"", *stored.records]).startswith(b"".join(records[:acknowledged]))
+
+
 def test_a_fence_is_durable_and_needs_a_stopped_member(syncs):
     folder = syncs.folder.path
     with closing(DiskStorage(folder, OLD)) as storage:

@@ -85,7 +85,9 @@ def draw_request(draw, reference, earlier):
     if kind < 0.38:
         return END_SESSION, name, 0, b""
     answered = max(0, reference.answered[name] + draw.choice((-2, 0, 0, 0, 0, 1, 1, 2, 5)))
-    return name, answered + draw.randint(1, 5), answered, draw.choice((b"1", b"1", b"-1"))
+    # The number 0 confirms results and adds none, which leaves a session idle.
+    number = 0 if kind < 0.5 else answered + draw.randint(1, 5)
+    return name, number, answered, draw.choice((b"1", b"1", b"-1"))
 
 
 @pytest.mark.pinned
@@ -139,6 +141,22 @@ def opened(machine):
     sessions = Sessions(machine)
     sessions.apply(1, NEW_SESSION)
     return sessions
+
+
+@pytest.mark.pinned
+def test_an_empty_state_replaces_a_used_one():
+    class Text(Counter):
+        def save(self):
+            return b"x" * self.total
+
+        def load(self, state):
+            self.total = len(state)
+
+    sessions = opened(Text())
+    empty = sessions.save()
+    sessions.apply(2, envelope(1, 1, 0, b"3"))
+    sessions.load(empty)
+    assert sessions.machine.total == 0
 
 
 def test_an_empty_result_is_saved_too():
