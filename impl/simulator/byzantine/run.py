@@ -24,7 +24,7 @@ from ..resources import check_memory
 from ..rounds import RoundFaults
 from ..simulation import Simulation
 from ..twins import sides_of
-from ..violations import Finding, Judging, over_budget
+from ..violations import Finding, Judging
 from .behaviours import Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
 from .cluster import Cluster
@@ -32,12 +32,10 @@ from .conduct import Budget, check_accepted, check_malformed, check_signed
 from .delivery import Router
 from .mutations import kind_of
 from .oracles import History, Transfers
-from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, PROGRESS_BOUND_MS, AttackScenario, Theme
+from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, AttackScenario, Theme
 
 _IDLE_MS = 400
 """The time for which a cluster with a `Budget` is watched after its last command."""
-_SLOW_BOUND_MS = 4 * PROGRESS_BOUND_MS
-"""The time for progress that a changed core gets, whose timeouts may be longer."""
 
 
 class AttackSimulation(Simulation[Any], ABC):
@@ -221,26 +219,17 @@ class AttackSimulation(Simulation[Any], ABC):
 
     def _converge(self) -> bool:
         """Run until the clients are served and the quorum has caught up. Report a finding if that never happens."""
-        limit_ms = self.scenario.liveness_phase_ms
-        is_done = self._catch_up(limit_ms)
-        # A changed core may need a timer that the scenario has switched off, or derive a delay from it.
-        is_budget = self.scenario.has_endless_timer
-        if not is_done and not is_budget and self.judge == "without budgets" and limit_ms < _SLOW_BOUND_MS:
-            self.report_finding(over_budget("progress", self._describe_stall(limit_ms)))
-            is_done = self._catch_up(_SLOW_BOUND_MS - limit_ms)
-            limit_ms = _SLOW_BOUND_MS
+        end_ms = self.clock.now_ms + self.scenario.liveness_phase_ms
+        is_done = self._wait(end_ms, lambda: all(client.is_done for client in self.clients.values()))
+        if is_done:
+            has_caught_up = self.goal()
+            nodes = [self.correct[name] for name in self._connected]
+            is_done = self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
         self._check_memory(*self.correct)
         if not is_done:
-            self.report_finding(Finding("progress", self._describe_stall(limit_ms), is_budget))
+            # A changed core may need a timer that the scenario has switched off, or derive a delay from it.
+            self.report_finding(Finding("progress", self._describe_stall(), is_budget=self.scenario.has_endless_timer))
         return is_done
-
-    def _catch_up(self, limit_ms: int) -> bool:
-        end_ms = self.clock.now_ms + limit_ms
-        if not self._wait(end_ms, lambda: all(client.is_done for client in self.clients.values())):
-            return False
-        has_caught_up = self.goal()
-        nodes = [self.correct[name] for name in self._connected]
-        return self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
 
     def start_replicas(self) -> None:
         """Start all replicas, and schedule the faults of the scenario's theme."""
@@ -309,11 +298,12 @@ class AttackSimulation(Simulation[Any], ABC):
             self.clock.run_until(end_ms, holds)
         return holds()
 
-    def _describe_stall(self, limit_ms: int) -> str:
+    def _describe_stall(self) -> str:
         places = ", ".join(f"{name} {self.describe(self.correct[name].core)}" for name in self.quorum)
         waiting = [name for name, client in self.clients.items() if not client.is_done]
         problem = "not served" if waiting else "not caught up"
-        return f"{problem} within {limit_ms} ms: {', '.join(waiting) or 'the quorum'}; {places}"
+        limit = self.scenario.liveness_phase_ms
+        return f"{problem} within {limit} ms: {', '.join(waiting) or 'the quorum'}; {places}"
 
     def _check_memory(self, *names: str) -> None:
         for name in names:
