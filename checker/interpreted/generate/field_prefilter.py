@@ -268,7 +268,9 @@ def _available_value(emitter: PythonEmitter, node: ir.Argument, context: Context
     cached = emitter.writer.find((binding, context.primed) if isinstance(binding, Deferred) else binding)
     if cached is not None and not is_lazy(cached):
         return cached
-    return _available_value(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
+    if not isinstance(binding, Deferred):
+        return None
+    return _available_value(emitter, binding.expr, binding.context.primed_if(context.primed))
 
 
 def _on_demand(emitter: PythonEmitter, node: ir.Argument, local: ir.Local, context: Context) -> Expr | None:

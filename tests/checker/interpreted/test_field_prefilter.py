@@ -14,11 +14,11 @@ from comitia.model.values.persistent_sets import PersistentSet
 from ..codegen.support import lines
 from .support import problem_of
 
-# The log grows from 33 entries, and t changes while the log stays the same.
+# The log grows from 32 entries, shares its storage from 33 on, and t changes while the log stays the same.
 MODULE = r"""EXTENDS Integers, Sequences
 VARIABLES net, log, t
 Entry(i) == [u |-> i \div 17, v |-> IF i < 34 THEN 1 ELSE i % 3]
-Init == net = [u : 0..2, v : 1..12] /\ log = [i \in 1..33 |-> Entry(i)] /\ t = 0
+Init == net = [u : 0..2, v : 1..12] /\ log = [i \in 1..32 |-> Entry(i)] /\ t = 0
 Next == /\ t' = (t + 1) % 4
         /\ log' = IF t = 3 THEN Append(log, Entry(Len(log) + 1)) ELSE log
         /\ net' = IF t = 3 THEN net \ {Entry(Len(log) + 1)} ELSE net
@@ -26,6 +26,10 @@ At(i) == log[i].v
 Other == [u |-> t, v |-> 2]
 Of(u) == {o \in net : o.u = u}
 Is(m, u) == m.u = u /\ m.v < 3
+back == [i \in 1..32 |-> Entry(33 - i)]
+IsT(w) == w = t
+Soon(w) == (\E m \in net : m.u = w /\ m.v = 2)'
+Upto(i) == \A j \in 1..i : j <= Len(log) => log[j].v = 1
 """
 CONDITIONS = [
     *(f"$.u {relation} t" for relation in ("=", "#", "<", ">", "<=", ">=")),
@@ -52,6 +56,12 @@ FORMULAS += [
     rf"{quantifier} k \in 1..Len(log) : {condition.replace('$', 'log[k]')}"
     for quantifier, condition in product((r"\E", r"\A"), CONDITIONS)
 ]
+# The last index of the first log must be tested again when the log grows, unless the comparison cannot change.
+FORMULAS += [
+    rf"\A k \in 1..33 : log[k].v = 1 /\ (k = 33 => ({comparison}) = {truth})"
+    for relation, truth in product(("=", "#", "<", ">", "<=", ">="), ("TRUE", "FALSE"))
+    for comparison in (f"k {relation} Len(log)", f"Len(log) {relation} k")
+]
 FORMULAS += lines(r"""
 <<Other \in Of(t), \E m \in Of(t + 1) : m.v = 2, {m.v : m \in Of(t)}, (Other \in Of(1))'>>
 \A k \in 1..Len(log) : \A j \in 1..k : log[j].v <= log[k].v
@@ -60,6 +70,18 @@ FORMULAS += lines(r"""
 \E m \in {o \in net : o.u = t /\ o.v % 2 = 1} : m.v = 2
 \E o \in {Other} : \E m \in net : o.u = 3 /\ m.v = 1
 (\E m \in net : m.u = t /\ m.v = 2)'
+<<Soon(t), Soon(Other.u), Soon(1)>>
+LET On(w) == w >= 0 /\ (\E m \in net : m.u = w)' IN <<On(t), On(t + 0)>>
+\E <<m, o>> \in {<<Other, Entry(40)>>} : m.u = t /\ o.u = 2
+{<<m, o>> \in {<<Other, Entry(40)>>} : m.u = t}
+\E j \in {1} : \E k \in 1..Len(log) : log[j].u = 0 /\ log[k].u = 1
+\E k \in 1..32 : log[k].u = 1 /\ back[k].u = 0
+\E m, o \in net : m.u = t /\ o.u = t + 1
+\E k \in 1..Len(log) : log[k].u = 2 /\ log'[k].v = t
+\A k \in 1..33 : Upto(k) /\ Upto(35)
+\A k \in 1..33 : \A j \in k..35 : j <= Len(log) => log[j].v = 1
+\A k \in 1..33 : 35 - k <= Len(log) => k > 1
+\A k \in 1..33 : k - (-1) <= Len(log) => k < 33
 \E k \in 1..Len(log) : log[k].u = 2 /\ log[34 + (k % 1)].v = t
 \A k \in 1..33 : k + 1 <= Len(log) => log[k + 1].v = log[k].v /\ k < 33
 \A k \in 1..33 : k < Len(log) => log[k].v + k < 34
@@ -68,6 +90,11 @@ FORMULAS += lines(r"""
 \A k \in 1..33 : \A j \in 1..Len(log) : log[j].v <= log[k].v
 \A k \in 1..33 : \A j \in {1, Len(log)} : log[j].v <= log[k].v
 \A k \in 1..33 : log[k].v = At(Len(log))
+\A k \in 1..33 : k * 2 <= Len(log) => k < 17
+\A k \in 1..33 : log[k].v + t < 4 /\ Len(log) < 35
+\A k \in 1..33 : log[k].v = 1 /\ (t + 0)' < 3
+\A k \in 1..33 : log[k].v = 1 /\ [FALSE]_log
+\A k \in 1..33 : log[k].v = 1 /\ SelectSeq(<<1>>, IsT) = <<>>
 \A k \in 1..33 : log[k].v + Other.u < 3
 \A k \in 1..33 : log[k].v + t' < 3
 \A k \in 1..33 : log[k].v = 1 /\ UNCHANGED log
@@ -84,8 +111,16 @@ $.u = t /\ t' = $.v /\ $.v = 2
 t' = $.v /\ $.u = t'
 $.v \in {t} /\ t \in {$.u}
 Is($, t)
+$.u = t /\ t = 1 /\ $.v \in {2, 3}
+t = 1 /\ $.u = t /\ t # 2 /\ $.v = 2
+{t} \in {{$.u}} /\ $.v = 2
 """)
 ]
+ACTIONS += lines(r"""
+\E m \in net, o \in {Other} : m.u = t /\ t' = m.v + o.v /\ UNCHANGED <<net, log>>
+\E <<m, o>> \in {<<Other, Other>>} : m.u = 1 /\ t' = o.v /\ UNCHANGED <<net, log>>
+LET Pick(w) == \E m \in net : w = m.u /\ m.v = 2 /\ UNCHANGED <<net, log>> IN Pick(t')
+""")
 
 
 def outcome(function, *arguments):
@@ -109,7 +144,7 @@ def test_each_loop_has_its_plain_result(tmp_path):
     with OpenModel(problem, TraceProgram).start().active() as program:
         found = []
         program.compile_init(problem.init)(found.append)
-        for _ in range(13):
+        for _ in range(17):
             program.compile_next(problem.next)(found[-1][0], found.append)
         states = [state for state, _ in found]
         assert [type(value) for value in states[-1]] == [PersistentSet, PersistentSequence, int]
