@@ -244,31 +244,33 @@ class Analysis:
                 impure = Effect.NONE  # it is evaluated once, and then keeps its value
 
         # What the body does to a parameter, it does to the argument: with `Op(p) == p' = 1`, `Op(x)` reads x'.
+        # `args` is empty if the operator is only passed by name, and not called.
+        arguments: dict[object, ir.Argument] = dict(zip(resolved.params, args, strict=False))
         primed_reads = of_args.primed_reads | body.primed_reads
-        under_prime = body.under_prime
-        own = body.own
-        enabled = body.enabled
-        # `args` is empty if the operator is only passed by name, and not called
-        for param, arg in zip(resolved.params, args, strict=False):
-            if param in under_prime:
-                of_arg = self.facts(arg)
-                primed_reads = primed_reads | of_arg.reads
-                under_prime = (under_prime - {param}) | of_arg.free
-            if param in own:
-                own = (own - {param}) | self.facts(arg).free
-            if param in enabled:
-                enabled = (enabled - {param}) | self.facts(arg).free
+        for param, arg in arguments.items():
+            if param in body.under_prime:
+                primed_reads |= self.facts(arg).reads
         return Facts(
             free=free,
             shared=shared,
             reads=of_args.reads | body.reads,
             primed_reads=primed_reads,
-            under_prime=of_args.under_prime | under_prime,
-            own=of_args.own | own,
+            under_prime=of_args.under_prime | self._substituted(body.under_prime, arguments),
+            own=of_args.own | self._substituted(body.own, arguments),
             impure=max(of_args.impure, impure),
             size=of_args.size + body.size,
-            enabled=of_args.enabled | enabled,
+            enabled=of_args.enabled | self._substituted(body.enabled, arguments),
         )
+
+    def _substituted(self, names: frozenset[object], arguments: dict[object, ir.Argument]) -> frozenset[object]:
+        """Replace each parameter among `names` by the free names of its argument.
+
+        All are replaced at once, because the arguments of a recursive call may be the other parameters.
+        """
+        if not names:
+            return names
+        replacements = [self.facts(arg).free for param, arg in arguments.items() if param in names]
+        return names.difference(arguments).union(*replacements)
 
     # --- strictness ---------------------------------------------------------------------------------------------------
 

@@ -40,7 +40,7 @@ from .context import (
     ThunkParameter,
 )
 from .coverage import Point
-from .inlining import is_enabled_action, should_inline
+from .inlining import is_enabled_action, is_primed_state_function, should_inline
 from .optimisations import Optimisations
 from .tree import Expr, Name, Role, call, has_role, join, prim, with_role
 from .unbuilt_functions import ConstructorSearch, has_cheap_path
@@ -907,10 +907,17 @@ class BaseEmitter(ABC, Generic[T]):
         """Raise UnsupportedError if an argument of a recursive operator cannot be passed as a value."""
         param = definition.params[index]
         if is_enabled_action(self, definition, param, arg, context):
+            construct = "ENABLED" if param in self.analysis.body(definition).enabled else r"`\cdot`"
             raise UnsupportedError(
-                f"an action cannot be passed to a recursive operator that uses it under ENABLED, as `{param.name}`",
+                f"an action cannot be passed to a recursive operator that uses it under {construct}, as `{param.name}`",
                 arg.span,
-                hint="apply ENABLED in the argument",
+                hint=f"apply {construct} in the argument",
+            )
+        if is_primed_state_function(self, definition, param, arg, context):
+            raise UnsupportedError(
+                f"a state function cannot be passed to a recursive operator that primes it, as `{param.name}`",
+                arg.span,
+                hint="move the prime out of the recursive operator",
             )
 
     def passed_operator(self, param: ir.Local, arg: ir.Argument, context: Context) -> Name:

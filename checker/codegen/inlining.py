@@ -28,8 +28,12 @@ def should_inline(
     facts = binder.analysis.body(definition)
     if facts.primed:
         return True
-    if any(param.arity or facts.primes(param) for param in definition.params):
-        return True  # such a parameter needs its argument's expression, and not only a value
+    # An operator, or an argument that is evaluated in another step, is needed as an expression and not as a value.
+    # `own` and `enabled` may also name a parameter of an operator that the body passes on, which can get any argument.
+    if (args and facts.own) or any(param.arity for param in definition.params):
+        return True
+    if facts.enabled.difference(definition.params) and _is_action(binder, args, context):
+        return True
 
     # The entries of one function are read in many places, so only the cheapest are worth a copy in each.
     is_entry = definition in binder.program.entry_operators.values()
@@ -52,10 +56,23 @@ def should_inline(
 def is_enabled_action(
     binder: BaseEmitter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
 ) -> bool:
-    """Test whether `arg` is an action that `definition` uses under ENABLED, as in `Op(A) == ENABLED A`.
+    r"""Test whether `arg` is an action that `definition` uses under ENABLED or `\cdot`, as in `Op(A) == ENABLED A`.
 
     Such an argument cannot be passed as a value.
     """
-    if param not in binder.analysis.body(definition).enabled:
+    facts = binder.analysis.body(definition)
+    return (param in facts.enabled or param in facts.own) and _is_action(binder, [arg], context)
+
+
+def is_primed_state_function(
+    binder: BaseEmitter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
+) -> bool:
+    """Test whether `arg` reads the state and `definition` primes it, as in `Op(p) == (ENABLED A(p))'`."""
+    if param not in binder.analysis.body(definition).under_prime:
         return False
-    return any(binder.analysis.facts(part).primed for part, _ in binder.parts([arg], context))
+    return any(binder.analysis.facts(part).state for part, _ in binder.parts([arg], context))
+
+
+def _is_action(binder: BaseEmitter, args: Sequence[ir.Argument], context: Context) -> bool:
+    """Test whether one of `args` reads the next state."""
+    return any(binder.analysis.facts(part).primed for part, _ in binder.parts(args, context))

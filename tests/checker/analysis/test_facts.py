@@ -1,7 +1,7 @@
 """The facts of an expression name all that it reads, since caches and skipped evaluations rely on them."""
 
 import pytest
-from comitia.checker.analysis.conjuncts import conjuncts, leaves, variables_of
+from comitia.checker.analysis.conjuncts import conjuncts, entered, leaves, variables_of
 from comitia.checker.interpreted.program import Program
 
 from ..codegen.support import expectations
@@ -11,7 +11,7 @@ DEFINITIONS = r"""EXTENDS Integers, TLC
 VARIABLES x, y
 Init == x = 0 /\ y = 0
 X == x
-Both == <<X, <<y, x>>>>
+Both == <<X, <<x, y>>>>
 Fine == x > 0 /\ (y > 0 \/ UNCHANGED Both)
 Drawn == RandomElement({1, 2})
 Noisy == PrintT(x)
@@ -21,10 +21,12 @@ Passed(u) == Primed(u, 1)
 Can(A) == ENABLED A
 CanChange(u) == ENABLED (u' # u)
 Apply(Op(_), u) == Op(u)
-RECURSIVE Even(_), Odd(_), Loop(_, _)
+RECURSIVE Even(_), Odd(_), Loop(_, _), Turn(_, _, _), Then(_, _)
 Even(k) == IF k = 0 THEN x ELSE Odd(k - 1)
 Odd(k) == IF k = 0 THEN y' ELSE Even(k - 1)
 Loop(u, v) == IF u = 0 THEN 0 ELSE Loop(u - 1, v)
+Turn(A, B, C) == ENABLED A \/ Turn(B, C, A)
+Then(A, B) == (A \cdot TRUE) \/ Then(B, A)
 """
 # Each formula may use the parameter p. `own` stands for a step other than the real one.
 FACTS = expectations(r"""
@@ -45,6 +47,13 @@ Can(p) ==> p enabled
 CanChange(p) ==> p own enabled
 First(CanChange(p), 1) ==> p own enabled
 p \cdot (x' = 1) ==> x x' p own
+Turn(FALSE, FALSE, p) ==> p enabled
+Then(FALSE, p) ==> p own
+Primed(y, x) /\ Primed(1, p) ==> x y y' p
+<<y > 0>>_x ==> x y x'
+[k \in {x} |-> [y EXCEPT ![p] = k]] ==> x y p
+CASE x -> 1 [] OTHER -> CHOOSE k \in {y} : p ==> x y p
+LET Op(k) == k + p IN Apply(Op, x)' ==> x x' p p'
 Even(1) ==> x y y'
 Odd(1) ==> x y y'
 Noisy ==> x impure
@@ -96,4 +105,5 @@ def test_the_parts_of_a_formula(tmp_path):
     on_steps = [part.span.text for part in leaves(program, whole, on_steps=True)]
     assert on_steps == ["x > 0", "y > 0", r"First(x /\ y, 1)", "x + 1"]
     assert len([*leaves(program, whole, on_steps=False)]) == len(on_steps) + 2
+    assert entered(program, whole.items[-1]).is_and
     assert (variables_of(program, variables), variables_of(program, computed)) == ([0, 1], None)

@@ -29,6 +29,12 @@ Iterate(Op(_), k, u) == IF k = 0 THEN u ELSE Iterate(Op, k - 1, Op(u))
 Even(k) == IF k = 0 THEN n ELSE Odd(k - 1)
 Odd(k) == IF k = 0 THEN n' ELSE Even(k - 1)
 Build(k) == IF k = 0 THEN Partial ELSE Build(k - 1)
+Minus(u, v) == u - v
+Twice(Op(_), u) == Op(Op(u))
+Grid == [j \in 1..2 |-> [l \in 1..3 |-> 10 * j + l + n]]
+RECURSIVE Flip(_, _, _), Turn(_, _, _)
+Flip(u, v, k) == IF k = 0 THEN u ELSE Flip(v, u, k - 1)
+Turn(F(_), G(_), k) == IF k = 0 THEN F(G(0)) ELSE Turn(G, F, k - 1)
 """
 # Each expression has what it prints on the step from n = 1 to n = 2, and then its value.
 EXPRESSIONS = expectations(r"""
@@ -77,6 +83,21 @@ LET v == n + 0 Op(k) == k + v IN {<<Op(k), Op(k)'>> : k \in 0..1} ==> {<<1, 2>>,
 <<UNCHANGED n, UNCHANGED (n \div 3), UNCHANGED <<n \div 3, n>>, UNCHANGED <<>>>> ==> <<FALSE, TRUE, FALSE, TRUE>>
 <<[n < 0]_n, [n > 0]_n, [n < 0]_(n > 0), <<n > 0>>_n, <<n > 0>>_(n > 0)>> ==> <<FALSE, TRUE, TRUE, TRUE, FALSE>>
 <<Fold(+, n), Fold(\cup, {n}), Apply(Double, n), Apply(Cardinality, {n})>> ==> <<3, {1}, 2, 1>>
+LET v == n + 0 IN <<Iterate(LAMBDA k : k + v', 2, 0), SelectSeq(<<1, 2>>, LAMBDA k : k = n)'>> ==> <<4, <<2>>>>
+\* Arguments change places, and each use of a definition has its own bindings.
+<<Flip(Bad, n, 1), Flip(n, Bad, 2), Minus(Minus(5, n), Minus(n, 2))>> ==> <<1, 1, 5>>
+<<Turn(LAMBDA k : k + n, LAMBDA k : 3 * k + 2, n), Turn(Double, Sum, 1), Turn(Double, Sum, 2)>> ==> <<5, 1, 2>>
+Twice(LAMBDA j : Twice(LAMBDA k : 2 * k + j, j), n) ==> 49
+LET Up(m) == LET v == m + n RECURSIVE R(_) R(k) == IF k = 0 THEN v ELSE R(k - 1) IN R(1) IN <<Up(Up(1)), Up(5)>>
+  ==> <<3, 6>>
+{LET v == k + n IN <<{v + j : j \in {k}}, Skip(6, v)>> : k \in 1..2} ==> {<<{3}, 4>>, <<{5}, 6>>}
+LET v == n + 0 IN {<<v', v, Skip(6, v)', Skip(6, v)>> : k \in 1..2} ==> {<<2, 1, 4, 2>>}
+LET v == n + 0 IN <<IF n > 1 THEN v ELSE 0, n > 1 /\ v > 0, v>> ==> <<0, FALSE, 1>>
+LET fs == [k \in 1..2 |-> LET g[j \in Nat] == IF j = 0 THEN k + n ELSE g[j - 1] IN g] h == <<fs>>
+  IN <<h[1][1][1], h[1][2][1]>> ==> <<2, 3>>
+LET Ss == <<[k \in 1..2 |-> {j \in Nat : j > k + n}]>> IN <<3 \in Ss[1][1], 3 \in Ss[1][2]>> ==> <<TRUE, FALSE>>
+<<Grid[1][2], Grid[2][1], Grid'[2][3], [j, k \in 1..2 |-> 10 * j + k + n][2, 1]>> ==> <<13, 22, 25, 22>>
+[j \in {n}, k \in {2} |-> 0][2, 1] ==> error
 \* Only the entry that is applied is evaluated.
 <<Partial[1], Inverse(n)[1], Second(Partial), Nested(n)[1][1], Build(n)[1], Partial'[2]>> ==> <<1, 1, 0, 1, 1, 1>>
 (IF n = 1 THEN Partial ELSE <<5>>)[1] + (CASE n = 2 -> <<5>> [] OTHER -> LET k == 4 IN Inverse(k + n))[1] ==> 6

@@ -2,11 +2,13 @@
 
 import re
 from itertools import product
+from random import Random
 
 import pytest
 from comitia.checker.interpreted.open_model import OpenModel
+from comitia.model.diagnostics import UnsupportedError
 
-from ..interpreted.support import problem_of
+from ..interpreted.support import check, problem_of
 from .support import (
     CONFIG,
     HEAD,
@@ -47,6 +49,19 @@ Each(k, Op(_)) == k > 0 /\ (Op(k) \/ Each(k - 1, Op))
 Count(k) == k > 0 /\ (TRUE \/ Count(k - 1))
 Copy(k) == IF k = 0 THEN y' = x' ELSE x' \in {k, 3} /\ Copy(k - 1)
 Shift(k, Op(_)) == IF k = 0 THEN x' = Op(1) ELSE Shift(k - 1, LAMBDA j : Op(j) + 1)
+ToX(k) == x' = k
+ToY(k) == y' = k
+Passes(A) == Apply(Can, A) /\ x > 0 /\ y > 0
+Tries(v) == Apply(LAMBDA u : ENABLED (x' = 3 /\ u' = 3), v) /\ y > 0
+Aims(v) == ENABLED Apply(LAMBDA u : x' = 3 /\ u' = 3, v) /\ y > 0
+RECURSIVE Swap(_, _, _), Turn(_, _, _), Walk(_, _, _), Ping(_), Pong(_), Echo(_), Grow(_)
+Swap(A, B, k) == IF k = 0 THEN A ELSE Swap(B, A, k - 1)
+Turn(F(_), G(_), k) == IF k = 0 THEN F(3) /\ G(1) ELSE Turn(G, F, k - 1)
+Walk(u, v, k) == IF k = 0 THEN x' = u /\ y' = v ELSE Walk(v, u, k - 1)
+Ping(k) == IF k = 0 THEN x' = 3 ELSE Pong(k - 1)
+Pong(k) == IF k = 0 THEN y' = 3 ELSE x' = k \/ Ping(k - 1)
+Echo(k) == IF k = 0 THEN y' = x' ELSE Echo(k - 1)
+Grow(k) == IF k = 0 THEN TRUE ELSE Grow(k - 1) /\ (IF k = 1 THEN x' = 3 ELSE y' = 1)
 """
 # Each action has the successors of x = 1 /\ y = 2, as the digits of x' and y'.
 ACTIONS = expectations(r"""
@@ -83,6 +98,7 @@ LET v == x + 0 IN x' = 3 /\ v < 3 /\ y' = v' ==> 33
 (IF x < y THEN x' = 2 \/ x' = 3 ELSE x' = 1) /\ Keep ==> 22 32
 (IF Ways(x) THEN x' = 2 ELSE y' = 1) /\ x' \in 1..2 /\ y' \in 1..2 ==> 21 22
 (CASE x > 1 -> x' = 1 [] y > 1 -> x' = 2 [] x = 1 -> x' = 3 [] OTHER -> FALSE) /\ Keep ==> 22
+(CASE x > 2 -> x' = 1 [] x = 2 -> x' = 1 [] x = 1 -> x' = 2 [] y = 0 -> x' = 3) /\ Keep ==> 22
 (CASE x > 1 -> x' = 1 [] OTHER -> x' = 3) /\ Keep ==> 32
 (x < y => x' = 3) /\ (x > y => y' = 3) /\ x' \in 2..3 /\ y' \in 1..2 ==> 31 32
 (x < y => Ways(x)) /\ (x < y => y > 1) /\ UNCHANGED vars ==> 12 12
@@ -120,7 +136,28 @@ LET RECURSIVE R(_) R(k) == IF k = 0 THEN 1 ELSE IF k = 1 THEN x' ELSE R(k - 1)
   IN R(0) = 1 /\ x' = 3 /\ y' = R(2) ==> 33
 LET v == (y % 3) + 1 IN \E k \in 1..2 : (v = 3 /\ x' = k /\ Keep) \/ (x' = v /\ y' = k) ==> 12 31 22 32
 Keep /\ LET RECURSIVE Up(_) Up(k) == k <= 3 /\ (x' = k \/ Up(k + 1)) IN Up(y) ==> 22 32
+\* Arguments change places, operators call each other, and a definition is used twice.
+Swap(x' = 1, x' = 3, x) /\ Swap(y' = 1, y' = 3, y) ==> 31
+Swap(x' = 2, y' = 1, x) /\ x' \in 2..3 /\ y' \in 1..2 ==> 21 31
+Turn(ToX, ToY, x) \/ Turn(ToX, ToY, y) \/ Turn(LAMBDA k : x' = k, LAMBDA k : y' = k, x) ==> 13 31 13
+Grow(2) ==> 31
+\E k \in 1..2 : x' = k /\ Keep /\ Number' < 20 ==> 12
+LET v == Apply(LAMBDA u : u' + 0, x) IN \E k \in 1..2 : x' = k /\ y' = v ==> 11 22
+Walk(x, y, x) \/ Walk(x, y, y) ==> 21 12
+Ping(x + y) /\ x' \in 2..3 /\ y' \in {1, 3} ==> 21 23 23 33
+(x' = y \/ UNCHANGED x \/ x' = 3) /\ Echo(x) ==> 22 11 33
+(x' = y \/ x' = y \/ x' = x) /\ (y' = x \/ y' = y) /\ x' + y' > 2 ==> 21 22 21 22 12
+LET Own(A, m) == LET RECURSIVE R(_) R(k) == IF k = 0 THEN A ELSE R(k - m) IN R(2) IN Own(Own(x' = 3, 1) /\ Keep, 2)
+  ==> 32
+LET f[k \in 0..1] == IF k = 0 THEN x' = 3 ELSE LET g[j \in 0..1] == IF j = 0 THEN y' = 1 ELSE g[0] IN g[1] /\ f[0]
+  IN f[1] ==> 31
+LET Is(v, k) == v' = k Twist(v, k) == Is(v, 4 - k) IN Twist(y, x) /\ Twist(x, y) ==> 23
+\A j \in 1..2, k \in 2..3 : (j = 2 /\ k = 2 => x' = j + 1) /\ (j = 1 /\ k = 3 => y' = j) ==> 31
+\A <<j, k>> \in {<<x, 3>>} : x' = k /\ y' = j ==> 31
+x' \in 1..3 /\ y' \in 1..3 /\ [x' = 3 /\ y' = 3]_y /\ <<TRUE>>_x ==> 22 32 33
 \* ENABLED takes a step of its own.
+x' = 1 /\ Keep /\ Passes(x' = 3) /\ ~Passes(x' = 1 /\ x' = 3) /\ Tries(x) /\ Aims(x) ==> 12
+ENABLED (x' = 3 /\ ENABLED (x' = 2 /\ y' = x') /\ y' = x' /\ y' = 3) /\ UNCHANGED vars ==> 12
 LET RECURSIVE R(_) R(k) == IF k = 0 THEN x ELSE R(k - 1)
   IN x' \in 1..3 /\ Keep /\ (ENABLED (x' = R(1) /\ x' > 1))' ==> 22 32
 LET Do(Op(_)) == (ENABLED (x < 3 /\ Op(x)))' IN x' \in 1..3 /\ Keep /\ Do(Inc) ==> 12 22
@@ -131,7 +168,10 @@ LET v == x' IN x' = 3 /\ v = 3 /\ ENABLED (x' = 1 /\ v = 1) /\ y' = v ==> 33
 \E k \in 1..3 : LET v == x + k Is(w) == w = v IN x' = 1 /\ y' = k /\ (ENABLED (x' = 3 /\ Is(x')))' ==> 12
 x' = 3 /\ Keep /\ [k \in 1..3 |-> ENABLED (x' = 1 /\ k = 3)][x'] ==> 32
 x' = 3 /\ Keep /\ x' \in {k \in Nat : ENABLED (x' = 1 /\ k = 3)} ==> 32
+LET RECURSIVE R(_) R(k) == IF k = 0 THEN x' ELSE R(k - 1)
+  IN x' = 3 /\ R(1) = 3 /\ ENABLED (x' = 1 /\ R(1) = 1) /\ Keep ==> 32
 \* Composition
+LET v == x' IN x' = 3 /\ Keep /\ v = 3 /\ ((x' = 2 /\ Keep /\ v = 2) \cdot (x' = x + 1 /\ Keep)) ==> 32
 (x' = 2 /\ y' = x) \cdot (Copy(y) /\ LET v == x + 0 IN \A k \in 1..2 : x' < v + k) ==> 11
 x' = 3 /\ Keep /\ ((Inc(x) /\ Keep) \cdot (Inc(x) /\ Keep /\ ENABLED (x' = 1 /\ x = 2))) ==> 32
 (Inc(x) /\ Keep) \cdot (x' = y /\ y' = (x % 3) + 1) ==> 23
@@ -142,6 +182,7 @@ x' \in 1..3 /\ y' \in 1..3 /\ ((Inc(x) /\ y' \in 1..2) \cdot (Inc(x) /\ Keep)) =
 """)
 FAILING = expectations(r"""
 y' = x' /\ x' = 1 ==> error
+x' \notin {1} /\ Keep ==> error
 (x' = 2 \/ y' = 2) /\ y' = x' ==> 22 error
 (CASE x > 1 -> x' = 1) /\ Keep ==> error
 (x' = 1 \/ x) /\ Keep ==> 12 error
@@ -182,17 +223,96 @@ def test_successors_of_actions(cases, reference, run, thresholds, monkeypatch, r
     assert_same(run(cases), reference)
 
 
-@pytest.mark.pinned
-def test_an_action_generates_the_steps_on_which_it_is_true(tmp_path):
-    named = "".join(f"A{number} == {action}\n" for number, action in enumerate(ACTIONS))
-    problem = problem_of(tmp_path, f"{HEAD}{DEFINITIONS}{named}Next == A0", CONFIG)
-    states = list(product((1, 2, 3), repeat=2))
+STATES = list(product((1, 2, 3), repeat=2))
+STEPS = list(product(STATES, repeat=2))
+# As in TLC, the first action of a composition cannot change a variable that already has its next value.
+UNCOMPOSED = [action for action in ACTIONS if "cdot" not in action]
+# Each way to combine two actions has a test of the step from s to t, given the steps a and b of the two.
+COMBINATIONS = {
+    r"$A /\ $B": lambda a, b, s, t: (s, t) in a & b,
+    r"($A \/ $B) /\ (x' > 1 \/ y' > 1)": lambda a, b, s, t: (s, t) in a | b and t != (1, 1),
+    r"$A \cdot $B": lambda a, b, s, t: any((s, between) in a and (between, t) in b for between in STATES),
+    r"Swap($A, $B, x)": lambda a, b, s, t: (s, t) in (b if s[0] % 2 else a),
+    r"\A i \in 1..2 : IF i = x THEN $A ELSE $B": lambda a, b, s, t: (s, t) in (a & b if s[0] < 3 else b),
+    r"LET C == $B IN [$A]_vars /\ ~C": lambda a, b, s, t: ((s, t) in a or s == t) and (s, t) not in b,
+    r"<<$A>>_y \/ (Can(<<$B>>_x) /\ UNCHANGED vars)": lambda a, b, s, t: (
+        ((s, t) in a and s[1] != t[1]) or (s == t and any((s, u) in b for u in STATES if u[0] != s[0]))
+    ),
+    r"$A /\ (ENABLED ($B /\ y' = 2))'": lambda a, b, s, t: (s, t) in a and any((t, (x, 2)) in b for x in (1, 2, 3)),
+}
+
+
+def steps_of(folder, actions, frame):
+    """Return the steps of each action, and check that it generates exactly those on which it is TRUE.
+
+    `frame` adds a third variable, which makes the walk go on where x and y already have their values.
+    """
+    named = "".join(f"A{number} == {frame.replace('$', action)}\n" for number, action in enumerate(actions))
+    problem = problem_of(folder, f"{HEAD}{DEFINITIONS}VARIABLE z\n{named}Next == A0", CONFIG)
+    steps = []
     with OpenModel(problem).start().active() as program:
-        for number, text in enumerate(ACTIONS):
+        for number, text in enumerate(actions):
             action = problem.module.definitions[f"A{number}"].body
             generate = program.compile_action(action)
             holds = program.compile_test(action, action=True)
-            for state in states:
+            steps.append({(s, t) for s, t in STEPS if holds((*s, 0), (*t, 7))})
+            for state in STATES:
                 found = []
-                generate(state, found.append)
-                assert {after for after, _ in found} == {after for after in states if holds(state, after)}, text
+                generate((*state, 0), found.append)
+                assert {after for after, _ in found} == {(*t, 7) for s, t in steps[-1] if s == state}, text
+    return steps
+
+
+@pytest.mark.pinned
+def test_an_action_generates_the_steps_on_which_it_is_true(tmp_path):
+    steps_of(tmp_path, [*ACTIONS], r"z' = 7 /\ ($)")
+    steps_of(tmp_path, UNCOMPOSED, r"($) /\ z' = 7")
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_combined_actions(tmp_path, seed, monkeypatch):
+    if seed:
+        lower_thresholds(monkeypatch)
+    actions = Random(seed).sample(UNCOMPOSED, 2 * len(COMBINATIONS))
+    pairs = zip(COMBINATIONS, actions[::2], actions[1::2], strict=True)
+    combined = [form.replace("$A", f"({first})").replace("$B", f"({second})") for form, first, second in pairs]
+    steps = steps_of(tmp_path, actions + combined, r"($) /\ z' = 7")
+    for number, holds in enumerate(COMBINATIONS.values()):
+        expected = {step for step in STEPS if holds(steps[2 * number], steps[2 * number + 1], *step)}
+        assert steps[len(actions) + number] == expected, combined[number]
+
+
+@pytest.mark.parametrize(
+    ("formula", "count"),
+    [
+        (r"x \subseteq {k \in 1..3 : k > 1} /\ y = 0", 4),
+        (r"x \in {<<j, k>> \in (1..3) \X (1..3) : j < k} /\ y = x[2]", 3),
+        (r"\A k \in 1..2 : IF k = 1 THEN x \in 1..2 ELSE y \in 1..x", 3),
+        (r"LET v == x + 0 IN \E k \in 1..3 : x = k /\ y \in 1..v", 6),
+        (r"x \in 1..3 /\ y = 0 /\ ENABLED (x' = x + 1 /\ x' < 4)", 2),
+        (r"x \in 1..3 /\ y = 0 /\ ENABLED (y' \subseteq 1..x /\ y' = {1, 2})", 2),
+    ],
+)
+def test_initial_states(tmp_path, formula, count):
+    result = check(tmp_path, f"EXTENDS Integers\nVARIABLES x, y\nInit == {formula}\nNext == UNCHANGED <<x, y>>")
+    assert (result.verdict, result.stats.distinct) == ("pass", count)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("use", "refused", "accepted"),
+    [("ENABLED A", "x' = 3", "x = 1"), (r"A \cdot TRUE", "x' = 3", None), ("(ENABLED A)'", "x = 1", "TRUE")],
+)
+@pytest.mark.parametrize("call", ["R($, FALSE, 2)", "R(FALSE, $, 1)"])
+def test_an_argument_for_another_step_is_not_passed_as_a_value(tmp_path, use, refused, accepted, call):
+    def checked(argument):
+        module = rf"""EXTENDS Integers
+VARIABLE x
+RECURSIVE R(_, _, _)
+R(A, B, k) == IF k = 0 THEN {use} ELSE R(B, A, k - 1)
+Init == x = 1
+Next == x = 1 /\ x' = 2 /\ {call.replace("$", argument)}"""
+        return check(tmp_path, module)
+
+    assert isinstance(checked(refused).error, UnsupportedError)
+    assert accepted is None or checked(accepted).stats.distinct == 2
