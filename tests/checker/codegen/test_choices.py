@@ -36,6 +36,10 @@ Apply(LAMBDA k : $[k], 1) = 2 /\ $[2] = 0
 $[1] = 1 /\ PrintT($[2]) /\ $[3] = 0
 $[1] > 0 /\ 2 \div $[1] = 1 /\ $[2] = 2
 y > 1 /\ $[1] = 2 \div (y - 1) /\ $[2] = 2
+\E k \in 1..2 : $[k] = 2 /\ $[3] = k
+\A j \in 1..2, k \in {$[3]} : $[j] = k
+\A k \in D : LET e == $[k] + 0 IN e > 0 /\ e >= k - 1
+f[1] = y /\ $[f[3] + 1] = f[1]
 """)
 FAILING_ON_FUNCTIONS = lines(r"""
 2 \div (2 - $[2]) > 0 /\ $[1] = 1
@@ -62,6 +66,14 @@ $ \cap {1, 2} = {y}
 $ \subseteq {Cardinality($), 1}
 {Cardinality($)} \subseteq $
 Cardinality($ \ {1}) = 1
+$ = {y, 4}
+$ # {1} /\ $ \subseteq {1, 2}
+$ \ {1, 2} = {} /\ {y, 2} \ $ = {}
+$ \cap {3, 4} # {}
+Cardinality($) = 2 => 4 \notin $
+\A d \in $, e \in 1..y : d # e
+\A d \in $, e \in {k \in $ : k > 2} : d + e # 5
+1 \in $ /\ 2 \in $ /\ (3 \in $ <=> y \in $) /\ 2 \in s \cup {2}
 """)
 FAILING_ON_SETS = [r"(\A e \in $ : 6 \div (3 - e) > 3) /\ 1 \in $", r"Cardinality($) = 2 /\ $ \subseteq y"]
 OTHERS = lines(r"""
@@ -74,6 +86,12 @@ f' \in F /\ y' = 1 /\ y' = y /\ f'[1] = 2 /\ f'[2] = 2 /\ s' = {}
 f' \in F /\ UNCHANGED f[1] /\ f'[2] = 1 /\ UNCHANGED <<s, y>>
 f' \in F /\ f'[1] = y /\ UNCHANGED <<s, f, y>>
 f' \in F /\ ENABLED (f' = f /\ f'[1] = y) /\ f'[1] = 0 /\ f'[2] = 0 /\ UNCHANGED <<s, y>>
+f' \in F /\ [f'[1] = 2]_(f[2]) /\ <<f'[3] = 0>>_(f[1]) /\ UNCHANGED <<s, y>>
+f' \in F /\ UNCHANGED <<f[1], s, y>> /\ f'[2] = 1
+f' \in F /\ y' \in {f'[2]} \ {0} /\ f'[1] = 1 /\ s' = s
+s' \in SUBSET D /\ y' \in s' /\ 1 \notin s' /\ f' = f
+s' \subseteq {k \in 1..4 : k > y} /\ 4 \in s' /\ UNCHANGED <<f, y>>
+(f' = f /\ s' = {} /\ y' = 3 - y) \cdot (f' \in F /\ f'[1] = y /\ f'[2] = 2 /\ UNCHANGED <<s, y>>)
 s' \subseteq 1..4 /\ y \in s' /\ Cardinality(s') = 2 /\ UNCHANGED <<f, y>>
 \E g \in F, k \in D : g[k] = 2 /\ Sum(g) = 2 /\ f' = g /\ y' = k /\ s' = s
 \E k \in D, g \in F : g[1] = 2 /\ g[k] = 1 /\ Sum(g) = 3 /\ f' = g /\ y' = k /\ s' = s
@@ -81,6 +99,7 @@ s' \subseteq 1..4 /\ y \in s' /\ Cardinality(s') = 2 /\ UNCHANGED <<f, y>>
 \E t, u \in SUBSET D : y \in t /\ 3 \notin u /\ t \subseteq u /\ s' = t /\ y' = Cardinality(u) /\ f' = f
 \E r \in [p : D, q : 0..2] : r.q = y /\ r.p > 1 /\ y' = r.p /\ UNCHANGED <<f, s>>
 \E t \in D \X D \X {0} : t[1] > t[2] /\ t[2] = y /\ f' = t /\ UNCHANGED <<s, y>>
+\E <<g, k>> \in F \X {1} : g[1] = 2 /\ g[2] = k /\ f' = g /\ UNCHANGED <<s, y>>
 \E <<j, k>> \in D \X D : j > k /\ y' = j /\ UNCHANGED <<f, s>>
 \E g \in [D -> 0..Say(1)], k \in 1..2 : g[1] = 1 /\ g[2] = 1 /\ f' = g /\ y' = k /\ s' = s
 """)

@@ -21,6 +21,7 @@ Apart == [][y' + 1 # z + 1]_<<x, y, z>>
 Moves == <<x' >= x>>_z
 Early == y + TLCGet("level") < 4
 Slow == [][y + TLCGet("level") < 3]_x"""
+AND = r" /\ "
 STATES = list(product((0, 1), repeat=3))
 
 
@@ -51,3 +52,23 @@ def test_a_predicate_that_reads_the_level_is_not_cached(tmp_path, config):
     module = MODULE.replace("Next ==", "Next == z < 9 /\\")
     result = check(tmp_path, module, f"INIT Init NEXT Next {config}")
     assert (result.violated, len(result.counterexample.steps)) == (config.split()[1], 4)
+
+
+def test_each_variable_and_conjunct_counts_in_each_instance(tmp_path):
+    names = [f"v{number}" for number in range(predicates.MAX_KEY + 1)]
+    module = rf"""EXTENDS Integers
+VARIABLES {", ".join(names)}
+---- MODULE Part ----
+VARIABLE v
+Zero == v + 1 = 1
+====
+{" ".join(f"I{name} == INSTANCE Part WITH v <- {name}" for name in names)}
+Each == {AND.join(f"I{name}!Zero" for name in names)}
+Total == {" + ".join(names)} = 0
+Most == {" + ".join(names[:-1])} = 0"""
+    problem = problem_of(tmp_path, module, "INIT Each NEXT Each INVARIANT Each CONSTRAINTS Most Total")
+    with OpenModel(problem).active() as program:
+        tests = predicates.compile_predicates(program)
+        for state in product((0, 1), repeat=len(names)):
+            assert tests.invariants(state) == first_false(not any(state))
+            assert tests.constraints(state) == first_false(not any(state[:-1]), not any(state))

@@ -7,11 +7,13 @@ import pytest
 from comitia.checker.interpreted import symmetry_group
 from comitia.checker.interpreted.canonical import Canonical
 from comitia.checker.interpreted.interning import InternTable
-from comitia.checker.interpreted.reduction import OrbitView, Symmetric, SymmetricView, viewed_states
+from comitia.checker.interpreted.reduction import Exact, OrbitView, Symmetric, SymmetricView, View, viewed_states
 from comitia.checker.interpreted.runtime import permuted
 from comitia.checker.interpreted.symmetry_group import Group
-from comitia.model.values import function, model_value, record, sequence, set_string_order
+from comitia.model.values import TRUE, function, model_value, record, sequence, set_string_order
 from comitia.model.values.order import compare
+
+from .support import check
 
 NODES = tuple(map(model_value, "abc"))
 KEYS = tuple(map(model_value, "kl"))
@@ -46,27 +48,69 @@ def orbits(interned, seeds):
     return [[tuple(interned[value] for value in random_state(seed, naming)) for naming in NAMINGS] for seed in seeds]
 
 
-@pytest.mark.parametrize("kind", [Canonical, Symmetric, SymmetricView, OrbitView])
-def test_a_table_has_one_number_for_each_orbit(group, kind):
-    interned = InternTable()
+def table_of(kind, group, interned):
     arguments = {
+        Exact: [],
+        View: [tuple],
         Canonical: [group.sets],
         Symmetric: [group.permutations, interned],
         SymmetricView: [group.permutations, interned, tuple, [0, 1]],
         OrbitView: [group, interned, tuple, [0, 1]],
     }
-    table, numbers = kind(*arguments[kind]), {}
+    return kind(*arguments[kind])
+
+
+@pytest.mark.parametrize("kind", [Exact, View, Canonical, Symmetric, SymmetricView, OrbitView])
+def test_values_with_the_same_hash_or_text_stay_apart(group, kind):
+    interned = InternTable()
+    values = [-1, -2, 0, 1, "1", TRUE, "TRUE", FIXED, "none", "set", frozenset(), sequence([])]
+    values += [sequence([-1]), sequence([-2]), frozenset({-1}), frozenset({-2})]
+    states = [(interned[first], interned[second]) for first, second in product(values, repeat=2)]
+    table = table_of(kind, group, interned)
+    assert [table.number(state, number) for number, state in enumerate(states)] == [*range(len(states))]
+
+
+@pytest.mark.parametrize("kind", [Canonical, Symmetric, SymmetricView, OrbitView])
+def test_a_table_has_one_number_for_each_orbit(group, kind):
+    interned = InternTable()
+    table, numbers = table_of(kind, group, interned), {}
     for orbit in orbits(interned, range(60)):
         for state in orbit[3::2]:
             unused = len(numbers)
             assert table.number(state, unused) == numbers.setdefault(frozenset(orbit), unused)
 
 
-def test_all_functions_of_three_points(group):
-    """Swapping two points preserves both the identity and their exchange, yet these differ."""
-    table, interned = Canonical(group.sets), InternTable()
-    functions = [function(dict(zip(NODES, images, strict=True))) for images in product(NODES, repeat=3)]
-    assert len({table.number((interned[value],), unused) for unused, value in enumerate(functions)}) == 7
+FORMS = {
+    "sequence": lambda a, b, c: (sequence([a, b]), c),
+    "entry": lambda a, b, c: (function({a: b}), c),
+    "two entries": lambda a, b, c: (function({a: 0, b: 1}), c),
+    "nested entry": lambda a, b, c: (function({a: function({b: 0})}), c),
+    "pair as a key": lambda a, b, c: (function({sequence([a, b]): 0}), c),
+    "record": lambda a, b, c: (record({"k": a, "l": b}), c),
+    "other record": lambda a, b, c: (record({"a": a, "b": b}), c),
+    "set": lambda a, b, c: (frozenset({a, b}), c),
+    "set of pairs": lambda a, b, c: (frozenset({sequence([a, b])}), c),
+    "nested sets": lambda a, b, c: (frozenset({frozenset({a}), frozenset({b, c})}), 0),
+    "permutation": lambda *images: (function(dict(zip(NODES, images, strict=True))), 0),
+    "variables": lambda a, b, _: (a, b),
+    "empty values": lambda a, b, _: (a, frozenset() if b is FIXED else sequence([])),
+}
+
+
+@pytest.mark.parametrize("kind", [Canonical, Symmetric])
+def test_all_ways_to_put_points_into_small_states(group, kind):
+    """States that differ only in the role of a point, or in the kind of a value, are different."""
+    interned, numbers, orbit_of = InternTable(), {}, {}
+    table = table_of(kind, group, interned)
+    for name, form in FORMS.items():
+        for points in product([*NODES, KEYS[0], FIXED], repeat=3):
+            state = tuple(interned[value] for value in form(*points))
+            if state not in orbit_of:
+                for naming in NAMINGS:
+                    mapping = dict(zip(POINTS, naming, strict=True))
+                    orbit_of[tuple(permuted(value, mapping) for value in state)] = state
+            unused = len(numbers)
+            assert table.number(state, unused) == numbers.setdefault(orbit_of[state], unused), name
 
 
 @pytest.mark.parametrize("order", [[0, 1], [1, 0]])
@@ -107,3 +151,25 @@ def test_cycles_in_which_all_points_look_alike():
         assert table.number(state, unused) == number
         renaming = {point: points[index] for point, index in zip(points, table.renaming(first, state), strict=True)}
         assert permuted(first[0], renaming) == state[0]
+
+
+TOKEN = r"""EXTENDS TLC
+CONSTANTS P, Q
+VARIABLES x, y
+Init == x \in P /\ y \in P \cup Q
+Next == x' \in P /\ y' = y
+Spec == Init /\ [][Next]_<<x, y>>
+All == Permutations(P) \cup Permutations(Q)
+Seen == y
+InP == y \in P
+Stays == [][FALSE]_x
+Settles == <>[][FALSE]_x
+Keeps == [][y' = y]_x /\ <>[][FALSE]_y"""
+
+
+@pytest.mark.parametrize("reduction", ["", "SYMMETRY All", "VIEW Seen", "VIEW Seen SYMMETRY All"])
+@pytest.mark.parametrize("claim", ["INVARIANT InP", "PROPERTY Stays", "PROPERTY Settles", "PROPERTY Keeps"])
+def test_a_search_checks_the_real_successor_of_a_merged_state(tmp_path, reduction, claim):
+    result = check(tmp_path, TOKEN, f"CONSTANTS P = {{a, b}} Q = {{k, l}} SPECIFICATION Spec {reduction} {claim}")
+    assert result.violated == (None if "Keeps" in claim else claim.split()[1])
+    assert result.error is None

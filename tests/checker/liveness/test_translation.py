@@ -14,6 +14,9 @@ Spec == Init /\ [][Next]_x /\ WF_x(Next)
 RECURSIVE Nested(_), Later(_)
 Nested(n) == IF n = 0 THEN Next ELSE Nested(n - 1)
 Later(n) == IF n = 0 THEN <>(x = 2) ELSE Later(n - 1)
+Before(u, v) == x = u ~> x = v
+Each(F(_)) == \A i \in 0..1 : F(i)
+To(n) == x' = n /\ Next
 Property == """
 
 
@@ -36,6 +39,18 @@ def checked(folder, formula):
         (r"<>(x = 3) <=> <>(x = 4)", r"<>(x = 3) <=> <>(x = 2)"),
         (r"IF <>(x = 3) THEN FALSE ELSE <>(x = 2)", r"IF <>(x = 2) THEN FALSE ELSE <>(x = 2)"),
         (r"x = 2 ~> x = 2", r"x = 2 ~> x = 0"),
+        (r"Before(0, 1) /\ Before(1, 2)", r"Before(0, 1) /\ Before(1, 0)"),
+        (r"\A i, j \in 0..1 : <>(x = i + j)", r"\A i, j \in 0..1 : <>(x = i - j)"),
+        (r"Each(LAMBDA i : Each(LAMBDA j : <>(x = i + j)))", r"Each(LAMBDA i : Each(LAMBDA j : <>(x = i - j)))"),
+        (r"\A n \in 1..2 : LET k == n IN <>(x = k)", r"\A n \in 1..3 : LET k == n IN <>(x = k)"),
+        (r"\A n \in 1..2 : <><<To(n)>>_x", r"\A n \in 1..3 : <><<To(n)>>_x"),
+        (r"\A n \in 1..2 : <><<Next>>_(x \div n)", r"\A n \in 1..3 : <><<Next>>_(x \div n)"),
+        (r"\A n \in 3..4 : WF_x(x' = n /\ x = 0 /\ y' = y)", r"\A n \in 2..3 : WF_x(x' = 0 /\ x = 4 - n /\ y' = y)"),
+        (r"WF_y(x' = 0 /\ y' = y)", r"WF_y(x' = 0 /\ y' = y) /\ SF_x(x' = 0 /\ y' = y)"),
+        (r"\A n \in {} : <>(x = 3)", r"\E n \in {} : <>(x = 2)"),
+        (r"\A n \in 2..3 : n < 3 => <>(x = n)", r"\A n \in 2..3 : n > 2 => <>(x = n)"),
+        (r"<>(x = 3) \/ [][x' > x]_x", r"<>(x = 3) \/ [][x' < x]_x"),
+        (r"<>(x = 3) \/ [][FALSE]_y", r"<>(x = 3) \/ [][FALSE]_<<y, x>>"),
     ],
 )
 def test_formulas_that_differ_in_one_place(tmp_path, holds, fails):

@@ -137,6 +137,7 @@ def test_long_histories_of_few_elements(seed: int, monkeypatch) -> None:
             assert [element in persistent for element in pool] == [element in plain for element in pool]
             odd = plain & {*pool[1::2]}
             assert set(persistent.candidates([("odd", 1, "=")])) == set(persistent.with_key(_parity, 1)) == odd
+            assert set(persistent.with_key(_number, 1)) == plain & {pool[1]}
             other_plain, other = random.choice(versions[-8:])
             changed = persistent.changed_since(other)
             assert changed is None or (set(changed), len(changed)) == (plain ^ other_plain, len(plain ^ other_plain))
@@ -145,6 +146,10 @@ def test_long_histories_of_few_elements(seed: int, monkeypatch) -> None:
 
 def _parity(element: Value) -> int | None:
     return field_of(element, "odd")
+
+
+def _number(element: Value) -> int | None:
+    return field_of(element, "n")
 
 
 def test_sets_with_equal_hashes_differ() -> None:

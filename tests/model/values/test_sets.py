@@ -4,8 +4,11 @@ import itertools
 
 import pytest
 from comitia.model.diagnostics import InfiniteSetError
-from comitia.model.values import TRUE, cardinality, function, is_member, is_subset, ordered, record, sets
+from comitia.model.values import TRUE, LazyFunction, cardinality, function, is_member, is_subset, ordered, record, sets
+from comitia.model.values.core import LONG_SEQUENCE
 from comitia.model.values.enumeration import LargeEnumeration, enumerating_at_most
+from comitia.model.values.persistent_sequences import PersistentSequence
+from comitia.model.values.persistent_sets import PersistentSet
 from comitia.model.values.set_operators import difference, intersection, union
 from comitia.model.values.sets import (
     ANY,
@@ -92,6 +95,26 @@ def test_members_other_values_and_values_of_the_wrong_kind():
     assert outcome(is_member, 1, Union(S)) == outcome(sets.interval, 1, "a") == outcome(sets.interval, "a", 1) == ERROR
 
 
+def test_values_with_the_same_hash_or_the_same_parts_differ():
+    def forms(number):
+        elements = set_of(number)
+        yield from (elements, Interval(number, number), Union(set_of(elements)), PersistentSet.of(elements))
+
+    def functions(key, number):
+        yield from (function({key: number}), LazyFunction(set_of(key), lambda _: number))
+
+    def sequences(number):
+        entries = seq(number, *range(LONG_SEQUENCE))
+        yield from (entries, lazy_seq(*entries[1:]), PersistentSequence.of(entries))
+
+    assert hash(-1) == hash(-2)
+    classes = [[*make(number)] for make in (forms, sequences) for number in (-1, -2)]
+    classes += [[*functions(key, number)] for key, number in itertools.product((-1, -2), repeat=2)]
+    classes += [[sets.interval(1, 3)], [sets.interval(3, 1)], [difference(NAT, INT)], [difference(INT, NAT)]]
+    for first, second in itertools.product(classes, repeat=2):
+        assert {a == b for a, b in itertools.product(first, second)} == {first is second}
+
+
 def test_infinite_sets_are_equal_if_their_definitions_are():
     def infinite_sets():
         for base in (NAT, INT):
@@ -119,6 +142,8 @@ def test_subsets():
     }
     for expected, pairs in table.items():
         assert [outcome(is_subset, *pair) for pair in pairs] == [expected] * len(pairs)
+    for a, b in itertools.product([Interval(*bounds) for bounds in itertools.product(range(3), repeat=2)], repeat=2):
+        assert is_subset(a, b) == (a.expand() <= b.expand())
     assert is_subset(HUGE, Subset(Subset(NAT)))
     assert not is_subset(filtered(Interval(1, 2), lambda n: 1 // (2 - n)), T)  # the second element is never tested
 
