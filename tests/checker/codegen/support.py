@@ -136,10 +136,14 @@ def plain(cases):
     return interpreted(cases, checked=True, optimisations=Optimisations().without(*SWITCHES))
 
 
-def compiled(cases):
-    """Return the transcript of the generated C++. A restart would leave the packed code untested, so it fails."""
+def compiled(cases, *, may_restart=False):
+    """Return the transcript of the generated C++. A restart would leave the packed code untested, so it fails.
+
+    Only a restarted search can create strings.
+    """
     with pytest.MonkeyPatch.context() as patch, redirect_stderr(io.StringIO()) as output:
-        patch.setattr("comitia.checker.runs.compiled.next_plan", lambda _plan, _failure: None)
+        if not may_restart:
+            patch.setattr("comitia.checker.runs.compiled.next_plan", lambda _plan, _failure: None)
         result = CompiledEngine(1).check(cases.problem, options=Options(vacuity=False))
     assert (result.verdict, result.error) == (Verdict.PASS, None)
     return _transcript(cases, output.getvalue())
