@@ -72,6 +72,8 @@ NESTS = [
 ]
 NESTS += lines(r"""
 {<<x, y>> \in Pairs' : x # y}
+{<<x, y>> \in Pairs : x # y}'
+\A x \in 1..2 : \A y \in 2..k : \A z \in 1..T[k - 1] : k > 2 => x + y > z
 <<\A x, y \in 1..2 : Low(x, y), \A x, y \in 1..2 : ~(x > k /\ y > 1), \A x \in 2..k : FALSE>>
 \E x, y, z \in 1..3 : z > k /\ x > 1 /\ y = x /\ Say(<<x, y, z>>) = <<3, 3, 3>>
 \A x, y, z \in 1..3 : x # k => ~(y = k \/ Say(z) > 2) \/ x + y > 4
@@ -101,6 +103,7 @@ MEMOISED = lines(r"""
 <<<<log[1], k>>, <<log'[1], k>>, <<log[1], k>>', {map[1].p}, {map[2].p}, {map[1].q, map'[1].q}>>
 {<<e, log[e], Len(log)>> : e \in 1..k}
 {<<map[e].p, k>> : e \in 1..2}
+LET v == Len(log) IN <<v, v'>>
 \A d, e \in 1..2 : PrintT(<<grid, grid[d][e]>>[2]) /\ PrintT({j \in 1..2 : grid[j][e][1] > grid[d][e][1]})
 \A e \in 1..2 : PrintT(<<log[e], log>>) /\ PrintT({map[e].p}) /\ PrintT([v |-> log[k], w |-> e])
 \A e \in 1..2 : LET v == e + k Op(j) == j + v IN PrintT(<<Op(1)>>) /\ PrintT({v}) /\ PrintT(<<LET w == v IN w, v'>>)

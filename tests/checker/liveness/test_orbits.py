@@ -98,7 +98,7 @@ def test_a_formula_beyond_the_limits_drops_the_set(tmp_path, monkeypatch, limit,
     assert f"more than {reason}" in result.warnings[0]
 
 
-@pytest.mark.pinned("sets")
+@pytest.mark.pinned
 @pytest.mark.parametrize(("engine", "seed"), [(InterpretedEngine(), 1), (CompiledEngine(2), 4)], ids=["sets", "large"])
 def test_random_systems_get_the_unreduced_verdict(engine, seed):
     assert set(compare(seed, 10, engine).values()) == {("holds", "holds"), ("violated", "violated")}
