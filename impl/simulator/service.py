@@ -73,7 +73,9 @@ class ServicePhases(Simulation[Any], ABC, Generic[AnyServer]):
             return
         self.clock.run_until(self.clock.now_ms + self._scenario.liveness_phase_ms, has_converged)
         if not has_converged():
-            self.report_finding(Finding("liveness", f"not converged without new work: {self._describe_stall()}"))
+            detail = f"not converged without new work: {self._describe_stall()}"
+            is_late = self.finishes_late(self._scenario.liveness_phase_ms, has_converged)
+            self.report_finding(Finding("liveness", detail, is_budget=is_late))
 
     def _run_under_load(self, applied: int, count_writes: Callable[[], int]) -> None:
         """Check progress beyond `applied` commands, memory and traffic while the open-loop load continues."""

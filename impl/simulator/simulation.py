@@ -17,6 +17,9 @@ from .randomness import Randomness
 from .scenarios import Range, Scenario
 from .violations import Finding, Judging, OracleViolation
 
+OVERTIME_FACTOR = 3
+"""A changed core that misses a deadline gets this many times as long again, since its timers may be longer."""
+
 
 @dataclass(frozen=True)
 class Run:
@@ -96,6 +99,12 @@ class Simulation(Generic[Message]):
             self.clock.after(random.randint(*interval_ms), act)
 
         self.clock.after(random.randint(*interval_ms), act)
+
+    def finishes_late(self, limit_ms: int, is_done: Callable[[], bool]) -> bool:
+        """Run on after a missed deadline, if `judge` allows exceeded budgets. Return True if `is_done` then holds."""
+        if self.judge == "without budgets":
+            self.clock.run_until(self.clock.now_ms + OVERTIME_FACTOR * limit_ms, is_done)
+        return is_done()
 
     def report_finding(self, finding: Finding | None) -> None:
         """Record `finding`, and raise OracleViolation unless `judge` allows it."""

@@ -1,6 +1,7 @@
 """Changed cores of Paxos, Multi-Paxos, Zab and EPaxos: other quorums, other timers, and other orders of steps."""
 
 from dataclasses import replace
+from functools import partial
 
 import comitia
 import pytest
@@ -165,6 +166,20 @@ def test_a_vote_is_traced_before_the_ballot_that_follows_it():
     before = core.snapshot()
     core.step(Accept("a", "b", 1, b"x", 0))
     assert [event.action for event in derive_events("b", before, core.snapshot())] == ["Accept", "Promise"]
+
+
+@pytest.mark.parametrize("factor", [40, 400])
+def test_long_timeouts_are_a_budget_and_endless_ones_a_stall(factor):
+    def make_core(node_id, peers, draw, durable):
+        return MultiPaxosCore(node_id, peers, lambda: factor * draw(), durable)
+
+    scenario = replace(SCENARIOS["quiet"], safety_phase_ms=100, liveness_phase_ms=3000, clients=1)
+    run = partial(simulate, "multipaxos", 0, scenario, make_core=make_core, judge="without budgets")
+    if factor == 40:
+        assert {finding.oracle for finding in run().findings} == {"liveness"}
+    else:
+        with pytest.raises(OracleViolation, match="liveness"):
+            run()
 
 
 def test_a_core_may_count_malformed_messages():

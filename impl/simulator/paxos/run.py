@@ -97,9 +97,9 @@ class _PaxosSimulation(Simulation[Message]):
             node.take(Wish(self._values[node_id]))
         self.clock.run_until(self.clock.now_ms + self._scenario.liveness_phase_ms, self._has_converged)
         if not self._has_converged():
-            self.report_finding(
-                Finding("liveness", f"no value everywhere within {self._scenario.liveness_phase_ms} ms")
-            )
+            limit_ms = self._scenario.liveness_phase_ms
+            is_late = self.finishes_late(limit_ms, self._has_converged)
+            self.report_finding(Finding("liveness", f"no value everywhere within {limit_ms} ms", is_budget=is_late))
 
         states = [node.core.snapshot() for node in self._nodes.values() if node.core is not None]
         return Run(

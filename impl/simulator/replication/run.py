@@ -29,7 +29,7 @@ from .. import simulation
 from ..entry import Simulator, scenario_of
 from ..open_loop import Fate, Ticket
 from ..service import ServicePhases
-from ..violations import Finding, Judging
+from ..violations import Finding, Judging, over_budget
 from .clients import Client, History
 from .machine import EVERY_KEY, Request, keys_of
 from .node import ReplicatedServer
@@ -138,6 +138,8 @@ class _ServiceSimulation(ServicePhases[ReplicatedServer]):
             self._flood_outsiders()
         self._run_under_load(self._oracles.applied, lambda: len(self._history.proposed))
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_finished)
+        if not self._has_finished() and self.finishes_late(scenario.liveness_phase_ms, self._has_finished):
+            self.report_finding(over_budget("liveness", f"not finished within {scenario.liveness_phase_ms} ms"))
 
         for client in self._clients.values():
             client.end()
