@@ -128,8 +128,10 @@ def test_each_replaced_cluster_keeps_all_its_files_in_an_archive_of_its_own(sync
 def test_data_that_is_empty_or_looks_like_a_mark_is_kept(syncs, data):
     with closing(DiskStorage(syncs.folder.path)) as storage:
         storage.recover()
+        storage.write_note("machine", b"earlier")
         (syncs.folder.path / "machine.draft").write_bytes(b"an earlier and longer draft" * 9)
         storage.write_note("machine", data)
+        assert syncs.folder.unsynced() == []
         mark = storage.mark()
         storage.write_checkpoint(mark, data)
         storage.use_checkpoint(mark)
@@ -145,7 +147,7 @@ def test_a_start_after_a_crash_between_two_files_has_all_records(syncs):
     """The power fails around each sync of a run with several segments and checkpoints."""
     records = [b"%d" % number for number in range(6)]
     images = []
-    with closing(DiskStorage(syncs.folder.path, segment_bytes=80)) as storage:
+    with closing(DiskStorage(syncs.folder.path, segment_bytes=60)) as storage:
         storage.recover()
         for count, record in enumerate(records):
             syncs.images = []
@@ -260,8 +262,11 @@ def test_intact_pieces_that_do_not_form_one_log_are_refused(syncs, first, second
         write(folder)
 
 
-def test_a_log_without_its_identity_is_no_new_folder(syncs):
-    write(syncs.folder.path, b"a")
+@pytest.mark.parametrize("segment_bytes", [1, 1000])
+def test_a_log_without_its_identity_is_no_new_folder(syncs, segment_bytes):
+    write(syncs.folder.path, b"a", segment_bytes=segment_bytes)
+    if segment_bytes == 1:
+        (syncs.folder.path / "log-0000000000000001").unlink()  # A checkpoint may have replaced it.
     (syncs.folder.path / "identity.json").unlink()
     with pytest.raises(StorageDamaged, match=r"identity\.json.* missing"):
         write(syncs.folder.path)

@@ -100,7 +100,7 @@ def test_a_watch_after_revision_zero_misses_nothing_and_invents_no_deletion():
         with pytest.raises(HistoryGone):
             await anext(watch)
         service.answers.clear()
-        assert (await anext(watch)).key == "b"
+        assert (await anext(watch)).value == "large" * wire.PAGE_BYTES
 
     asyncio.run(main())
 

@@ -107,6 +107,7 @@ def hold(monkeypatch):
             store = AsyncStore(cluster)
             with suppress(LeaseExpired):
                 async with store.lease(TTL) as lease:
+                    assert store.holds(lease, store_module.ENTRY_SHARE * TTL)
                     for _ in range(int(2 * TTL / GLANCE_SECONDS)):
                         assert not store.holds(lease, max(0, cluster.ends_at - loop.now) + 1e-9)
                         beliefs.append(store.holds(lease))

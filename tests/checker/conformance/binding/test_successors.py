@@ -91,15 +91,18 @@ INSTANCES = r"""VARIABLES x, y
 L == INSTANCE Inner WITH v <- x
 R == INSTANCE Inner WITH v <- y
 Init == x = 0 /\ y = 0
-Next == (\E k \in 1..2 : L!Add(k) /\ UNCHANGED y) \/ (\E k \in 2..3 : R!Add(k) /\ UNCHANGED x)"""
+Rule == x < 9
+Next == (\E k \in 1..2 : Rule /\ L!Add(k) /\ UNCHANGED y) \/ (\E k \in 2..3 : R!Add(k) /\ UNCHANGED x)"""
 
 
 @pytest.mark.parametrize(("name", "states"), [("L!Add", [(1, 0), (2, 0)]), ("R!Add", [(0, 2), (0, 3)])])
-def test_two_instances_of_a_module_have_different_actions(name, states, tmp_path):
+@pytest.mark.parametrize("mapping", ["", 'waivers.Rule = "x"'])
+def test_two_instances_of_a_module_have_different_actions(name, states, mapping, tmp_path):
     (tmp_path / "Inner.tla").write_text(INNER)
-    subject = small_subject(tmp_path, INSTANCES)
+    subject = small_subject(tmp_path, INSTANCES, mapping)
     steps = subject.steps(subject.action(name), (0,))
     assert [after for k in range(5) for after in steps((0, 0), (k,))] == states
+    assert set(subject.steps(None, ())((0, 0), ())) == {(1, 0), (2, 0), (0, 2), (0, 3)}
 
 
 MAIL = r"""VARIABLES net, got

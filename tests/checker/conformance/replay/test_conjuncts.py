@@ -108,7 +108,7 @@ LOGS = [
     PAIRS + r"\cap 1..(n + 1) : log[i][k] < 2 /\ k < 3",
     PAIRS + r"\cup DOMAIN log[j] : log[i][k] < 2",
     r"\A k \in DOMAIN log[1] : log[1][k] < 2",
-    EACH + r"log[i][k] = 1 => \E l \in 1..k, p \in {k + 1} : log[i][p] = 0",
+    EACH + r"log[i][k] = 1 => \E p \in {k + 1}, l \in 1..k : log[i][p] = 0",
     EACH + r"log[i][k] = 1 => \E l \in 2..(3 - 1) : log[i][l] = 0",
 ]
 MESSAGES = [{"k": k, "v": v} for k in (1, 2) for v in range(3)] + [{"k": 1}]
