@@ -29,8 +29,8 @@ REPORTED = {
     # async-raft/async-raft 62
     "raft-joint-quorum-has-one-counter": (
         "raft/membership.py",
-        "min(index, _index_held_in(self.outgoing, indexes, rule))",
-        "_index_held_in(self.voters | self.outgoing, indexes, rule)",
+        "min(index, index_held_by_quorum(self.outgoing, indexes, rule))",
+        "index_held_by_quorum(self.voters | self.outgoing, indexes, rule)",
     ),
     # eBay/NuRaft 407
     "raft-installs-a-stale-snapshot": (
