@@ -22,6 +22,7 @@ Init == net = [u : 0..2, v : 1..12] /\ log = [i \in 1..32 |-> Entry(i)] /\ t = 0
 Next == /\ t' = (t + 1) % 4
         /\ log' = IF t = 3 THEN Append(log, Entry(Len(log) + 1)) ELSE log
         /\ net' = IF t = 3 THEN net \ {Entry(Len(log) + 1)} ELSE net
+Top == 33 + 0 * t \* a loop over a constant range does not use the cache of prefixes
 At(i) == log[i].v
 Other == [u |-> t, v |-> 2]
 Of(u) == {o \in net : o.u = u}
@@ -58,14 +59,14 @@ FORMULAS += [
 ]
 # The last index of the first log must be tested again when the log grows, unless the comparison cannot change.
 FORMULAS += [
-    rf"\A k \in 1..33 : log[k].v = 1 /\ (k = 33 => ({comparison}) = {truth})"
+    rf"\A k \in 1..Top : log[k].v = 1 /\ (k = 33 => ({comparison}) = {truth})"
     for relation, truth in product(("=", "#", "<", ">", "<=", ">="), ("TRUE", "FALSE"))
     for comparison in (f"k {relation} Len(log)", f"Len(log) {relation} k")
 ]
 FORMULAS += lines(r"""
 <<Other \in Of(t), \E m \in Of(t + 1) : m.v = 2, {m.v : m \in Of(t)}, (Other \in Of(1))'>>
 \A k \in 1..Len(log) : \A j \in 1..k : log[j].v <= log[k].v
-\A k \in 1..33 : \A j \in k..(k + 1) : j <= Len(log) => log[j].v = 1 /\ (k < 33 \/ j = k)
+\A k \in 1..Top : \A j \in k..(k + 1) : j <= Len(log) => log[j].v = 1 /\ (k < 33 \/ j = k)
 \E m \in {o \in net : o.u = t} : m.v = 2
 \E m \in {o \in net : o.u = t /\ o.v % 2 = 1} : m.v = 2
 \E o \in {Other} : \E m \in net : o.u = 3 /\ m.v = 1
@@ -75,31 +76,31 @@ LET On(w) == w >= 0 /\ (\E m \in net : m.u = w)' IN <<On(t), On(t + 0)>>
 \E <<m, o>> \in {<<Other, Entry(40)>>} : m.u = t /\ o.u = 2
 {<<m, o>> \in {<<Other, Entry(40)>>} : m.u = t}
 \E j \in {1} : \E k \in 1..Len(log) : log[j].u = 0 /\ log[k].u = 1
-\E k \in 1..32 : log[k].u = 1 /\ back[k].u = 0
+\E k \in 1..(Top - 1) : log[k].u = 1 /\ back[k].u = 0
 \E m, o \in net : m.u = t /\ o.u = t + 1
 \E k \in 1..Len(log) : log[k].u = 2 /\ log'[k].v = t
-\A k \in 1..33 : Upto(k) /\ Upto(35)
-\A k \in 1..33 : \A j \in k..35 : j <= Len(log) => log[j].v = 1
-\A k \in 1..33 : 35 - k <= Len(log) => k > 1
-\A k \in 1..33 : k - (-1) <= Len(log) => k < 33
+\A k \in 1..Top : Upto(k) /\ Upto(35)
+\A k \in 1..Top : \A j \in k..35 : j <= Len(log) => log[j].v = 1
+\A k \in 1..Top : 35 - k <= Len(log) => k > 1
+\A k \in 1..Top : k - (-1) <= Len(log) => k < 33
 \E k \in 1..Len(log) : log[k].u = 2 /\ log[34 + (k % 1)].v = t
-\A k \in 1..33 : k + 1 <= Len(log) => log[k + 1].v = log[k].v /\ k < 33
-\A k \in 1..33 : k < Len(log) => log[k].v + k < 34
-\A k \in 1..33 : Len(log) > k => log[k].v + k < 34
-\A k \in 1..33 : log[k].v = log[Len(log)].v
-\A k \in 1..33 : \A j \in 1..Len(log) : log[j].v <= log[k].v
-\A k \in 1..33 : \A j \in {1, Len(log)} : log[j].v <= log[k].v
-\A k \in 1..33 : log[k].v = At(Len(log))
-\A k \in 1..33 : k * 2 <= Len(log) => k < 17
-\A k \in 1..33 : log[k].v + t < 4 /\ Len(log) < 35
-\A k \in 1..33 : log[k].v = 1 /\ (t + 0)' < 3
-\A k \in 1..33 : log[k].v = 1 /\ [FALSE]_log
-\A k \in 1..33 : log[k].v = 1 /\ SelectSeq(<<1>>, IsT) = <<>>
-\A k \in 1..33 : log[k].v + Other.u < 3
-\A k \in 1..33 : log[k].v + t' < 3
-\A k \in 1..33 : log[k].v = 1 /\ UNCHANGED log
-LET w == t + 0 IN \A k \in 1..33 : log[k].v + w < 3
-{w \in 0..3 : \A k \in 1..33 : log[k].v + w < 3}
+\A k \in 1..Top : k + 1 <= Len(log) => log[k + 1].v = log[k].v /\ k < 33
+\A k \in 1..Top : k < Len(log) => log[k].v + k < 34
+\A k \in 1..Top : Len(log) > k => log[k].v + k < 34
+\A k \in 1..Top : log[k].v = log[Len(log)].v
+\A k \in 1..Top : \A j \in 1..Len(log) : log[j].v <= log[k].v
+\A k \in 1..Top : \A j \in {1, Len(log)} : log[j].v <= log[k].v
+\A k \in 1..Top : log[k].v = At(Len(log))
+\A k \in 1..Top : k * 2 <= Len(log) => k < 17
+\A k \in 1..Top : log[k].v + t < 4 /\ Len(log) < 35
+\A k \in 1..Top : log[k].v = 1 /\ (t + 0)' < 3
+\A k \in 1..Top : log[k].v = 1 /\ [FALSE]_log
+\A k \in 1..Top : log[k].v = 1 /\ SelectSeq(<<1>>, IsT) = <<>>
+\A k \in 1..Top : log[k].v + Other.u < 3
+\A k \in 1..Top : log[k].v + t' < 3
+\A k \in 1..Top : log[k].v = 1 /\ UNCHANGED log
+LET w == t + 0 IN \A k \in 1..Top : log[k].v + w < 3
+{w \in 0..3 : \A k \in 1..Top : log[k].v + w < 3}
 """)
 ACTIONS = [
     rf"\E m \in net : {condition.replace('$', 'm')} /\ t' = m.v /\ UNCHANGED <<net, log>>"

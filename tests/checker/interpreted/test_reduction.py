@@ -167,6 +167,7 @@ Settles == <>[][FALSE]_x
 Keeps == [][y' = y]_x /\ <>[][FALSE]_y"""
 
 
+@pytest.mark.usefixtures("group")
 @pytest.mark.parametrize("reduction", ["", "SYMMETRY All", "VIEW Seen", "VIEW Seen SYMMETRY All"])
 @pytest.mark.parametrize("claim", ["INVARIANT InP", "PROPERTY Stays", "PROPERTY Settles", "PROPERTY Keeps"])
 def test_a_search_checks_the_real_successor_of_a_merged_state(tmp_path, reduction, claim):
