@@ -166,6 +166,10 @@ def test_both_interfaces_of_an_order_give_the_events_whose_predecessors_are_take
     random = Random(0)
     for number in range(60):
         events = Rules().random_trace(random, 7, is_total=number < 2).events
+        if number >= 30:
+            # An event may have any number of direct predecessors.
+            afters = [tuple(earlier for earlier in range(index) if random.random() < 0.4) for index in range(7)]
+            events = [replace(event, after=after) for event, after in zip(events, afters, strict=True)]
         before = predecessors(events)
         precedence = Precedence(events)
         taken = set()
