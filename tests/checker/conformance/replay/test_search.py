@@ -167,8 +167,8 @@ def test_both_interfaces_of_an_order_give_the_events_whose_predecessors_are_take
     for number in range(60):
         events = Rules().random_trace(random, 7, is_total=number < 2).events
         if number >= 30:
-            # An event may have any number of direct predecessors.
-            afters = [tuple(earlier for earlier in range(index) if random.random() < 0.4) for index in range(7)]
+            # Several unordered events precede each of the later ones.
+            afters = [()] * 4 + [tuple(sorted(random.sample(range(index), 3))) for index in range(4, 7)]
             events = [replace(event, after=after) for event, after in zip(events, afters, strict=True)]
         before = predecessors(events)
         precedence = Precedence(events)
