@@ -103,7 +103,7 @@ MEMOISED = lines(r"""
 <<<<log[1], k>>, <<log'[1], k>>, <<log[1], k>>', {map[1].p}, {map[2].p}, {map[1].q, map'[1].q}>>
 {<<e, log[e], Len(log)>> : e \in 1..k}
 {<<map[e].p, k>> : e \in 1..2}
-LET v == Len(log) IN <<v, v'>>
+LET Both(v) == <<v, v'>> IN Both(Len(log))
 \A d, e \in 1..2 : PrintT(<<grid, grid[d][e]>>[2]) /\ PrintT({j \in 1..2 : grid[j][e][1] > grid[d][e][1]})
 \A e \in 1..2 : PrintT(<<log[e], log>>) /\ PrintT({map[e].p}) /\ PrintT([v |-> log[k], w |-> e])
 \A e \in 1..2 : LET v == e + k Op(j) == j + v IN PrintT(<<Op(1)>>) /\ PrintT({v}) /\ PrintT(<<LET w == v IN w, v'>>)

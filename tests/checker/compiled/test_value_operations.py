@@ -101,7 +101,7 @@ LET map == Id([e \in {1} \X (0..(8 * size)) |-> e[2]]) IN \A d \in 0..(8 * size)
 \A d \in 1..size : LET map == [e \in ({0} \X (1..(d % 7))) \cup {<<1, 1>>, <<2, d>>} |-> e[1]] IN Id(map)[1, 1] = 1
 LET Keys(step) == DOMAIN Id([e \in {<<step * d>> : d \in 1..size} |-> 0]) IN \A set \in {Keys(2), Keys(3)} :
   PrintT(<<Quantify(Keys(1), LAMBDA e : e \in set), Quantify(1..size, LAMBDA e : Append(<<>>, e) \in set)>>)
-LET set == kSubset(i, 1..4) IN <<SetToSeq(set), {e \in set : TRUE} = set, set = {}, SetToSeq(set)>>
+LET set == kSubset(i, 1..4) IN <<set = {e \in SUBSET (1..4) : Cardinality(e) = i}, SetToSeq(set)>>
 Id([[e \in Nat |-> e] EXCEPT ![i] = 7])[j]; LET sum[e \in 0..2] == IF e < 1 THEN 0 ELSE e + sum[e - 1] IN sum[i]
 \A key \in {a, b, i} : Try(Id((a :> 1) @@ (j :> 2))[key])
 LET map == [e \in {<<d>> : d \in 1..size} |-> e] IN {e \in 0..(size + 1) : <<e>> \in DOMAIN map} = 1..size

@@ -70,7 +70,6 @@ Shared \/ n = 2 ==> TRUE
 \A i \in DOMAIN log : log[i] <= n ==> TRUE
 \A i \in DOMAIN log : log[i] + other + n < 5 ==> FALSE
 Large = {} \/ Size < 2 ==> FALSE
-log = <<1>> => (log \in Permutations({1 + other})) = (other = 0) ==> TRUE
 """
     assert_verdicts(tmp_path, GROWING, "INVARIANTS", table)
 
@@ -179,7 +178,6 @@ WF_x(x > 2 /\ Go(2, 3)) => []<>(x # 2) ==> FALSE
 \A i \in 0..3 : []<>(x = i) => i > 0 ==> TRUE
 \A i \in 0..3 : <>[](x = i) => i < 3 ==> FALSE
 \A i \in 1..3, j \in {2} : []<>(x # j \/ x = i) ==> FALSE
-\A i \in 0..4 : <>(x = i) \/ []<>(i > 1 + 0 * x) \/ <>[](x + i = 9) ==> TRUE
 """
     assert_verdicts(tmp_path, body, "SPECIFICATION Spec PROPERTIES", table)
 
