@@ -100,6 +100,7 @@ LET On(w) == w >= 0 /\ (\E m \in net : m.u = w)' IN <<On(t), On(t + 0)>>
 \A k \in 1..Top : log[k].v + t' < 3
 \A k \in 1..Top : log[k].v = 1 /\ UNCHANGED log
 LET w == t + 0 IN \A k \in 1..Top : log[k].v + w < 3
+\A w \in {0} : \A k \in 1..Top : log[k].v + t + w < 4
 {w \in 0..3 : \A k \in 1..Top : log[k].v + w < 3}
 """)
 ACTIONS = [

@@ -58,7 +58,9 @@ def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int,
 def test_appending_does_not_change_earlier_versions() -> None:
     first = PersistentSequence.of(sequence(range(LONG_SEQUENCE)))
     later = first.with_items([7])
+    assert hash(later) == hash(later.expand())
     other = first.with_items([8])
+    assert hash(other) == hash(other.expand())
     assert (first[1:], later[1:], other[1:]) == (
         tuple(range(LONG_SEQUENCE)),
         (*range(LONG_SEQUENCE), 7),
