@@ -40,7 +40,7 @@ from .context import (
     ThunkParameter,
 )
 from .coverage import Point
-from .inlining import is_enabled_action, is_primed_state_function, should_inline
+from .inlining import is_enabled_action, is_read_in_other_state, may_enable_action, should_inline
 from .optimisations import Optimisations
 from .tree import Expr, Name, Role, call, has_role, join, prim, with_role
 from .unbuilt_functions import ConstructorSearch, has_cheap_path
@@ -848,7 +848,7 @@ class BaseEmitter(ABC, Generic[T]):
         return ThunkParameter(name)
 
     def passed_arguments(self, definition: ir.Definition, args: Arguments, context: Context) -> list[Expr]:
-        return [self.passed_argument(definition, index, arg, context) for index, arg in enumerate(args)]
+        return [self.passed_argument(definition, index, args, context) for index in range(len(args))]
 
     def native_arguments(self, args: Arguments, arities: Sequence[int], context: Context) -> list[Expr]:
         """Return the arguments for a function of the runtime. Those with a nonzero arity are operators."""
@@ -860,13 +860,20 @@ class BaseEmitter(ABC, Generic[T]):
                 arguments.append(self.value(arg, context).boxed)
         return arguments
 
-    def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
+    def passed_argument(self, definition: ir.Definition, index: int, args: Arguments, context: Context) -> Expr:
         """Return the code for one argument of the function generated from a definition.
 
         The argument is evaluated in advance if the body always needs it. Otherwise it is passed lazily.
         """
+        arg = args[index]
         self.require_value(definition, index, arg, context)
         if definition.params[index].arity:
+            if may_enable_action(self, definition, arg, args, context):
+                raise UnsupportedError(
+                    "an operator that applies ENABLED to an action cannot be passed to a recursive one",
+                    arg.span,
+                    hint="apply ENABLED to each action outside the recursive operator",
+                )
             return self.passed_operator(definition.params[index], arg, context)
         assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
         if self.analysis.is_strict_in_parameter(definition, index):
@@ -913,11 +920,12 @@ class BaseEmitter(ABC, Generic[T]):
                 arg.span,
                 hint=f"apply {construct} in the argument",
             )
-        if is_primed_state_function(self, definition, param, arg, context):
+        if is_read_in_other_state(self, definition, param, arg, context):
             raise UnsupportedError(
-                f"a state function cannot be passed to a recursive operator that primes it, as `{param.name}`",
+                f"a state function cannot be passed to a recursive operator that reads it in another state, "
+                f"as `{param.name}`",
                 arg.span,
-                hint="move the prime out of the recursive operator",
+                hint=r"move the prime or the `\cdot` out of the recursive operator",
             )
 
     def passed_operator(self, param: ir.Local, arg: ir.Argument, context: Context) -> Name:

@@ -64,13 +64,27 @@ def is_enabled_action(
     return (param in facts.enabled or param in facts.own) and _is_action(binder, [arg], context)
 
 
-def is_primed_state_function(
+def is_read_in_other_state(
     binder: BaseEmitter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
 ) -> bool:
-    """Test whether `arg` reads the state and `definition` primes it, as in `Op(p) == (ENABLED A(p))'`."""
-    if param not in binder.analysis.body(definition).under_prime:
+    r"""Test whether `arg` reads the state, and `definition` uses it as in `(ENABLED A(p))'` or `A \cdot B(p)`."""
+    facts = binder.analysis.body(definition)
+    if param not in facts.under_prime and param not in facts.own:
         return False
     return any(binder.analysis.facts(part).state for part, _ in binder.parts([arg], context))
+
+
+def may_enable_action(
+    binder: BaseEmitter, definition: ir.Definition, arg: ir.Argument, args: Sequence[ir.Argument], context: Context
+) -> bool:
+    """Test whether the operator `arg` uses a parameter under ENABLED, and `definition` may apply it to an action."""
+    operator = binder.operator(binder.argument(arg, context))
+    if operator is None:
+        return False
+    params, body, _ = operator
+    if binder.analysis.facts(body).enabled.isdisjoint(params):
+        return False
+    return binder.analysis.body(definition).primed or _is_action(binder, args, context)
 
 
 def _is_action(binder: BaseEmitter, args: Sequence[ir.Argument], context: Context) -> bool:

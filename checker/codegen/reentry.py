@@ -158,7 +158,7 @@ def call_operator(
         if isinstance(binding, OperatorParameter):
             argument = binding.name
         else:
-            argument = emitter.passed_argument(definition, index, arg, context)
+            argument = emitter.passed_argument(definition, index, node.args, context)
         passed[index] = _Passed(parameter_type, param.name, argument)
 
     def write(names: Sequence[Name], rest: Continuation) -> None:

@@ -550,8 +550,8 @@ class CppEmitter(BaseEmitter[Cpp]):
         definition = binding.definition
         name = self.local_function(binding, context)
         arguments: list[Expr] = []
-        for index, arg in enumerate(args):
-            argument = self.passed_argument(definition, index, arg, context)
+        for index in range(len(args)):
+            argument = self.passed_argument(definition, index, args, context)
             if not self.analysis.is_strict_in_parameter(definition, index):
                 argument = prim("V{{u64({})}}", argument)
             arguments.append(argument)

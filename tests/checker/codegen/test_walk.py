@@ -316,3 +316,25 @@ Next == x = 1 /\ x' = 2 /\ {call.replace("$", argument)}"""
 
     assert isinstance(checked(refused).error, UnsupportedError)
     assert accepted is None or checked(accepted).stats.distinct == 2
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("formula", "is_refused"),
+    [
+        ("Then(x, 1)", True),
+        ("Then(2, 1)", False),
+        ("x' = 2 /\\ Apply(LAMBDA B : ENABLED B, x' = 3, 1) = TRUE", True),
+        ("x' = 2 /\\ Apply(LAMBDA k : ENABLED (x' = k), 3, 1) = TRUE", False),
+    ],
+)
+def test_a_recursive_operator_reads_no_argument_in_the_wrong_state(tmp_path, formula, is_refused):
+    module = rf"""EXTENDS Integers
+VARIABLE x
+RECURSIVE Then(_, _), Apply(_, _, _)
+Then(p, k) == IF k = 0 THEN (x' = 5) \cdot (x' = p) ELSE Then(p, k - 1)
+Apply(Op(_), A, k) == IF k = 0 THEN Op(A) ELSE Apply(Op, A, k - 1)
+Init == x = 1
+Next == x = 1 /\ {formula}"""
+    result = check(tmp_path, module)
+    assert isinstance(result.error, UnsupportedError) if is_refused else result.stats.distinct == 2
