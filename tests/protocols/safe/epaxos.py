@@ -1,26 +1,26 @@
 """Safe changes of the EPaxos core."""
 
-from comitia.impl.epaxos import EPaxosCore, PreAccept
+from comitia.impl.epaxos import EPaxosCore
 
 from .change import SafeChange
 
 
-class Thrifty(EPaxosCore):
-    """Send a new command only to a fast quorum, and to the others after a timeout, like the thrifty mode of EPaxos.
+class BatchClock(EPaxosCore):
+    """Propose the commands that have arrived only at the next tick, like the batching clock of the original EPaxos.
 
-    It is safe because the network may lose any message.
+    It is safe because a waiting command has had no effect, just as if it were still on its way from the client.
     """
 
-    def _submit(self, command, context):
-        first = len(self._outbox)
-        super()._submit(command, context)
-        successors = self.members[self.place + 1 :] + self.members[: self.place]
-        spared = successors[self.fast_quorum - 1 :]
-        self._outbox[first:] = [
-            message
-            for message in self._outbox[first:]
-            if not (isinstance(message, PreAccept) and message.dest in spared)
-        ]
+    _batch = ()
+
+    def _on_proposal(self, command, context):
+        self._batch += ((command, context),)
+
+    def _tick(self):
+        for command, context in self._batch:
+            super()._on_proposal(command, context)
+        self._batch = ()
+        super()._tick()
 
 
-CHANGES = (SafeChange(Thrifty),)
+CHANGES = (SafeChange(BatchClock),)
