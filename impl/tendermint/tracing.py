@@ -101,13 +101,13 @@ def _new_steps(node: str, before: Position, effects: Effects) -> list[_Step]:
     """Return the recorded steps, and the new messages that a subclass has sent without recording them."""
     steps: list[_Step] = list(effects.steps)
     for send in effects.send:
-        if _is_new(node, before, send.message) and send.message not in steps:
+        if _is_new(send.message, node, before) and send.message not in steps:
             steps.append(send.message)
     # One write holds all these steps, so the order of the messages within a round has no meaning.
     return sorted(steps, key=_rank)
 
 
-def _is_new(node: str, before: Position, message: object) -> TypeGuard[_Step]:
+def _is_new(message: object, node: str, before: Position) -> TypeGuard[_Step]:
     """Return True for an own proposal or vote that `before` would hold if it had been signed earlier."""
     match message:
         case Proposal(Signed(sender, content)):
