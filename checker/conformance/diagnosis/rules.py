@@ -70,7 +70,8 @@ class RuleFinder:
         if label is not None:
             return self._labelled_breach(label, action, path, callers)
 
-        innermost_first = reversed(path.module_calls()[start:])
+        # If the action was never reached, the outer calls are lists of actions, whose comments do not describe it.
+        innermost_first = reversed(path.module_calls()[start if action in names else -1 :])
         call = path.rule() or first_commented(innermost_first) or path.call_of(action)
         if call is None:  # A condition of Next is false.
             return self._breach(path, action, comment=None, is_rule=False)

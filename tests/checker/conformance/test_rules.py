@@ -208,3 +208,10 @@ def test_the_names_of_an_instantiated_module_do_not_concern_namesakes(local, rul
     Path("Shop.trace.toml").write_text(mapping)
     result = Judge("Shop.tla")(write_run("ann pay 1"))
     assert result.exit_code == 1 and result.rules[0].endswith(rule), result.text
+
+
+def test_a_false_condition_of_next_is_not_blamed_on_a_commented_list_of_actions():
+    text = "\\* All steps.\nSteps == Plain \\/ FALSE\nNext == Steps"
+    Path("Bank.tla").write_text(BANK.replace("Next ==", "Plain ==").replace("====", f"{text}\n===="))
+    result = judge_run("ann open; ann pay -1")
+    assert result.exit_code == 1 and "All steps" not in result.text, result.text
