@@ -99,6 +99,7 @@ LET Ss == <<[k \in 1..2 |-> {j \in Nat : j > k + n}]>> IN <<3 \in Ss[1][1], 3 \i
 <<Grid[1][2], Grid[2][1], Grid'[2][3], [j, k \in 1..2 |-> 10 * j + k + n][2, 1]>> ==> <<13, 22, 25, 22>>
 [j \in {n}, k \in {2} |-> 0][2, 1] ==> error
 \* Only the entry that is applied is evaluated.
+LET g == [k \in 1..2 |-> 10 * k + n] At(h) == <<h[2], (h[2])'>> IN <<g[1], (g[1])', At(g)>> ==> <<11, 12, <<21, 22>>>>
 <<Partial[1], Inverse(n)[1], Second(Partial), Nested(n)[1][1], Build(n)[1], Partial'[2]>> ==> <<1, 1, 0, 1, 1, 1>>
 (IF n = 1 THEN Partial ELSE <<5>>)[1] + (CASE n = 2 -> <<5>> [] OTHER -> LET k == 4 IN Inverse(k + n))[1] ==> 6
 (CASE n = 1 -> Partial [] OTHER -> <<5>>)[1] + (IF n = 1 THEN <<5>> ELSE Partial)[1] ==> 6

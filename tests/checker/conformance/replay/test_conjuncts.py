@@ -42,6 +42,8 @@ PLAIN = [
     r"\E i \in {1, 2} : low[i] = 0",
     r"\A <<i, j>> \in {<<1, 2>>} : low[i] <= low[j]",
     r"\A i \in 1..n : low[i] < 2",
+    r"\A i \in {1, 2} : low[i] = 1 => \A l \in 1..i : low[l] < 2",
+    r"\A i \in {1, 2} : low[i] = 1 => \A l \in 1..(i - 1) : low[l] < 2",
     r"\A i \in {1} : low[i] + low[2] < 3",
     r"\A i \in {1} : \E j \in {2} : low[i] + low[j] < 3",
     r"\A i \in {1} : \E j \in 0..low[2] : low[i] = j",
