@@ -87,7 +87,7 @@ SETS = lines(r"""
 x = y; Listed({x, y}); Cardinality({x, y, x}); x \in {y}; <<1, x>> = <<1, y>>; {x} = {y}; AssertEq(i, i); TLCEval(x)
 x \in X; {x} \subseteq X; X = Y; X \subseteq Y; IsFiniteSet(X); Cardinality(X); Listed(X); TLCEval(X) = X
 Cardinality(X \cup Y); Cardinality(X \cap Y); Cardinality(X \ Y); IsFiniteSet(X \cup Y); IsFiniteSet(X \ Y)
-{e \in SUBSET S : Cardinality(e) = i} \subseteq {{n}, {2}, {n, 2}}
+{e \in SUBSET (1..(13 + n)) : Cardinality(e) = i} \subseteq {{}, {n}, {2}}
 S \cup T; S \cap T; S \ T; S \subseteq T; S \notin SUBSET T; Cardinality(UNION N); i \in UNION N
 SetToSeq([S -> T]); SetToSeq(S \X T \X {0, 1}); SetToSeq([q : S, p : T]); SetToSeq(SUBSET (S \cup T))
 Listed(SeqOf(S, i)); x \in BoundedSeq(Nat, i); Cardinality({e \in SeqOf(S, i) : Len(e) = 2})
