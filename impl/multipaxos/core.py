@@ -183,6 +183,10 @@ class MultiPaxosCore:
         """Return True if `servers` could both elect and commit, and so need no other server."""
         return self._can_elect(servers) and self.can_commit(servers)
 
+    def has_any_quorum(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include a quorum of either kind."""
+        return self._can_elect(servers) or self.can_commit(servers)
+
     def can_commit(self, servers: Collection[str]) -> bool:
         """Return True if `servers` include a commit quorum."""
         return self._is_commit_quorum(self._all_servers, self._all_servers.intersection(servers))

@@ -203,6 +203,12 @@ class PaxosCore:
         present = voters.intersection(servers)
         return self._is_election_quorum(voters, present) and self._is_commit_quorum(voters, present)
 
+    def has_any_quorum(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include a quorum of either kind."""
+        voters = self._all_servers
+        present = voters.intersection(servers)
+        return self._is_election_quorum(voters, present) or self._is_commit_quorum(voters, present)
+
     def snapshot(self) -> Snapshot:
         """Return a frozen copy of the state."""
         state = self._durable

@@ -286,9 +286,15 @@ class PaxosLog:
 
     def can_serve(self, servers: Collection[str]) -> bool:
         """Return True if `servers` can decide the next slot, and so need no other server."""
+        return self._spare_core().can_serve(servers)
+
+    def has_any_quorum(self, servers: Collection[str]) -> bool:
+        """Return True if `servers` include a quorum of either kind."""
+        return self._spare_core().has_any_quorum(servers)
+
+    def _spare_core(self) -> PaxosCore:
         # This core is thrown away, so it must not use up a random timeout.
-        instance = self._make_slot(self.node_id, self.peers, lambda: 1, DurableState(), self._undecided)
-        return instance.can_serve(servers)
+        return self._make_slot(self.node_id, self.peers, lambda: 1, DurableState(), self._undecided)
 
     def __repr__(self) -> str:
         return describe_core(self, self.node_id, self.status())

@@ -15,8 +15,9 @@ from __future__ import annotations
 
 import random
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import combinations
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol, cast, runtime_checkable
 
@@ -26,6 +27,7 @@ from ...codec.frames import FrameCodec
 from ...protocols import REGISTERED, ReplicationProtocol, find_protocol
 from ...replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tail, Tick, can_serve
 from ...trace import Event, Value
+from ..errors import ServiceError
 from ..logs import Log
 from ..machine import StateMachine, require_state_size
 from ..network.requests import Answer, Kind, Status
@@ -66,6 +68,13 @@ class _ProposesLater(Protocol):
     """A core that may propose a command after any input, such as the barrier that follows a compaction in EPaxos*."""
 
     def stop_proposing(self) -> None: ...
+
+
+@runtime_checkable
+class _HasQuorumRules(Protocol):
+    """A core whose subclasses may have flexible quorums."""
+
+    def has_any_quorum(self, servers: Collection[str]) -> bool: ...
 
 
 class _Checkpoint(NamedTuple):
@@ -127,6 +136,8 @@ class CoreMember(SessionMember):
             super().__init__(Sessions(machine))
         peers = [node for node in nodes if node != name]
         self.core = protocol.make_core(name, peers, _draw_timeout, durable, **options)
+        if protocol.name not in REGISTERED or protocol is not find_protocol(protocol.name):
+            _require_majorities(self.core, nodes)
 
         self._trace: TraceFile | None = None
         if trace is not None:
@@ -463,6 +474,15 @@ class CoreMember(SessionMember):
 
 def _requests_in(inputs: Iterable[Input]) -> list[_Request]:
     return [cast(_Request, cause.context) for cause in inputs if isinstance(cause, Proposal | Read)]
+
+
+def _require_majorities(core: object, nodes: Collection[str]) -> None:
+    """Raise ServiceError if a minority is a quorum. Seals and the check of copied folders could then lose a write."""
+    if not isinstance(core, _HasQuorumRules):
+        return
+    for minority in combinations(sorted(nodes), len(nodes) // 2):
+        if core.has_any_quorum(minority):
+            raise ServiceError(f"each quorum of a service must be a majority, but the core accepts {list(minority)}")
 
 
 def _bundled_salvage(core: object) -> Callable[[Any, bool], Tail] | None:

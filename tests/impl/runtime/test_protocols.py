@@ -4,11 +4,17 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import replace
+from functools import partial
 
 import pytest
+from comitia.impl.multipaxos import MultiPaxosCore
+from comitia.impl.paxos import PaxosCore, PaxosLog
 from comitia.impl.protocols import REGISTERED, find_protocol
 from comitia.impl.runtime import Client, Replica, Replicated, ServiceError
+from comitia.impl.runtime.members.core_member import CoreMember
 from comitia.impl.runtime.processes import free_addresses
+from comitia.impl.runtime.storage.interface import Recovered
+from comitia.impl.zab import ZabCore
 
 from .support import Counter, run, service, until
 
@@ -67,3 +73,18 @@ def test_a_protocol_without_salvage_is_salvaged_as_far_as_possible(tmp_path, mon
         assert state == b"5" and ("only decided commands" in caplog.text) == is_foreign
 
     run(main)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("rule", ["_is_election_quorum", "_is_commit_quorum"])
+@pytest.mark.parametrize("base", [MultiPaxosCore, ZabCore, PaxosCore])
+def test_a_service_refuses_a_minority_as_a_quorum(base, rule):
+    def member(size):
+        core = type("Mine", (base,), {rule: lambda self, voters, servers: len(servers) >= size})
+        make_core = partial(PaxosLog, make_slot=core) if base is PaxosCore else core
+        protocol = replace(find_protocol(base.__name__.removesuffix("Core").lower()), make_core=make_core)
+        return CoreMember(protocol, "a", dict.fromkeys("abcd", ""), Counter(), Recovered())
+
+    assert member(3).voters == set("abcd")
+    with pytest.raises(ServiceError, match="must be a majority"):
+        member(2)
