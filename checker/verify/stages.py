@@ -173,6 +173,8 @@ class Stages(Report):
         hunt.run(Limits(self._sizes.hunt_steps, None), self._show_progress)
         stats = hunt.result.stats
         summary = f"{quantity(stats.behaviours or 0, 'random walk')}, {stats.generated:,} steps"
+        if not hunt.demands_progress:
+            summary += "; no progress is demanded, since the core changes timers"
         return _Outcome(hunt, stats.generated >= self._sizes.hunt_steps, summary)
 
     def json(self) -> dict[str, object]:

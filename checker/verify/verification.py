@@ -224,6 +224,10 @@ class Verification(Report):
             bound = f"{len(self._systems)} variants in turn, with {sizes[0]} to {sizes[-1]} members"
             self.result = replace(self.result, bounds=(bound,))
 
+    @property
+    def demands_progress(self) -> bool:
+        return any(system.progress is not None for system in self._systems)
+
     def _search(self, limits: Limits, goes_on: Callable[[Stats], bool]) -> None:
         system = self.system
         outside = SharedState()

@@ -193,6 +193,9 @@ class WaitsForItsTimer(PbftCore):
         return super()._effects()
 
 
-def test_a_hunt_demands_no_progress_of_a_core_whose_clock_it_resets():
+def test_a_hunt_demands_no_progress_of_a_core_whose_clock_it_resets(shrink):
+    shrink()
+    assert "no progress is demanded" in comitia.verify("pbft", core=WaitsForItsTimer).report
+    assert "no progress is demanded" not in comitia.verify("pbft", core=IgnoresLiars).report
     assert comitia.verify("pbft", core=WaitsForItsTimer, search="hunt", max_states=100).violated is None
     assert not uses_clock(IgnoresLiars, PbftCore)
