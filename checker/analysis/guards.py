@@ -6,7 +6,7 @@ ever, although no search would reach it.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from enum import IntEnum
 
 from ...model.semantics import ir
@@ -15,6 +15,8 @@ from .problem import AnalysedProblem
 from .reachable import definition_of, nodes_of, searched
 
 LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.FunctionConstructor, ir.Choose)
+LAZY_NODES = (ir.Call, ir.Update, *LOOPS)
+"""An argument may be unused, and a set may be empty."""
 
 
 class Guard(IntEnum):
@@ -28,7 +30,7 @@ class Guard(IntEnum):
 
 
 def unguarded(program: AnalysedProblem) -> dict[object, bool]:
-    """Map each node and definition that a check can reach to whether it may be evaluated in advance.
+    """Map each compound node and definition that a check can reach to whether it may be evaluated in advance.
 
     TLC evaluates constant definitions at start-up, and their values give the types of variables. So such a definition
     counts as guarded only behind a constant condition.
@@ -45,15 +47,13 @@ def unguarded(program: AnalysedProblem) -> dict[object, bool]:
 
     while pending:
         node, guard = pending.pop()
-        if node in weakest and weakest[node] <= guard:
+        if type(node) in ir.LEAVES or (node in weakest and weakest[node] <= guard):
             continue
         weakest[node] = guard
-        if type(node) in ir.LEAVES:
-            continue
         if isinstance(node, ir.Definition):
             pending.append((node.body, guard))
             continue
-        pending += [(child, max(child_guard, guard)) for child, child_guard in _children(program, node)]
+        pending += _children(program, node, guard)
         if (target := definition_of(program, node)) is not None:
             is_constant = not target.params and program.analysis.is_closed(node)
             if is_constant and guard is Guard.VARIABLE:
@@ -62,24 +62,24 @@ def unguarded(program: AnalysedProblem) -> dict[object, bool]:
     return {node: guard is Guard.NONE for node, guard in weakest.items()}
 
 
-def _children(program: AnalysedProblem, node: ir.Node) -> Iterator[tuple[ir.Node, Guard]]:
-    """Yield the operands of a node, each with the guard that the node puts before it."""
+def _children(program: AnalysedProblem, node: ir.Node, guard: Guard) -> list[tuple[ir.Node, Guard]]:
+    """List the operands of a node that lies behind `guard`, each with the strongest guard before it."""
     if isinstance(node, ir.Let):
-        yield node.body, Guard.NONE
-        return
+        return [(node.body, guard)]
+    children = ir.children(node)
+    if isinstance(node, LAZY_NODES):
+        inner = max(guard, Guard.VARIABLE)
+        return [(child, guard if isinstance(child, ir.Bound) else inner) for child in children]
 
-    is_lazy = isinstance(node, (ir.Call, ir.Update, *LOOPS))  # an argument may be unused, and a set may be empty
-    guard = Guard.NONE
     guarding = set(_conditions(node))
+    guarded: list[tuple[ir.Node, Guard]] = []
     # The children come in the order of evaluation, and each condition guards all children after it.
-    for child in ir.children(node):
-        if is_lazy and not isinstance(child, ir.Bound):
-            yield child, Guard.VARIABLE
-        else:
-            yield child, guard
+    for child in children:
+        guarded.append((child, guard))
         if child in guarding:
             strength = Guard.CONSTANT if program.analysis.is_closed(child) else Guard.VARIABLE
             guard = max(guard, strength)
+    return guarded
 
 
 def _conditions(node: ir.Node) -> Sequence[ir.Node]:

@@ -382,6 +382,14 @@ def children(node: Node) -> list[Node]:
         return [node.function, node.arg]
     if type(node) is Junction:
         return [*node.items]
+    if type(node) is Bound:
+        return [node.set]
+    if type(node) is Quantifier:
+        return [*node.bounds, node.body]
+    if type(node) is Prime or type(node) is Unchanged:
+        return [node.expr]
+    if type(node) is Tuple or type(node) is SetEnumeration:
+        return [*node.elements]
 
     nodes: list[Node] = []
     for name in names_of(node)[1:]:  # the first field is the source span, not a child
