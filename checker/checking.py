@@ -42,6 +42,7 @@ from .targets.expected_warnings import expected_among, newer_than
 if TYPE_CHECKING:
     from .hunts import Hunts
     from .runs.run import Engine
+    from .targets.loading import LoadedModules
 
 ENGINES = ("auto", "interpreted", "compiled")
 """The engines that enumerate states."""
@@ -321,12 +322,12 @@ def seeded_simulation(behaviours: int, depth: int, seed: int | None) -> Simulati
     return Simulation(behaviours, depth, seed, shortens=True)
 
 
-def _load(target: Target, request: Request) -> Problem:
+def _load(target: Target, request: Request, modules: LoadedModules | None = None) -> Problem:
     from .targets.loading import load_problem
 
     if request.engine == SYMBOLIC:
         target = replace(target, settings=replace(target.settings, action_invariants=True))
-    problem = load_problem(target)
+    problem = load_problem(target, modules)
     if request.simulation is None:
         problem.seed = request.seed
     if request.watches:

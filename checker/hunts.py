@@ -11,10 +11,12 @@ were written for the checked model. If they do not suit the other one, its hunt 
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import closing
-from typing import TYPE_CHECKING
+from contextlib import closing, suppress
+from functools import partial
+from typing import TYPE_CHECKING, Protocol
 
 from ..model.diagnostics import ConfigError, SpecError, UnsupportedError, quantity
+from ..model.gc_pause import gc_paused
 from ..model.platforms import IS_POSIX, needs_posix
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
@@ -32,9 +34,16 @@ from .results.check_result import Checked, CheckResult, Verdict
 from .runs.compiled import CompiledEngine
 from .runs.hunted import refutes
 from .targets.catalog import CatalogHunt, CatalogModel, Suite, Target
+from .targets.loading import LoadedModules
 
 if TYPE_CHECKING:
     from .hunts_ahead import HuntsAhead
+
+
+class Load(Protocol):
+    """Loads a model with the user's options."""
+
+    def __call__(self, target: Target, *, modules: LoadedModules) -> Problem: ...
 
 
 class Configuration(Struct):
@@ -72,17 +81,17 @@ class Hunts:
     Other models are loaded only when their hunts begin, since that would delay every quick counterexample.
     """
 
-    def __init__(
-        self, target: Target, engine: str, workers: int, memory_bytes: int | None, load: Callable[[Target], Problem]
-    ) -> None:
+    def __init__(self, target: Target, engine: str, workers: int, memory_bytes: int | None, load: Load) -> None:
         assert target.model is not None
         self._model = target.model
         self._target = target
         self._engine = engine
         self._workers = workers
-        self._options = Options(search=HUNT, vacuity=False, memory_bytes=memory_bytes)
-        self._load = load
-        session = Session.open(target)
+        shares_code = len(self._model.hunts) > 1
+        self._options = Options(search=HUNT, vacuity=False, memory_bytes=memory_bytes, shares_code=shares_code)
+        self._loaded = LoadedModules()
+        self._load = partial(load, modules=self._loaded)
+        session = Session.open(target, self._loaded)
         self._modules = session.problem.module.module_names
         self._scope = _describe(session, self._model) or UNDESCRIBED_SCOPE
         self._configurations = {hunt: self._configure(hunt) for hunt in self._model.hunts if hunt.model is None}
@@ -115,7 +124,7 @@ class Hunts:
         target = checked.of_hunt(hunt).with_constants(constants)
         assert target.model is not None
         try:
-            scope = _describe(Session.open(target), target.model)
+            scope = _describe(Session.open(target, self._loaded), target.model)
         except SpecError as error:
             if error.span is not None and error.span.source.text in constants:
                 _locate(error, self._model, "hunts")
@@ -208,8 +217,15 @@ class Hunts:
                 return None
             return Finding.of(hunted) if refutes(hunted) else self._sample(configuration, problem, hunted)
 
+        def prepare(number: int) -> None:
+            """Load the module here, so that later children inherit it. The hunt itself reports a mistake."""
+            with suppress(SpecError), gc_paused():
+                target = self._target.of_hunt(hunts[number])
+                self._loaded.keep(target, self._loaded.take(target))
+
         steps = {number: hunts[number].steps for number in range(self._finished, len(hunts))}
-        return HuntsAhead(steps, sample, self._workers, observer)
+        roots = {number: self._target.of_hunt(hunts[number]).module for number in steps}
+        return HuntsAhead(steps, sample, self._workers, observer, roots, prepare)
 
     def _found_ahead(
         self, ahead: HuntsAhead[Sample], searched: CheckResult, loaded: Callable[[Problem], None]

@@ -4,6 +4,9 @@ Loading and translating a hunt's model takes one processor, and often longer tha
 child's word only for a hunt that has found nothing. It repeats any other hunt itself, with the same seed. So a
 counterexample, an error or a warning never depends on which child was faster.
 
+The hunts share their code through the cache, and none should compile what another is compiling. So a hunt waits until
+the first one of its module has begun to walk. That one waits for the first of the module before it.
+
 A child still sends its counterexample. That counts if the check is stopped before the caller has repeated the hunt.
 """
 
@@ -11,9 +14,10 @@ from __future__ import annotations
 
 import mmap
 import pickle
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from math import ceil
+from pathlib import Path
 from typing import Generic, TypeVar
 
 from ..model.diagnostics import SpecError
@@ -65,6 +69,11 @@ class SharedProgress:
         for index, count in enumerate((stats.generated, stats.behaviours or 0, stats.depth)):
             self._counts[index] = count
 
+    @property
+    def has_begun(self) -> bool:
+        """True once the walks have reported progress."""
+        return any(self._counts)
+
     def stats(self) -> Stats:
         generated, behaviours, depth = self._counts
         return Stats(generated, depth=depth, behaviours=behaviours)
@@ -74,6 +83,7 @@ class HuntsAhead(Generic[T]):
     """The children for the hunts whose numbers are the keys of `steps`. They start with the first call of `result`.
 
     `hunt` takes a hunt's number, its workers and its observer, and returns None after a failure that is no Finding.
+    `modules` has the root module of each hunt. `prepare` runs here, just before a child starts.
     """
 
     def __init__(
@@ -82,9 +92,13 @@ class HuntsAhead(Generic[T]):
         hunt: Callable[[int, int, Observer], T | Finding | None],
         workers: int,
         observer: Observer | None,
+        modules: Mapping[int, Path],
+        prepare: Callable[[int], None],
     ) -> None:
         at_once = min(workers, len(steps), MOST_AT_ONCE)
         self._observer = observer
+        self._forerunners = _forerunners(modules)
+        self._prepare = prepare
         self._progress = {number: SharedProgress() for number in steps}
         self._awaited = min(steps)
         self._results: dict[int, T | Finding | None] = {}
@@ -93,7 +107,7 @@ class HuntsAhead(Generic[T]):
             # A hunt with most of the steps would otherwise end alone, on a fraction of the processors.
             share = max(workers // at_once, ceil(workers * steps[number] / sum(steps.values())))
             checks[number] = partial(_undisturbed, partial(hunt, number, share, progress))
-        self._finished = run_each(checks, at_once, cpu_seconds=None, report=self._report)
+        self._finished = run_each(checks, at_once, cpu_seconds=None, report=self._report, choose=self._choose)
 
     def result(self, number: int) -> T | None:
         """Wait for a hunt. Return None if the caller must run it, and then stop all children."""
@@ -121,9 +135,28 @@ class HuntsAhead(Generic[T]):
     def close(self) -> None:
         self._finished.close()
 
+    def _choose(self, waiting: Sequence[int]) -> int | None:
+        """Prepare the first hunt that would not compile the same code as a running one, and return its number."""
+        for number in waiting:
+            before = self._forerunners[number]
+            if before is None or before in self._results or self._progress[before].has_begun:
+                self._prepare(number)
+                return number
+        return None
+
     def _report(self) -> None:
         if self._observer is not None:
             self._observer.progress(self._progress[self._awaited].stats())
+
+
+def _forerunners(modules: Mapping[int, Path]) -> dict[int, int | None]:
+    """Return for each hunt the earlier one that it waits for, if any."""
+    firsts: dict[Path, int] = {}
+    forerunners: dict[int, int | None] = {}
+    for number, module in modules.items():
+        forerunners[number] = firsts.get(module, max(firsts.values(), default=None))
+        firsts.setdefault(module, number)
+    return forerunners
 
 
 def _with_states_only(hunted: CheckResult) -> CheckResult:

@@ -7,6 +7,7 @@ expression reads, and whether it has an effect. An expression is *closed* if its
 problem, facts, reachable   the basis: the model, the facts of an expression, and the traversal of calls
 branching, conjuncts        where an action branches, and how a predicate splits into cached parts
 guards, strings             which constants may be evaluated in advance
+qualities                   what a generator may need to know of a constant, short of its value
 repeatable, late, level     which expressions may have another value if they are evaluated again, or later
 actions                     Next split by name, for proofs, scenarios and `--why`
 instances                   Next split by name and arguments, as TLC lists its actions

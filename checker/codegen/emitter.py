@@ -20,10 +20,10 @@ from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator
 from ...model.source import Span
-from ...model.values import sets
 from ...model.values.base import Value
 from ..analysis.facts import Analysis, Facts
 from ..analysis.problem import AnalysedProblem
+from ..analysis.qualities import Quality, has_quality
 from ..analysis.reachable import nodes_of
 from ..operators import Trait, has_trait, native_of
 from .bindings import LOCAL_FUNCTION, LazyValue, Part, State, T, stable_key
@@ -112,9 +112,13 @@ class BaseEmitter(ABC, Generic[T]):
     def constant(self, node: ir.Expr) -> T | None:
         """Return the code for a constant's value, or None if `node` is not constant or cannot be evaluated."""
 
-    def constant_value(self, node: ir.Expr) -> Value | None:
+    def constant_value(self, node: ir.Node) -> Value | None:
         """Return the value of a constant expression, or None if it is not known at translation time."""
         return self.program.constant_value(node)
+
+    def constant_has(self, node: ir.Node, quality: Quality) -> bool | None:
+        """Test the value of a constant expression for a quality, or return None if it is not evaluated in advance."""
+        return has_quality(self.program, self.constant_value(node), quality)
 
     def is_small(self, body: Facts) -> bool:
         """Test whether the body of a definition is small enough to be inlined."""
@@ -349,9 +353,8 @@ class BaseEmitter(ABC, Generic[T]):
 
     def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:
         """Test whether TLC represents a set lazily, and so also filters it lazily (SetPredValue.java)."""
-        constant = self.constant_value(node)
-        if constant is not None:
-            return isinstance(constant, sets.LazySet) and not sets.is_reducible(constant)
+        if (is_lazy := self.constant_has(node, Quality.LAZY_SET)) is not None:
+            return is_lazy
         match node:
             case ir.LocalRef() | ir.Call():
                 meaning = self.expand_name(node, context)
@@ -368,9 +371,8 @@ class BaseEmitter(ABC, Generic[T]):
 
         A parameter whose argument was already evaluated has no expression to examine, so the answer is then True.
         """
-        constant = self.constant_value(node)
-        if constant is not None:
-            return self.program.is_infinite(constant)
+        if (is_infinite := self.constant_has(node, Quality.INFINITE_SET)) is not None:
+            return is_infinite
         match node:
             case ir.LocalRef() | ir.Call():
                 meaning = self.expand_name(node, context)
@@ -699,7 +701,7 @@ class BaseEmitter(ABC, Generic[T]):
         if isinstance(arg, ir.Literal):
             return True
         if self.constant(arg) is not None:
-            return self.constant_value(arg) is not None  # otherwise it is evaluated at its first use
+            return bool(self.constant_has(arg, Quality.EVALUATED))  # otherwise it is evaluated at its first use
         return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Evaluated)
 
     # --- conditions ---------------------------------------------------------------------------------------------------

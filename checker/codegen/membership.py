@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from ...model.semantics import ir
-from ...model.values import sets
+from ..analysis.qualities import Quality
 from ..operators import Trait, has_trait
 from .bindings import T
 from .context import Context, Evaluated
@@ -25,9 +25,8 @@ def _is_certain_set(emitter: BaseEmitter[T], node: ir.Expr, context: Context) ->
 
     That holds for a constant set, and for a lazy set, such as `SUBSET S`, whose operands are names or constants.
     """
-    constant = emitter.constant_value(node)
-    if constant is not None:
-        return sets.is_set(constant)
+    if (is_set := emitter.constant_has(node, Quality.SET)) is not None:
+        return is_set
     match node:
         case ir.Builtin() if has_trait(node, Trait.LAZY):
             parts = node.args

@@ -47,6 +47,7 @@ class Optimisations(Struct, eq=True):
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True
     incremental_view: bool = True
+    general_hunts: bool = True
 
     def without(self, *names: str) -> Optimisations:
         """Return a copy with the named optimisations switched off."""

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from ...model.semantics import ir
 from ...model.semantics.names import bound_by
 from ..analysis.guards import has_loop
+from ..analysis.qualities import Quality
 from ..operators import native_of
 from .bindings import UNKNOWN, Part
 from .context import (
@@ -55,7 +56,7 @@ class ConstructorSearch:
             is_function = self.is_unbuilt(node.body, inner, applications - 1, in_constant=is_constant)
 
         if is_function and is_constant and not in_constant:
-            return self._binder.program.constant_value(node) is None
+            return not self._binder.constant_has(node, Quality.EVALUATED)
         return is_function
 
 

@@ -7,7 +7,8 @@ driver/     runs the executable, and turns its answer into a result
 external/   keeps the states on disk, or on several machines, if they do not fit in memory
 
 Three modules connect these parts. `mode` says which liberties a search may take, `interface` is what the driver must
-know about generated code, and `notation` is the text in which Python and C++ exchange values.
+know about generated code, and `notation` is the text in which Python and C++ exchange values. `general` lets the
+hunts of a module share one executable.
 
 The choice between the engines is made in `checker/runs`. The half of the generator that the interpreter shares is in
 `checker/codegen`. Evaluation errors are worded by `checker/interpreted`, which repeats the step that failed.

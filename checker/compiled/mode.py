@@ -57,6 +57,7 @@ class Feature(Enum):
     WALKS = auto()  # take random walks beside the search
     DISK = auto()  # move the states to disk when memory runs out
     DISTRIBUTING = auto()
+    GENERAL_CODE = auto()  # let a hunt share its executable with other configurations
 
 
 ORDERED = (Cause.ORDER, Cause.NEW_STRINGS)
@@ -111,6 +112,11 @@ RULES: tuple[Rule, ...] = (
     (Feature.DISK, (Cause.EXACT,), "--fingerprint exact keeps all states in memory"),
     (Feature.DISK, (Cause.WIDE | Cause.VIEW,), "--fingerprint 128 keeps all values of the VIEW in memory"),
     (Feature.DISTRIBUTING, (*ORDERED, Cause.EXITED), "it depends on evaluation order"),
+    (
+        Feature.GENERAL_CODE,
+        (*ORDERED, Cause.COVERAGE),
+        "effects or coverage counts depend on the constants",
+    ),
 )
 
 

@@ -13,11 +13,11 @@ import signal
 import time
 import traceback
 import warnings
-from collections import deque
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import redirect_stderr, suppress
 from multiprocessing import Pipe, get_context, parent_process
 from multiprocessing.connection import wait
+from operator import itemgetter
 from threading import Thread
 from typing import Any, Generic, NamedTuple, TypeVar
 
@@ -55,17 +55,20 @@ def run_each(
     cpu_seconds: float | None,
     wall_seconds: float | None = None,
     report: Callable[[], None] | None = None,
+    choose: Callable[[Sequence[int]], int | None] = itemgetter(0),
 ) -> Generator[tuple[int, Finished[T]], None, None]:
     """Run at most `workers` checks at a time, and yield each one's key and result when it ends.
 
-    Meanwhile, call `report` regularly.
+    Meanwhile, call `report` regularly. `choose` selects the next check among the keys of those that wait. While others
+    run, it may return None, and is asked again after each report.
     """
-    waiting = deque(checks.items())
+    waiting = list(checks)
     running: dict[int, _ForkedChild | _SpawnedChild] = {}
     try:
         while waiting or running:
-            while waiting and len(running) < workers:
-                key, check = waiting.popleft()
+            while waiting and len(running) < workers and (key := choose(waiting)) is not None:
+                waiting.remove(key)
+                check = checks[key]
                 running[key] = _ForkedChild(check, cpu_seconds) if IS_POSIX else _SpawnedChild(check)
 
             timeout = None

@@ -116,6 +116,7 @@ class Options(Struct, eq=True):
     keeps_effects: with `keep_going`, evaluate predicates with effects exactly as TLC does. Only the interpreter can.
     is_assisted: let a long search look for deep violations with random walks, and suggest SYMMETRY.
     shortens: let a hunt shorten its counterexample.
+    shares_code: let a hunt run code that other configurations of the module can run too.
     tests_reduction: before a pass, look for a violation that the VIEW or SYMMETRY hides.
     symmetry: one of SYMMETRIES. With None, `run_check` takes the model's default, and an engine examines nothing.
     """
@@ -139,6 +140,7 @@ class Options(Struct, eq=True):
     shortens: bool = True
     tests_reduction: bool = False
     symmetry: str | None = None
+    shares_code: bool = False
 
 
 class Simulation(Struct, eq=True):

@@ -32,7 +32,7 @@ from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..results.check_result import UNNAMED_ACTION, Step
 from ..targets.catalog import Target
-from ..targets.loading import load_problem
+from ..targets.loading import LoadedModules, load_problem
 from ..targets.settings import strings_in
 from .prefix import Prefix
 
@@ -77,9 +77,9 @@ class Session(OpenModel):
         self.variables = tuple(variable.name for variable in self.problem.module.variables)
 
     @staticmethod
-    def open(target: Target) -> Session:
+    def open(target: Target, modules: LoadedModules | None = None) -> Session:
         """Load a target. Raise SpecError if it is invalid."""
-        return Session(target.name, lambda: load_problem(target))
+        return Session(target.name, lambda: load_problem(target, modules))
 
     @staticmethod
     def empty() -> Session:

@@ -48,7 +48,7 @@ model start sooner, and never change its result.
 Other files
 -----------
 
-compilation: generates and builds the C++.
+compilation, general_code: generate and build the C++; find the executable that a hunt shares with others.
 compiled_search, compiled_simulation, compiled_hunt: the three kinds of compiled attempt.
 spilling, disk_search: keep a compiled search within the memory limit; continue it on disk.
 simulating: the steps before and after a simulation.

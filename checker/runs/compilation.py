@@ -49,6 +49,8 @@ class Built(Struct):
     plan: Plan
     unit: Interface
     executable: Path
+    configuration: bytes = b""
+    """The input that general code needs first."""
 
 
 class Compilation:
@@ -87,10 +89,26 @@ class Compilation:
 
     def compile(self) -> Built:
         """Translate and build the model. Raise SpecError if either step fails."""
-        if (built := self.cached()) is not None:
+        if (built := self._general() or self.cached()) is not None:
             return built
         unit, translation = self.translate()
         return Built(self.plan, unit, self.build(translation))
+
+    def _general(self) -> Built | None:
+        """Return an executable that other configurations share, or None if the run needs one of its own."""
+        if not self._run.options.shares_code:
+            return None
+        from .general_code import GeneralCode
+
+        code = GeneralCode.of(self._run, self._mode())
+        if code is None:
+            return None
+        try:
+            version, executable = code.restore(self.compiler) or code.make(self.build)
+        except (NotCompilable, compilers.CompilerMissing):
+            return None  # The generator may need a hidden value. Any other obstacle is reported for specialised code.
+        interface, configuration = code.configure(version)
+        return Built(self.plan, interface, executable, configuration)
 
     def cached(self) -> Built | None:
         """Return the executable of an earlier run, if the model has not changed since."""

@@ -64,4 +64,5 @@ class CompiledHunt(CompiledAttempt):
         memory = budget_of(options.memory_bytes, None).free_bytes()
         seed = problem.seed or 0
         settings = HuntSettings(self._built.executable, self._workers, limits, problem.check_deadlock, seed, memory)
-        return replace(settings, shortens=options.shortens)
+        memoises = self._run.program.optimisations.memoisation
+        return replace(settings, shortens=options.shortens, memoises=memoises, configuration=self._built.configuration)

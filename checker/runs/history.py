@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 
 from ...model import caching
+from ...model.source import Source
 from ...model.verifying import is_verifying
 from ..control.interface import Limits, Simulation
 from .run import Run
@@ -18,12 +19,23 @@ def lineage_of(run: Run) -> str | None:
     need numbers without gaps. A run that verifies the generated code must generate it, so a salt makes its name new.
     """
     problem = run.problem
+    imported = problem.module.sources[1:]
+    return _lineage(run, [source for source in problem.sources if source not in imported], problem.entry)
+
+
+def general_lineage_of(run: Run) -> str | None:
+    """Return the lineage of a model's general code. It is the longest module, so that its models share functions."""
+    longest = max(run.problem.module.sources, key=lambda source: len(source.text))
+    return _lineage(run, [longest], "general code")
+
+
+def _lineage(run: Run, sources: list[Source], entry: str | None) -> str | None:
+    problem = run.problem
     if not run.program.optimisations.earlier_runs or problem.schema or run.checkpointing:
         return None
-    imported = problem.module.sources[1:]
-    paths = [source.path for source in problem.sources if source.path and source not in imported]
+    paths = [source.path for source in sources if source.path]
     salt = os.urandom(8) if is_verifying() else b""
-    return repr(([str(path.absolute()) for path in paths], problem.entry, salt)) if paths else None
+    return repr(([str(path.absolute()) for path in paths], entry, salt)) if paths else None
 
 
 class LastHandover:

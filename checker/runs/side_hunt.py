@@ -76,7 +76,8 @@ class SideHunt:
         if limits.max_states:
             walk_limits = replace(limits, max_states=max(1, limits.max_states // STATES_RATIO))
         seed = problem.seed or 0
-        self._settings = HuntSettings(built.executable, workers, walk_limits, problem.check_deadlock, seed, memory)
+        settings = HuntSettings(built.executable, workers, walk_limits, problem.check_deadlock, seed, memory)
+        self._settings = replace(settings, memoises=run.program.optimisations.memoisation)
 
         self._hunt: Hunt | None = None
         self._is_possible = unit.mode.allows(Feature.WALKS) and memory >= LEAST_BYTES

@@ -29,6 +29,7 @@ from ..compiled.optimise.effects import Dependence, dependence_of, needs_callbac
 from ..compiled.toolchain import build, compilers
 from ..compiled.toolchain.cache import digest_of
 from ..control.interface import HUNT
+from ..interpreted.program import Program
 from ..liveness.plan import Obligation, atoms
 from ..operators import builtin_of, effect_of, key_of
 from .object_graph import ObjectGraph, Opaque
@@ -74,7 +75,7 @@ class TranslationCache:
             return ObjectGraph((model, declared, temporal, options, program.optimisations), program.resolve)
 
     def _key(self, graph: ObjectGraph) -> bytes:
-        return digest_of(_version(), self._choices, graph.digest, repr(string_order())).encode()
+        return digest_of(translator_version(), self._choices, graph.digest, repr(string_order())).encode()
 
     def restore(self, compiler: compilers.Compiler, mode: Mode) -> tuple[Interface, Path] | None:
         """Return the interface and the executable if both are cached, and prepare the run as translating would."""
@@ -106,7 +107,7 @@ class TranslationCache:
         """Store a translation that has just ended. `source` is the digest of its C++."""
         program = self._run.program
         graph = self._graph
-        if graph is None or any(map(self._has_effect, nodes_of(program, *evaluated(program.problem)))):
+        if graph is None or any(has_effect(program, node) for node in nodes_of(program, *evaluated(program.problem))):
             return
         # `interface` is really the whole generator, so take only the attributes that a bare Interface has.
         attributes = {name: getattr(interface, name) for name in vars(Interface(Mode())) if name != "mode"}
@@ -115,15 +116,16 @@ class TranslationCache:
             data = graph.dumps((source, attributes, program.labels, list(program.action_labels), points))
             caching.store(self._name(graph), self._key(graph), data)
 
-    def _has_effect(self, node: object) -> bool:
-        """Test whether translating a node may have an effect, or depend on more than the model."""
-        if isinstance(node, ir.Call):
-            return self._run.program.has_effects_once(node)
-        if isinstance(node, ir.Builtin):
-            return _is_external(node.operator) and dependence_of(node.operator, node.args) is not Dependence.LEVEL
-        if isinstance(node, ir.OperatorRef):
-            return isinstance(node.target, Operator) and _is_external(node.target)
-        return isinstance(node, ir.Definition) and _is_external(builtin_of(node) or node)
+
+def has_effect(program: Program, node: object) -> bool:
+    """Test whether translating a node may have an effect, or depend on more than the model."""
+    if isinstance(node, ir.Call):
+        return program.has_effects_once(node)
+    if isinstance(node, ir.Builtin):
+        return _is_external(node.operator) and dependence_of(node.operator, node.args) is not Dependence.LEVEL
+    if isinstance(node, ir.OperatorRef):
+        return isinstance(node.target, Operator) and _is_external(node.target)
+    return isinstance(node, ir.Definition) and _is_external(builtin_of(node) or node)
 
 
 def _is_external(target: Operator | ir.Definition) -> bool:
@@ -132,7 +134,7 @@ def _is_external(target: Operator | ir.Definition) -> bool:
 
 
 @cache
-def _version() -> str:
+def translator_version() -> str:
     """Identify the translator by the version of Python, and by the paths, times and sizes of its source files."""
     folders = (Path(__file__).parents[1], Path(caching.__file__).parent)
     return digest_of(sys.version, *sorted(line for folder in folders for line in _sources(str(folder))))

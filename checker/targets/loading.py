@@ -10,6 +10,7 @@ from ...model.gc_pause import gc_paused
 from ...model.modules import moved
 from ...model.modules.loader import load_module
 from ...model.problem import Problem
+from ...model.semantics import ir
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source
 from ...model.warning_kinds import Notice, old_warning
@@ -22,13 +23,39 @@ from .java_classes import refuse_java_classes
 DEFAULT = "<default configuration>"
 
 
-def load_problem(target: Target) -> Problem:
+class LoadedModules:
+    """Keeps root modules, so that the hunts of one check resolve each only once."""
+
+    def __init__(self) -> None:
+        self._modules: dict[object, ResolvedModule] = {}
+
+    def take(self, target: Target) -> ResolvedModule:
+        """Remove and return the module of a target, or load it. After an error, it is thus not used again."""
+        module = self._modules.pop(self._key(target), None)
+        return module if module is not None and _is_current(module) else load_root_module(target)
+
+    def keep(self, target: Target, module: ResolvedModule) -> None:
+        self._modules[self._key(target)] = module
+
+    @staticmethod
+    def _key(target: Target) -> object:
+        settings = target.settings
+        return target.module, target.library, target.jars, settings.retranslates, settings.postconditions
+
+
+def _is_current(module: ResolvedModule) -> bool:
+    """Test whether the texts of a module would be read again. `moved` and checkpoints replace some."""
+    return all(source.path and read_source(source.path).text == source.text for source in module.sources)
+
+
+def load_problem(target: Target, modules: LoadedModules | None = None) -> Problem:
     """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
+    modules = modules or LoadedModules()
     entry = target.model or target.proof
     with gc_paused(), substituting(dict(target.earlier_texts)):
         try:
             # A user's module may rely on definitions that have moved since an earlier release; `moved` supplies them.
-            module, text, problem = moved.with_moved_definitions(lambda: _build(target))
+            module, text, problem = moved.with_moved_definitions(lambda: _build(target, modules))
         except SpecError as error:
             if entry:
                 locate_in_suite(error, entry)
@@ -65,13 +92,19 @@ def _copy_options(target: Target, problem: Problem) -> None:
         problem.check_deadlock = False
 
 
-def _build(target: Target) -> tuple[ResolvedModule, Source, Problem]:
-    module = load_root_module(target)
+def _build(target: Target, modules: LoadedModules) -> tuple[ResolvedModule, Source, Problem]:
+    module = modules.take(target)
+    instance_count = module.count_instances()
     text = configuration(target, module)
     if is_plain(target):
         problem = build_problem(module, read_config(text))
     else:
         problem = _build_with_settings(target, module, text)
+    # Replacements can change the module: they may add instances, or be marked as recursive by `check_acyclic`.
+    replacements = (*problem.constants.values(), *problem.overrides.values())
+    has_recursion = any(isinstance(value, ir.Definition) and value.is_recursive for value in replacements)
+    if module.count_instances() == instance_count and not has_recursion:
+        modules.keep(target, module)
     return module, text, problem
 
 

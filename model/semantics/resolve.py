@@ -133,6 +133,7 @@ def resolve(
         "levels": state.levels,
         "define": partial(_define, elaborator, root.name.name, names),
         "copies": copies(elaborator, root, names),
+        "count_instances": lambda: len(state.instances),
         "in_module": in_module(elaborator),
         "stand_ins": state.stand_ins,
     }

@@ -86,6 +86,8 @@ class ResolvedModule(Struct, frozen=False):
 
     See `replacements.copies`.
     """
+    count_instances: Callable[[], int] = int
+    """Counts the instances that have been resolved. `copies` may add some, to which later replacements then apply."""
     in_module: Callable[[str, str], list[ir.Definition]] = _no_definitions
     """`in_module(module, name)` lists the copies of definition `name`, one per instance of `module`, even if LOCAL."""
     instanced_in_let: Collection[tuple[str, str]] = ()

@@ -107,6 +107,7 @@ class Campaign:
             "tolerated": next((one.rule for one in found if one.rule), None),
             "timeouts": [run for run, outcome in outcomes.items() if outcome.verdict == TIMEOUT],
             "is_shared_wrong": is_shared_wrong,
+            "general_translations": outcomes["general"].steps if "general" in outcomes else None,
             "seconds": {run: round(value, 3) for run, value in seconds.items()},
         }
 
@@ -159,6 +160,8 @@ def summary(records: list[Record]) -> str:
     section("differences", Counter(record["difference"] for record in records if record["difference"]))
     section("tolerated", Counter(record["tolerated"] for record in records if record["tolerated"]))
     section("timeouts", Counter(run for record in records for run in record["timeouts"]))
+    shared = sum(record.get("general_translations") == 1 for record in records)
+    lines.append(f"specs whose general code has served two configurations: {shared}")
     lines.append(f"answers that a new JVM corrected: {sum(record['is_shared_wrong'] for record in records)}")
     seconds = sum((Counter(record["seconds"]) for record in records), Counter())
     lines.append("seconds per spec: " + ", ".join(f"{run} {seconds[run] / len(records):.3f}" for run in seconds))

@@ -12,11 +12,13 @@ from click.testing import CliRunner
 from comitia.checker import hunts, hunts_ahead
 from comitia.checker.api import Request, run_check
 from comitia.checker.commands.cli import main
+from comitia.checker.compiled.driver import hunt as hunt_driver
 from comitia.checker.compiled.toolchain.compilers import CompilerMissing
 from comitia.checker.control import forks
 from comitia.checker.control.forks import Finished, run_one
 from comitia.checker.control.interface import Interrupted
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
+from comitia.checker.targets import loading
 from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import MemoryExhausted
 
@@ -174,6 +176,56 @@ def test_hunts_at_the_same_time_give_the_result_of_hunts_in_turn(
     assert in_turn[0] == verdict
     assert outcome(workers=3) == in_turn
     assert len(hunted) == in_this_process
+
+
+def test_the_hunts_of_a_module_share_its_definitions_and_their_executable(compiler, monkeypatch):
+    add_hunts("a", "a, b", "a, b, c, d")
+    loaded, started = [], []
+    load, start = loading.load_root_module, hunt_driver.start_child
+    monkeypatch.setattr(loading, "load_root_module", lambda target: loaded.append(target) or load(target))
+    monkeypatch.setattr(hunt_driver, "start_child", lambda *args, **more: started.append(args) or start(*args, **more))
+    assert comitia.check("vote", constants={"Margin": 0}, workers=1).hunted_in == "2 nodes, ties"
+    assert len(loaded) == 2  # for the search, and for the hunts
+    assert (len(started), len({executable for executable, _ in started})) == (2, 1)
+
+
+def test_a_module_is_loaded_again_after_an_edit_or_a_recursive_replacement():
+    definitions = "Up(n) == n\nDown(n) == IF n = 0 THEN 0 ELSE Up(n - 1)\nInit =="
+    Path("vote/Vote.tla").write_text(MODULE.replace("Init ==", definitions))
+    modules, target = loading.LoadedModules(), find_target("vote/wide")
+
+    def module(*constants):
+        return loading.load_problem(target.with_constants(constants), modules).module
+
+    assert module() is module("Margin=0")
+    assert module("Up<-Down").definitions["Down"].is_recursive
+    assert not module().definitions["Down"].is_recursive
+    Path("vote/Vote.tla").write_text(MODULE)
+    assert "Down" not in module().definitions
+
+
+@pytest.mark.pinned
+def test_the_instances_that_replacements_add_do_not_pile_up():
+    Path("vote/Sized.tla").write_text(
+        "---- MODULE Sized ----\nEXTENDS Vote\nOf(n) == INSTANCE Vote WITH Margin <- n\nNever(v) == FALSE\n===="
+    )
+    Path("vote/Sized.cfg").write_text(CONFIG + " CONSTANT Wins <- Never")
+    modules, target = loading.LoadedModules(), find_target("vote/Sized.tla")
+    assert [loading.load_problem(target, modules).module.count_instances() for _ in range(3)] == [2, 2, 2]
+
+
+def test_a_hunt_waits_for_the_one_that_compiles_its_code(monkeypatch):
+    monkeypatch.setattr(hunts_ahead, "run_each", lambda *_, choose, **__: choose)
+    prepared = []
+    modules = dict(enumerate(map(Path, "AABBC")))
+    ahead = hunts_ahead.HuntsAhead(dict.fromkeys(modules, 1), print, 4, None, modules, prepared.append)
+    choose = ahead._finished
+    assert (choose([0, 1, 2, 3, 4]), choose([1, 2, 3, 4])) == (0, None)
+    ahead._progress[0].progress(Stats(1))
+    assert (choose([1, 2, 3, 4]), choose([2, 3, 4]), choose([3, 4])) == (1, 2, None)
+    ahead._results[2] = None  # it has failed before it could walk
+    assert (choose([3, 4]), choose([4])) == (3, 4)
+    assert prepared == [0, 1, 2, 3, 4]
 
 
 def test_a_hunt_that_another_process_could_not_run_is_left_out(compiler):

@@ -29,6 +29,8 @@ LONGEST_WAIT_SECONDS = 1.0
 UNSHORTENED = b"unshortened "
 """The prefix of the answer that a child prints before it shortens the counterexample."""
 LONG_SHORTENING_SECONDS = 2.0
+MEMO_BYTES = 4 << 20
+"""The size of the tables in which all workers together memoise their steps. Larger ones gain little."""
 
 Finding = Callable[[Answer], None]
 
@@ -45,6 +47,9 @@ class HuntSettings(Struct):
     permille: int = 0
     """The share of the time for which a single worker runs at first; 0 means all of it."""
     shortens: bool = True
+    memoises: bool = True
+    configuration: bytes = b""
+    """The names and constants, if the executable has general code."""
 
 
 class _Pending(Exception):
@@ -75,8 +80,10 @@ class _HuntProcess(SearchProcess):
             "memory_bytes": settings.memory_bytes,
             "permille": settings.permille,
             "shortens": settings.shortens,
+            "memo_bytes": MEMO_BYTES if settings.memoises else 0,
         }
         self._process = start_child(settings.executable, arguments, has_input=True)
+        self._send(settings.configuration)
 
     def adopt_strings(self) -> None:
         """Give the interpreter this child's order of strings, which a replay needs."""

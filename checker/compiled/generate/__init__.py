@@ -24,7 +24,7 @@ step, and writes the message.
 The generated code is a tree (`codegen/tree.py`), whose expressions have the type `Expr`. `call("f", a)` is `f(a)`, and
 `prim("{} + {}", a, b)` fills a template. The functions that it calls are declared in the headers of `../runtime`.
 
-  the program      unit, constant_unit, numbering, assembly, symmetry
+  the program      unit, constant_unit, general_unit, numbering, assembly, symmetry
   its functions    actions, next_walk, predicates, refinement, temporal, outlining
   expressions      cpp_emitter, translations, logic, operators, callbacks, sets, membership, functions, updates
   memoisation      memo, memo_keys, memo_definitions

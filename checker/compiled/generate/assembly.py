@@ -21,6 +21,7 @@ from ....model.values import base, core
 from ....model.values.order import string_order
 from ...codegen.tree import Expr, printed
 from ...interpreted.symmetry_group import Group
+from ..general import types_of
 from ..mode import Feature
 from ..notation import encode
 from ..optimise.effects import Dependence
@@ -101,11 +102,10 @@ def _tail(unit: Unit, group: Group, view: View, *, has_pure_init: bool) -> list[
     problem = unit.program.problem
     variable_count = len(problem.module.variables)
     start_function = _start_function(unit)  # first, because it adds constants
-    constants = _by_number(unit.constant_numbers, encode(0))
-
-    names = unit.names = string_order()
-    # One character for each name: the type that a model value of this name has, or NUL if it is untyped.
-    types = "".join(base.model_value(name).type or "\0" for name in names)
+    # General code gets these tables when it starts.
+    constants = [] if unit.is_general else _by_number(unit.constant_numbers, encode(0))
+    names = unit.names = [] if unit.is_general else string_order()
+    constant_fields = f"nullptr, {unit.numbers.sizes['C']}" if unit.is_general else f"constants, {len(constants)}"
     symmetry = symmetry_tables(group, is_canonical=unit.has_canonical_states, has_view=view.function != NULLPTR)
 
     predicate_counts = [len(predicates.formulas) for predicates in predicate_lists(problem)]
@@ -139,8 +139,8 @@ def _tail(unit: Unit, group: Group, view: View, *, has_pure_init: bool) -> list[
         "const Specification SPECIFICATION = {",
         f"    {variable_count}, starts, {unit.start_of(variable_count)}, layouts,",
         f"    {len(unit.labels)}, names, {len(names)},",
-        f'    "{escape(types)}",',
-        f"    constants, {len(constants)}, C, start, init, next,",
+        f'    "{escape(types_of(names))}",',
+        f"    {constant_fields}, C, start, init, next,",
         "    invariants, initial, constraints, steps, step_constraints,",
         f"    {braced(*predicate_counts)},",
         f"    {printed(view.function)}, {printed(view.visible_words)},",
@@ -218,7 +218,7 @@ def _layout_setup(unit: Unit, layout: Layout) -> str:
 
 
 def _constant(unit: Unit, value: base.Value) -> str:
-    return f"C[{unit.constant_number(encode(value))}]"
+    return f"C[{unit.constant_number(value)}]"
 
 
 def _by_number(numbers: Mapping[str, int], filler: str) -> list[str]:

@@ -39,6 +39,12 @@ class Integer(Const):
         super().__init__(value, f"i64({value})")
 
 
+class UntypedModelValue(Const):
+    """A constant that can be compared with every value, and equals only its own word."""
+
+    __slots__ = ()
+
+
 class BoundedCounter(Name):
     """The counter of a loop from one `Integer` to another, so its values fit into a V too."""
 
@@ -149,7 +155,7 @@ def _is_untyped_model_value(operand: Cpp) -> bool:
     """Test whether an operand is known to be comparable with every value, and to equal only its own word."""
     if isinstance(operand.kind, Enumeration):
         return all(map(is_untyped, operand.kind.values))
-    return isinstance(operand.expr, Const) and is_untyped(operand.expr.value)
+    return isinstance(operand.expr, UntypedModelValue)
 
 
 def atom(cpp: Cpp) -> Evaluated:

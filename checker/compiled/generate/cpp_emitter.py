@@ -20,6 +20,7 @@ from ....model.semantics.levels import TOO_DEEP
 from ....model.semantics.operators import Operator
 from ....model.source import Span
 from ....model.values.base import Value
+from ...analysis.qualities import Quality
 from ...codegen.bindings import State
 from ...codegen.context import Binding, Context, Deferred, LocalFunction, OperatorParameter, ThunkParameter
 from ...codegen.coverage import Point
@@ -140,8 +141,11 @@ class CppEmitter(BaseEmitter[Cpp]):
     def embed(self, value: Value) -> Cpp:
         return self.unit.embed(value)
 
-    def constant_value(self, node: ir.Expr) -> Value | None:
+    def constant_value(self, node: ir.Node) -> Value | None:
         return self.unit.folding.value(node)
+
+    def constant_has(self, node: ir.Node, quality: Quality) -> bool | None:
+        return self.unit.constant_has(node, quality)
 
     def keep(self, cpp: Cpp, hint: str = "w") -> Cpp:
         """Return an operand that costs nothing to use twice. Store the value in a new variable if necessary."""
@@ -453,7 +457,7 @@ class CppEmitter(BaseEmitter[Cpp]):
         constant = self.unit.constant(node)
         if constant is not None and constant.kind == "bool":
             return constant.expr
-        if constant is not None and self.unit.program.is_deferred(node):
+        if constant is not None and self.unit.is_deferred(node):
             return self.truth(constant)
 
         emit = TRANSLATIONS.tests.get(type(node))

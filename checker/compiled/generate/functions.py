@@ -130,9 +130,7 @@ def _lazy_function(emitter: CppEmitter, node: ir.FunctionConstructor, maker: str
 @emits_value(ir.Record)
 def record(emitter: CppEmitter, node: ir.Record, context: Context) -> Cpp:
     values = {name: emitter.keep(emitter.value(field, context)).boxed for name, field in node.fields}
-    domain, names = emitter.unit.record_domain(values)
-    array = emitter.writer.let_array(emitter.name("l", "V[]"), [values[name] for name in names])
-    return Cpp(call("make_record", domain, array))
+    return Cpp(call("make_record", emitter.unit.record_domain(values), emitter.unit.field_array(emitter, values)))
 
 
 @emits_value(ir.Tuple)

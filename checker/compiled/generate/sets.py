@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
+from ...analysis.qualities import Quality
 from ...codegen.context import Binding, Context
 from ...codegen.tree import Do, Expr, Name, Set, When, call, prim
 from ..optimise.expression_layouts import layout_of
@@ -181,7 +182,8 @@ def _lazy_filter(emitter: CppEmitter, node: ir.SetFilter, context: Context) -> C
 
     closures = [test]
     # The second closure evaluates S again and loops over it, so S must be finite and have no effect.
-    if not emitter.unit.is_infinite(node.bound.set) and not emitter.analysis.facts(node.bound.set).impure:
+    is_infinite = emitter.constant_has(node.bound.set, Quality.INFINITE_SET)
+    if not is_infinite and not emitter.analysis.facts(node.bound.set).impure:
         emitter.prepare_closure([node.bound.set], context)
         with writer.closure(build, "V"):
             writer.return_(explicit_filter(emitter, node, context).boxed)
@@ -215,9 +217,7 @@ def set_enumeration(emitter: CppEmitter, node: ir.SetEnumeration, context: Conte
 @emits_value(ir.RecordSet)
 def record_set(emitter: CppEmitter, node: ir.RecordSet, context: Context) -> Cpp:
     values = {name: emitter.keep(emitter.value(field_set, context)).boxed for name, field_set in node.fields}
-    keys, names = emitter.unit.field_names(values)
-    array = emitter.writer.let_array(emitter.name("l", "V[]"), [values[name] for name in names])
-    return Cpp(call("record_set", keys, array), "set")
+    return Cpp(call("record_set", emitter.unit.field_names(values), emitter.unit.field_array(emitter, values)), "set")
 
 
 @emits_value(ir.Times)

@@ -28,6 +28,7 @@ from ....model.values.base import ModelValue, Value, boolean
 from ....model.values.core import domain_of
 from ....model.verifying import is_verifying
 from ...analysis.conjuncts import variables_of
+from ...analysis.qualities import Quality, has_quality
 from ...analysis.reachable import nodes_of, searched
 from ...codegen.context import Context
 from ...codegen.coverage import Coverage, Point
@@ -47,13 +48,26 @@ from ..notation import NotEncodable, encode
 from ..optimise.effects import callback_uses
 from ..optimise.fair_actions import NO_CONDITIONS, Conditions, FairActions, to_compile
 from ..optimise.folding import Folding
-from ..optimise.layouts import Layout, Layouts, describe_layouts
+from ..optimise.layouts import Layout, Layouts, describe_layouts, is_untyped
 from ..toolchain.translation import Definition, Translation
 from . import operators
 from .actions import CppWalk, finish_state
 from .assembly import View, assemble, predicate_lists
 from .bits import word_count
-from .cpp import CURRENT_STATE, FALSE, NEXT_STATE, NULLPTR, TRUE, Cpp, Integer, Kind, atom, global_name, type_of
+from .cpp import (
+    CURRENT_STATE,
+    FALSE,
+    NEXT_STATE,
+    NULLPTR,
+    TRUE,
+    Cpp,
+    Integer,
+    Kind,
+    UntypedModelValue,
+    atom,
+    global_name,
+    type_of,
+)
 from .cpp_emitter import CppEmitter
 from .encoding import packed_value
 from .memo_definitions import is_memoisable, write_memoised
@@ -88,6 +102,9 @@ class Unit(Interface):
 
     `group` is the SYMMETRY, and `obligations` are the temporal properties to check.
     """
+
+    is_general = False
+    """True if the executable gets its names and constants when it starts."""
 
     def __init__(
         self,
@@ -227,15 +244,16 @@ class Unit(Interface):
         """
         if value is base.TRUE or value is base.FALSE:
             return Cpp(TRUE if value is base.TRUE else FALSE, "bool", simple=True)
-        text = encode(value)
         if type(value) is int:
+            encode(value)  # raises NotEncodable if the number is too large
             return Cpp(Integer(value), "int", simple=True)
         if type(value) in (str, ModelValue):
             name, kind = (value, "str") if type(value) is str else (value.name, None)
             comment = f"/* {_comment(name)} */"
-            return Cpp(Const(value, f"C[{self.constant_number(text, comment)} {comment}]"), kind, simple=True)
+            entry = f"C[{self.constant_number(value, comment)} {comment}]"
+            return Cpp(UntypedModelValue(value, entry) if is_untyped(value) else Const(value, entry), kind, simple=True)
         kind = "set" if sets.is_set(value) else None
-        return Cpp(Const(value, f"C[{self.constant_number(text, key)}]"), kind, simple=True)
+        return Cpp(Const(value, f"C[{self.constant_number(value, key)}]"), kind, simple=True)
 
     def embed_literal(self, value: int | str | bool, span: Span) -> Cpp:
         """Return the operand for a literal. Raises NotCompilable."""
@@ -248,34 +266,35 @@ class Unit(Interface):
         """Return the context in which bound variables have these values."""
         return Context({local: atom(self.embed(value)) for local, value in values.items()})
 
-    def constant_number(self, text: str, key: str | None = None) -> int:
-        """Return the index of a constant in `C`, the generated array of constants. `text` is its serialised value."""
+    def constant_number(self, value: Value, key: str | None = None) -> int:
+        """Return the index of a value in `C`, the generated array of constants. Raises NotEncodable."""
+        text = encode(value)
         if text not in self.constant_numbers:
             self.constant_numbers[text] = self.numbers.new("C", key)
         return self.constant_numbers[text]
 
     def one_of(self, values: Sequence[Value], index: Expr) -> Expr:
         """Return `values[index]` for an index that is known only at run time. Raises NotEncodable."""
-        numbers = [self.constant_number(encode(value)) for value in values]
+        numbers = [self.constant_number(value) for value in values]
         return prim("C[{}[{}]]", self.table("u32", numbers), index)
 
-    def is_infinite(self, node: ir.Expr) -> bool:
-        """Test whether an expression is a constant infinite set."""
-        value = self.folding.value(node)
-        return value is not None and self.program.is_infinite(value)
+    def field_names(self, fields: Iterable[str]) -> Expr:
+        """Return the code for the constant set of a record's field names."""
+        names = frozenset(fields)
+        return self.embed(names, " ".join(sorted(names))).expr
 
-    def field_names(self, fields: Iterable[str]) -> tuple[Expr, list[str]]:
-        """Return the code for the constant set of a record's field names, and a list of the names in storage order."""
-        domain = domain_of(frozenset(fields))
-        return self.embed(domain.as_set, " ".join(sorted(domain))).expr, list(domain.keys_in_order)
+    def record_domain(self, fields: Iterable[str]) -> Name:
+        """Return the run-time `Domain` of records with these fields."""
+        names = frozenset(fields)
+        if names not in self.record_domains:
+            self.field_names(names)
+            self.record_domains[names] = self.entry("D", " ".join(sorted(names)))
+        return self.record_domains[names]
 
-    def record_domain(self, fields: Iterable[str]) -> tuple[Name, list[str]]:
-        """Return the run-time `Domain` of records with these fields, and the fields in their order."""
-        _, names = self.field_names(fields)
-        key = frozenset(names)
-        if key not in self.record_domains:
-            self.record_domains[key] = self.entry("D", " ".join(sorted(names)))
-        return self.record_domains[key], names
+    def field_array(self, emitter: CppEmitter, values: Mapping[str, Expr]) -> Expr:
+        """Write an array with a value for each field, in the order in which a record stores them."""
+        names = domain_of(frozenset(values)).keys_in_order
+        return emitter.writer.let_array(emitter.name("l", "V[]"), [values[name] for name in names])
 
     def table(self, type_: str, items: Iterable[Expr | int]) -> Name:
         """Return the name of a constant array. Equal arrays share one."""
@@ -357,7 +376,7 @@ class Unit(Interface):
 
         value = self.folding.value(node)
         if value is None:
-            if self.folding.is_large(node) or self.program.is_deferred(node):
+            if self.folding.is_large(node) or self.is_deferred(node):
                 return self._call_cached_constant(node)
             return None
         if not has_effects and self._is_better_computed(node, value):
@@ -372,6 +391,14 @@ class Unit(Interface):
         if cpp.kind is None and kind_of_form(node) == "seq":
             return cpp._replace(kind="seq")
         return cpp
+
+    def constant_has(self, node: ir.Node, quality: Quality) -> bool | None:
+        """Test the value of a constant expression for a quality, or return None if it is not evaluated in advance."""
+        return has_quality(self.program, self.folding.value(node), quality)
+
+    def is_deferred(self, node: ir.Expr) -> bool:
+        """Test whether `constant` has left a costly expression to its first use."""
+        return self.program.is_deferred(node)
 
     def _embed_elements(self, node: ir.Expr, value: Value) -> Cpp:
         """Embed the elements of a lazy value whose definition must not be evaluated again."""

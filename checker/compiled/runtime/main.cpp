@@ -159,9 +159,8 @@ static void end_progress() {
     is_over = true;
 }
 
-void start_constants() {
+void start_constants(const char* text) {
     PermanentScope permanent_scope;
-    const char* text = SPECIFICATION.constants;
     for (u64 i = 0; i < SPECIFICATION.constant_count; i++) SPECIFICATION.constant_values[i] = read_value(text);
     SPECIFICATION.start();
 }
@@ -266,10 +265,10 @@ int main(int, char** command) {
     const std::string mode = text_argument("mode");
     options.workers = u32(number_argument("workers"));
     options.check_deadlock = number_argument("check_deadlock");
-    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
     all_hits = no_hits();
-    if (mode == "simulate") return simulation_main();
     if (mode == "hunt") return hunt_main();
+    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
+    if (mode == "simulate") return simulation_main();
     identity = chosen_identity();
     generated_by = found_by = std::vector<u64>(SPECIFICATION.labels);
     return mode == "slices" ? slices_main() : search_main();

@@ -94,6 +94,17 @@ def test_a_hunt_finds_and_shortens_each_kind_of_failure_on_any_workers(tmp_path,
     assert facts(result) == facts(hunted(problem(tmp_path, config, MODULE), workers=3))
 
 
+@pytest.mark.parametrize(
+    "config", [BUGGY, BUGGY + " CONSTRAINT Low", PLAIN + "PROPERTY Steps", PLAIN + "CONSTRAINT Shallow"]
+)
+def test_memoised_steps_do_not_change_the_walks(tmp_path, monkeypatch, config):
+    outcomes = []
+    for size in (0, 5_000, hunt.MEMO_BYTES):
+        monkeypatch.setattr(hunt, "MEMO_BYTES", size)
+        outcomes.append(facts(hunted(problem(tmp_path, config, MODULE), limits=Limits(100_000))))
+    assert outcomes == outcomes[:1] * 3
+
+
 def test_finding_nothing_is_no_pass_and_names_what_was_not_checked(tmp_path):
     model = problem(tmp_path, BUGGY + " CONSTRAINT Low PROPERTY Ends POSTCONDITION Never _POSSIBLE Begun", MODULE)
     result = hunted(model, limits=Limits(100_000))

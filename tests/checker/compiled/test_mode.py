@@ -136,7 +136,7 @@ def test_a_rule_with_two_facts_needs_both():
     assert "VIEW" in Mode(Cause.WIDE | Cause.VIEW).why_not(Feature.DISK)
 
 
-ORDERED = "ANY_ORDER SKIPPING PACKING WALKS DISK DISTRIBUTING"
+ORDERED = "ANY_ORDER SKIPPING PACKING WALKS DISK DISTRIBUTING GENERAL_CODE"
 IMPURE = "FAIRNESS_LABELS RECOMPUTING COMPILED_SAMPLING WALKS"
 SKIPPING = "field_prefilter early_guards choice_pruning packed_states refinement_cache merged_except fairness_labels"
 
@@ -155,7 +155,7 @@ SKIPPING = "field_prefilter early_guards choice_pruning packed_states refinement
         (Cause.GRAPH, "DISK", ""),
         (
             Cause.COVERAGE,
-            "SKIPPING SHORTCUTS PACKING EARLY_CHECKS WALKS",
+            "SKIPPING SHORTCUTS PACKING EARLY_CHECKS WALKS GENERAL_CODE",
             f"{SKIPPING} invariant_cache memoisation freeing_rounds",
         ),
         (Cause.CONTINUE, "EARLY_CHECKS WALKS", ""),

@@ -25,7 +25,7 @@ from .servers import Comitia, Tlc
 from .worker import CPU_SECONDS
 
 HASH_SEEDS = {"": 1, "#2": 2}
-RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces")
+RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces", "general")
 UNCOMPILED = ("translated", "translated#2", "varied")
 """The names of the check modes that generate C++ for a spec but do not compile it.
 
@@ -71,7 +71,8 @@ class Bench:
     def run(self, spec: Spec, runs: Collection[str], *, is_tlc_alone: bool = False) -> dict[str, Outcome]:
         """Check the spec in each mode named in `runs`, such as `interpreted` or `compiled`, and return the outcomes.
 
-        The mode `traces` tests trace validation. It is skipped unless the spec was generated for that purpose.
+        The mode `traces` tests trace validation. It is skipped unless the spec was generated for that purpose. The
+        mode `general` compares a hunt in general code with one in specialised code.
         """
         outcomes: dict[str, Outcome] = {}
         with tempfile.TemporaryDirectory(dir=self._setup.scratch) as name:

@@ -258,6 +258,9 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
             plain = outcomes.get("interpreted", ours)
             if plain.verdict != TIMEOUT and (kind := disagreement(ours, plain)):
                 found.append(Difference(run, "interpreted", kind))
+        elif run == "general":
+            if ours.verdict == "wrong":
+                found.append(Difference(run, run, "general code walks otherwise than specialised code"))
         elif run == "traces":
             if ours.verdict != "pass" and (
                 ours.verdict == "wrong" or outcomes.get("interpreted", ours).verdict == "pass"

@@ -22,10 +22,11 @@ from typing import Any
 from unittest import mock
 
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
+from comitia.checker.compiled.driver import hunt
 from comitia.checker.compiled.toolchain import compilers, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
-from comitia.checker.control.interface import Limits, Options
+from comitia.checker.control.interface import HUNT, Limits, Options
 from comitia.checker.results.check_result import CheckResult, StateGraph, Verdict
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
@@ -36,11 +37,13 @@ from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError, UnsupportedModelError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem
+from comitia.model.structs import replace
 from comitia.model.values.itf import to_itf
 
 Fields = dict[str, Any]
 CPU_SECONDS = 20
 LIMITS = Limits(max_states=20_000)
+HUNT_LIMITS = Limits(max_states=1_000)
 INTERNAL_EXIT_CODE = 255
 TRACE_EVENTS = 6
 
@@ -110,6 +113,50 @@ def varied(folder: Path) -> Fields:
     return fields_of(InterpretedEngine().check(problem, LIMITS, options=options))
 
 
+def general(folder: Path) -> Fields:
+    """Hunt with general code that another configuration has left in the cache, and compare with specialised code.
+
+    `steps` is the number of translations that the two configurations have needed.
+    """
+    # Earlier releases lack these modules, and must still be able to do the other runs.
+    from comitia.checker.compiled.generate.general_unit import GeneralUnit
+    from comitia.checker.runs import general_code
+
+    problem = problem_in(folder)
+    unpacked = f"{os.environ.get(DISABLE_VARIABLE, '')} packed_states"  # walks depend on the words of their states
+    with mock.patch.dict(os.environ, {DISABLE_VARIABLE: unpacked}):
+        expected = walks_of(problem, shares_code=False)
+    with (
+        mock.patch.object(general_code, "general_lineage_of", return_value=str(folder)),
+        mock.patch.object(GeneralUnit, "translation", autospec=True, side_effect=GeneralUnit.translation) as translated,
+    ):
+        walks_of(reconfigured(problem), shares_code=True)
+        found = walks_of(problem, shares_code=True)
+    if found != expected:
+        return {"verdict": "wrong", "message": f"{found}\ninstead of\n{expected}"}
+    return {"verdict": "pass", "steps": translated.call_count}
+
+
+def walks_of(problem: Problem, *, shares_code: bool) -> Fields:
+    """Describe the result of a short hunt. Only general code gets the memo table of steps, so that is tested too."""
+    options = Options(search=HUNT, vacuity=False, shares_code=shares_code)
+    with mock.patch.object(hunt, "MEMO_BYTES", hunt.MEMO_BYTES * shares_code):
+        result = CompiledEngine().check(problem, HUNT_LIMITS, None, options)
+    return fields_of(result) | {"walks": result.stats.behaviours}
+
+
+def reconfigured(problem: Problem) -> Problem:
+    """Return the model with the opposite order of strings, and with other numbers and sets for its constants."""
+
+    def changed(value: object) -> object:
+        if type(value) is frozenset and len(value) > 1:
+            return value - {min(value, key=repr)}
+        return value + 1 if type(value) is int else value
+
+    constants = {name: changed(value) for name, value in problem.constants.items()}
+    return replace(problem, constants=constants, strings=problem.strings[::-1])
+
+
 def traces(folder: Path) -> Fields:
     """Test trace validation with traces made from a path through the spec's state graph.
 
@@ -159,7 +206,7 @@ def trace_cases(graph: StateGraph, random: Random) -> list[tuple[str, list[Field
 
 
 RUNS: dict[str, Callable[[Path], Fields]] = {
-    one.__name__: one for one in (interpreted, compiled, translated, varied, traces)
+    one.__name__: one for one in (interpreted, compiled, translated, varied, traces, general)
 }
 
 

@@ -26,6 +26,8 @@
 #include "../search/host_callbacks.hpp"
 #include "../search/run.hpp"
 #include "../values/locks.hpp"
+#include "configuration.hpp"
+#include "known_steps.hpp"
 #include "novelty.hpp"
 
 namespace hunting {
@@ -46,7 +48,6 @@ constexpr u64 STEPS_FROM_NODE = 16;
 constexpr u64 FRESH_ONE_IN = 64;
 // A walk's length is doubled again and again, each time with a chance of one in so many.
 constexpr u64 LONGER_ONE_IN = 4;
-constexpr u32 KINDS = 1 << 12;  // see `Choice`
 
 struct Walk {
     SplitMix64 random;
@@ -56,25 +57,22 @@ struct Walk {
     std::vector<Sighting> seen = {};
 };
 
+static Configuration configuration;
 static Trail starts;  // the initial states; this is a list, and not a behaviour
 static Archive archive;
 static std::vector<Walk> walks;
+static std::vector<KnownSteps> known_steps;  // by worker
 static std::vector<u64> changes;  // for each variable, the number of steps that changed it
 static u32 times_enabled[KINDS];  // for each kind, the number of states in which it was enabled
 static std::atomic<u64> next_walk, generated, walk_count, longest;
 
 // --- one walk --------------------------------------------------------------------------------------------------------
 
-// A successor. Its kind is a hash of the action and the variables that change. Its event is a hash of the change
-// itself, which usually stays the same while other processes take steps.
-struct Choice {
-    u32 ordinal, kind;
-    u64 event;
+// A choice, by its index in `KnownSteps`, and the time after which the walk would take it.
+struct Delayed {
+    u32 index;
     double delay;
 };
-
-// The hash of a collection is a sum over its parts, so a difference depends only on the parts that change.
-static u64 additive_hash(V value) { return is_explicit(value) ? sum_of(object_of(value)) : u64(value); }
 
 // The preferences of one walk.
 struct Scheduler {
@@ -92,24 +90,7 @@ struct Scheduler {
     // The successors that are not taken are checked too.
     const bool checks_all = random.below(8) == 0;
     u8 repeats[EVENTS] = {};  // how often each event has happened
-    std::vector<Choice> choices = {};
-
-    // Describe the successors of `before`, except those that change nothing.
-    void list_choices(const V* before) {
-        choices.clear();
-        for (u32 i = 0; i < successors.size; i++) {
-            const V* after = successor_at(i);
-            u64 changed = 0;
-            u64 event = successors.labels[i];
-            for (u32 variable = 0, word = 0; word < SPECIFICATION.words; word++) {
-                if (is_alike(before[word], after[word])) continue;
-                while (word >= SPECIFICATION.starts[variable + 1]) variable++;
-                changed |= u64(1) << variable % 64;
-                event += place_term(word, additive_hash(after[word]) - additive_hash(before[word]));
-            }
-            if (changed != 0) choices.push_back({i, u32(place_term(successors.labels[i], changed) % KINDS), event, 0});
-        }
-    }
+    std::vector<Delayed> waiting = {};
 
     // Return a random delay, multiplied by a factor for each preference that is described above.
     double delay_of(const Choice& choice) {
@@ -127,33 +108,33 @@ struct Scheduler {
     }
 
     // Take the step with the least delay that satisfies the constraints. Return false if the walk ends.
-    bool take_step(Walk& walk) {
+    bool take_step(Walk& walk, KnownSteps& steps) {
         static __thread u32 counts[KINDS];
         Trail& trail = walk.trail;
-        list_choices(trail.last());
-        for (const Choice& choice : choices)
-            if (counts[choice.kind]++ == 0) walk.kinds.push_back(choice.kind);
+        const u32 count = steps.count();
+        for (u32 i = 0; i < count; i++)
+            if (counts[steps.choice(i).kind]++ == 0) walk.kinds.push_back(steps.choice(i).kind);
         // A kind with many instances, such as receiving any of many messages, should not win by their number.
-        for (Choice& choice : choices) choice.delay = delay_of(choice) * counts[choice.kind];
-        for (const Choice& choice : choices) counts[choice.kind] = 0;
-        for (u64 i = 0; checks_all && i < choices.size() && !trail.has_failed(); i++) trail.admits(choices[i].ordinal);
-        auto is_later = [](const Choice& a, const Choice& b) {
-            return a.delay != b.delay ? a.delay > b.delay : a.ordinal > b.ordinal;
+        waiting.resize(count);
+        for (u32 i = 0; i < count; i++) waiting[i] = {i, delay_of(steps.choice(i)) * counts[steps.choice(i).kind]};
+        for (u32 i = 0; i < count; i++) counts[steps.choice(i).kind] = 0;
+        for (u32 i = 0; checks_all && i < count && !trail.has_failed(); i++) steps.check(trail, i);
+        auto is_later = [](const Delayed& a, const Delayed& b) {
+            return a.delay != b.delay ? a.delay > b.delay : a.index > b.index;
         };
-        std::make_heap(choices.begin(), choices.end(), is_later);
-        for (; !choices.empty() && !trail.has_failed(); choices.pop_back()) {
-            std::pop_heap(choices.begin(), choices.end(), is_later);
-            const Choice& choice = choices.back();
-            if (!trail.admits(choice.ordinal)) continue;
-            trail.add(choice.ordinal, successor_at(choice.ordinal));
-            repeats[choice.event % EVENTS]++;
+        std::make_heap(waiting.begin(), waiting.end(), is_later);
+        for (; !waiting.empty() && !trail.has_failed(); waiting.pop_back()) {
+            std::pop_heap(waiting.begin(), waiting.end(), is_later);
+            const u32 index = waiting.back().index;
+            if (!steps.take(trail, index)) continue;
+            repeats[steps.choice(index).event % EVENTS]++;
             return true;
         }
         return false;
     }
 };
 
-static void take_walk(Walk& walk) {
+static void take_walk(Walk& walk, KnownSteps& known) {
     u64 level = archive.level(walk.start);
     u64 steps = walk.start == NO_STATE ? STEPS_FROM_START : STEPS_FROM_NODE;
     while (steps < MOST_LEVELS && walk.random.below(LONGER_ONE_IN) == 0) steps *= 2;
@@ -166,7 +147,7 @@ static void take_walk(Walk& walk) {
     }
     Scheduler scheduler{walk.random};
     for (; level < end && walk.trail.generated < MOST_IN_WALK; level++)
-        if (!walk.trail.expand(level) || !scheduler.take_step(walk)) break;
+        if (!known.expand(walk.trail, level) || !scheduler.take_step(walk, known)) break;
     walk.seen = archive.sightings(walk.trail);
 }
 
@@ -182,9 +163,9 @@ static void take_round(SplitMix64& random, u64 count) {
         walks.push_back({SplitMix64(random.next(), 0), start});
     }
     next_walk = 0;
-    run_on(options.workers, [](u32) {
+    run_on(options.workers, [](u32 worker) {
         for (u64 i = next_walk++; i < walks.size(); i = next_walk++) {
-            take_walk(walks[i]);
+            take_walk(walks[i], known_steps[worker]);
             // Start no more walks. All earlier ones are claimed and will finish, so the first failure does not depend
             // on timing.
             if (walks[i].trail.has_failed()) next_walk = walks.size();
@@ -234,8 +215,11 @@ static Trail find_starts() {
 static Trail hunt() {
     Trail trail = find_starts();
     if (starts.size() == 0) return trail;
-    find_anonymous_values(starts.state(0));
+    find_anonymous_values(starts.state(0), configuration.symmetric);
     changes.resize(SPECIFICATION.variables);
+    // A step that reads the level, or creates strings, may have another result the next time.
+    const u64 memo_bytes = SPECIFICATION.dependence == Dependence::STATE ? number_argument("memo_bytes") : 0;
+    while (known_steps.size() < options.workers) known_steps.emplace_back(memo_bytes / options.workers);
     // The processes of one hunt take turns to run for one, two and four times as long.
     const u64 process = number_argument("process"), last_steps = LAST_PHASE_STEPS << process % 3;
     SplitMix64 random(number_argument("seed"), process);
@@ -331,7 +315,7 @@ static void report(const Trail& trail, bool is_last) {
 static void* direct(void*) {
     if (u64 permille = number_argument("permille")) start_rests(permille);
     run_or_exit([] {
-        start_constants();
+        start_constants(configuration.constants);
         const Trail trail = hunt();
         mask_rests(SIG_BLOCK);
         report(trail, !trail.has_failed() || !number_argument("shortens"));  // the run may stop while it shortens
@@ -345,6 +329,8 @@ static void* direct(void*) {
 int hunt_main() {
     using namespace hunting;
     mask_rests(SIG_BLOCK);
+    configuration = load_configuration();
+    start_names(configuration.names.data(), configuration.names.size(), configuration.types);
     options.max_states = number_argument("max_states");
     options.max_depth = number_argument("max_depth");
     start_budget(number_argument("memory_bytes"), 0);

@@ -13,9 +13,9 @@ enum Resolution : u32 { ANONYMOUS, SIZES, RESOLUTIONS };
 
 static std::vector<u8> is_anonymous;  // by the place of a model value
 
-void find_anonymous_values(const V* state) {
+void find_anonymous_values(const V* state, const std::vector<u32>& symmetric) {
     is_anonymous.resize(known_names());
-    for (u32 i = 0; i < SPECIFICATION.symmetric_count; i++) is_anonymous[SPECIFICATION.symmetric[i].place] = true;
+    for (u32 place : symmetric) is_anonymous[place] = true;
     for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
         const V value = value_of_component(variable, state + SPECIFICATION.starts[variable]);
         if (!is_kind(value, FUNCTION)) continue;
@@ -79,6 +79,9 @@ constexpr u32 GAP_RATIO = 10;  // on average, a tenth of the variables is skippe
 constexpr u32 TOURNAMENT = 32;
 constexpr u32 ANCESTOR_ONE_IN = 4;
 
+// Return the bit of a variable in a mask. From the 65th on, variables share their bits with earlier ones.
+static u64 bit_of(u32 variable) { return u64(1) << variable % 64; }
+
 void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
     // Drop the projection with the most cells, which calls nearly everything new, and the oldest one.
     auto is_coarser = [](const Projection& a, const Projection& b) { return a.cells.size() < b.cells.size(); };
@@ -104,20 +107,28 @@ void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
             const Resolution resolution = random.below(SIZES_ONE_IN) == 0 ? SIZES : ANONYMOUS;
             features.push_back(u32(order[rank % order.size()]) * RESOLUTIONS + resolution);
         }
-        projections.push_back({features});
+        u64 variables = 0;
+        for (u32 feature : features) variables |= bit_of(feature / RESOLUTIONS);
+        projections.push_back({features, variables});
     }
 }
 
 std::vector<Sighting> Archive::sightings(const Trail& walk) const {
     std::vector<Sighting> seen;
     std::vector<u64> features(SPECIFICATION.variables * RESOLUTIONS), keys(projections.size());
+    u64 watched = 0;
+    for (const Projection& projection : projections) watched |= projection.variables;
     for (u32 step = 0; step < walk.size(); step++) {
         reset(arena);
-        for (u32 variable = 0; variable < SPECIFICATION.variables; variable++)
-            if (step == 0 || walk.changes(step, variable))
-                find_features(value_of_component(variable, walk.state(step) + SPECIFICATION.starts[variable]),
-                              &features[variable * RESOLUTIONS]);
+        u64 changed = 0;
+        for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
+            if (!(watched & bit_of(variable)) || (step > 0 && !walk.changes(step, variable))) continue;
+            changed |= bit_of(variable);
+            find_features(value_of_component(variable, walk.state(step) + SPECIFICATION.starts[variable]),
+                          &features[variable * RESOLUTIONS]);
+        }
         for (u32 i = 0; i < projections.size(); i++) {
+            if (!(projections[i].variables & changed)) continue;
             u64 key = 0;
             for (u32 feature : projections[i].features) key = mix(key + features[feature]);
             if (step > 0 && key != keys[i]) seen.push_back({step, i, key, features[projections[i].features[0]]});

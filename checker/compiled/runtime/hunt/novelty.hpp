@@ -18,7 +18,8 @@ struct Sighting {
 };
 
 // Let the features ignore the identity of the model values that index the variables of this state, such as servers.
-void find_anonymous_values(const V* state);
+// They also ignore that of the model values at the places `symmetric`.
+void find_anonymous_values(const V* state, const std::vector<u32>& symmetric);
 
 class Archive {
 public:
@@ -46,6 +47,7 @@ private:
     };
     struct Projection {
         std::vector<u32> features;
+        u64 variables;  // a mask of those that the features read
         Numbering keys{1}, group_keys{1};
         std::vector<Cell> cells = {};
         std::vector<std::vector<u32>> groups = {};  // the cells, by the value of the first feature

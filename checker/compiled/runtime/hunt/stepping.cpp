@@ -9,12 +9,6 @@
 #include "../search/run.hpp"
 #include "../search/single_state.hpp"
 
-bool Trail::changes(u64 i, u32 variable) const {
-    for (u32 word = SPECIFICATION.starts[variable]; word < SPECIFICATION.starts[variable + 1]; word++)
-        if (!same(state(i - 1)[word], state(i)[word])) return true;
-    return false;
-}
-
 void Trail::add(u32 ordinal, const V* added) {
     ordinals.push_back(ordinal);
     words.insert(words.end(), added, added + SPECIFICATION.words);
@@ -41,14 +35,15 @@ bool Trail::admits(u32 ordinal) {
     V* next = successor_at(ordinal);
     const V* before = last();
     u64 unchanged = 0;  // see `unchanged_words`
-    for (u32 i = 0; i < SPECIFICATION.words; i++) {
-        next[i] = intern(next[i]);
+    for (u32 i = 0, words = SPECIFICATION.words; i < words; i++) {
+        if (before == nullptr || !same(before[i], next[i])) next[i] = intern(next[i]);
         if (before != nullptr && i < 63) unchanged |= u64(same(before[i], next[i])) << i;
     }
     reset(arena);
     bool is_inside = false;
     try {
         CheckingScope checking;
+        unchanged_words = unchanged;  // a walk goes on only from states that satisfy the constraints and invariants
         is_inside = meets_constraints(before, next);
         for (PredicateKind kind : {INVARIANTS, before == nullptr ? INITIAL : STEPS}) {
             unchanged_words = kind == INVARIANTS ? unchanged : 0;

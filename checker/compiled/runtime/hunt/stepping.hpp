@@ -19,7 +19,12 @@ struct Trail {
     const V* state(u64 i) const { return words.data() + i * SPECIFICATION.words; }
     const V* last() const { return size() == 0 ? nullptr : state(size() - 1); }
     bool has_failed() const { return found != Found::NONE; }
-    bool changes(u64 i, u32 variable) const;  // Test whether the step to state i changes a variable.
+    // Test whether the step to state i changes a variable.
+    INLINED bool changes(u64 i, u32 variable) const {
+        for (u32 word = SPECIFICATION.starts[variable]; word < SPECIFICATION.starts[variable + 1]; word++)
+            if (!same(state(i - 1)[word], state(i)[word])) return true;
+        return false;
+    }
 
     void add(u32 ordinal, const V* added);
     // Fill `successors` for the last state, which is at `level`. Return false after a deadlock or an error.
@@ -31,7 +36,7 @@ struct Trail {
 inline V* successor_at(u64 ordinal) { return successors.states + ordinal * SPECIFICATION.words; }
 
 // Compare two values that need not be interned. A collision of hashes can only misguide a walk.
-inline bool is_alike(V a, V b) {
+INLINED bool is_alike(V a, V b) {
     return same(a, b) || (!(is_canonical(a) && is_canonical(b)) && hash_of(a) == hash_of(b));
 }
 

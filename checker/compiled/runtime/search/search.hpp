@@ -103,7 +103,8 @@ inline bool skips_initial_state() { return initial_pass.mode != InitialMode::WHO
 extern u64* all_hits;  // the coverage counters of all workers, merged at the end of each level
 u64* no_hits();        // Allocate zeroed coverage counters.
 
-void start_constants();  // Decode the model's constants, and let the generated code build its tables.
+// Decode the model's constants, and let the generated code build its tables.
+void start_constants(const char* text = SPECIFICATION.constants);
 // Fill `successors` with the successors of `state`, or the initial states if it is null.
 void enumerate(const V* state);
 // Do the same, and call `check` after each successor until it returns false. Return the error of the enumeration, whose

@@ -147,6 +147,12 @@ V make_record(const Domain* domain, const V* items) {
     return value_of(object);
 }
 
+const V* in_key_order(const Domain* domain, V names, const V* items) {
+    V* ordered = scratch_array<V>(domain->size);
+    for (u32 i = 0; i < domain->size; i++) ordered[find_in(domain, object_of(names)->items()[i])] = items[i];
+    return ordered;
+}
+
 // Return true if a sorted set equals 1..n.
 static bool is_initial_segment(const Object* set) {
     const u32 size = set->size;

@@ -80,6 +80,8 @@ inline Object* new_function(const Domain* domain) {
 V make_sequence(const V* items, u64 size);
 // Build a record. `items` holds the field values, in the order of the domain's keys.
 V make_record(const Domain* domain, const V* items);
+// Given a value for each field in the sequence `names`, return them in the order of the domain's keys.
+const V* in_key_order(const Domain* domain, V names, const V* items);
 
 // Allocates a function over a set that is known only at run time. The caller must store the value for `keys[i]` in
 // `object->items()[i]`. If the set is 1..n, the object is a SEQUENCE.

@@ -136,10 +136,12 @@ FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const
     return with_size(reads[0], [&](u32 size) { return cached_test(memo, size, key, [=] { return test(state); }); });
 }
 
-bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* next_state) {
-    const V* const both[] = {state, next_state};  // the key has each word that is read from both states
-    auto key = [&](u32 i) { return both[i % 2][reads[i / 2 + 1]]; };
-    return cached_test(memo, 2 * reads[0], key, [=] { return test(state, next_state); });
+FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state,
+                     const V* next_state) {
+    // The key has each word that is read from both states.
+    auto key = [=](u32 i) { return (i % 2 == 0 ? state : next_state)[reads[i / 2 + 1]]; };
+    auto evaluate = [=] { return test(state, next_state); };
+    return with_size(reads[0], [&](u32 size) { return cached_test(memo, 2 * size, key, evaluate); });
 }
 
 // Evaluate the state functions of a refinement mapping, and write their interned values to the memo key `key`. Return

@@ -24,6 +24,12 @@ public:
         return slot - 1;
     }
     u32 number(u64 key) { return number(&key); }
+    // Forget all keys, but keep the memory.
+    void clear() {
+        keys.clear();
+        std::fill(slots.begin(), slots.end(), 0);
+        count = 0;
+    }
     u64 bytes() const { return keys.size() * sizeof(u64) + slots.size() * sizeof(u32); }
 
     bool find(const u64* key, u32& number) const {

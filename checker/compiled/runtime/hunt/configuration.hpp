@@ -1,0 +1,18 @@
+// The names and constants of a hunt. Specialised code holds them. General code gets them on standard input.
+#pragma once
+
+#include <vector>
+
+#include "../values/interning.hpp"
+#include "../values/specification.hpp"
+
+// The first three have the meaning of those in `Specification`.
+struct Configuration {
+    std::vector<Name> names;
+    const char* types;
+    const char* constants;
+    std::vector<u32> symmetric;  // the places of the model values that the SYMMETRY permutes
+};
+
+// Return the configuration of this process. Call this once.
+Configuration load_configuration();

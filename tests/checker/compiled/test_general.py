@@ -1,0 +1,121 @@
+"""The hunts of a module share general code. It must walk as the code for each single configuration does."""
+
+from __future__ import annotations
+
+import pytest
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
+from comitia.checker.compiled.generate.general_unit import GeneralUnit
+from comitia.checker.control.interface import HUNT, Limits, Options
+from comitia.checker.runs import general_code
+from comitia.checker.runs.compiled import CompiledEngine
+
+from ..interpreted.models import behaviour, problem
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+MODULE = r"""---- MODULE Pool ----
+EXTENDS Integers, Sequences, FiniteSets, TLC
+CONSTANTS Node, Most, Nil, Open, Source
+VARIABLES held, count
+Limit == 100
+Step(n) == 1
+Idle == [n \in Node |-> Nil]
+Init == held = Idle /\ count = 0
+Take(n) == /\ Open /\ held[n] = Nil /\ count < Most
+           /\ held' = [held EXCEPT ![n] = [kind |-> CHOOSE k \in {"warm", "cold"} : TRUE, at |-> count]]
+           /\ count' = count + Step(n)
+Drop(n) == held[n] # Nil /\ held' = [held EXCEPT ![n] = Nil] /\ UNCHANGED count
+Next == \E n \in Node : Take(n) \/ Drop(n)
+Typed == \A n \in Node : held[n] \in [kind : {"warm", "cold"}, at : 0..Most] \cup {Nil}
+Few == Cardinality({n \in Node : held[n] # Nil}) < 3
+Low == count < Limit
+Warm == \A n \in Node : held[n] # Nil => held[n].kind = "warm" \/ held[n].at < 2
+Filtered == <<0>> \in {s \in Source : 4 \div (IF s[1] = count + 1 THEN 0 ELSE 1) = 4}
+Divided == count < 2 \/ 6 \div (Most - 3) > 0
+Sorted == ToString(count) \o "x" # "3x"
+Shallow == TLCGet("level") < 5 * Most
+Symmetry == Permutations(Node)
+Twice == TRUE \/ TRUE
+Double(n) == 2
+Listed == {<<5>>, <<0>>, <<1>>}
+Lazy == [{1} -> {0, 1, 5}]
+Evens == {s \in [{1} -> Nat] : s[1] % 2 = 0}
+====
+"""
+DEFAULTS = {"Node": "= {a, b}", "Most": "= 4", "Nil": "= Nil", "Open": "= TRUE", "Source": "<- Listed"}
+SYMMETRIC = {"Node": "= {a, b, c} SYMMETRY Symmetry CONSTANTS"}
+DOUBLED = {"Most": "= 99", "Step": "<- Double"}
+
+
+@pytest.fixture
+def translations(tmp_path, monkeypatch):
+    """List the general translations. They are stored under a lineage that is this test's own, also when verifying."""
+    monkeypatch.setattr(general_code, "general_lineage_of", lambda run: str(tmp_path))
+    units = []
+    translate = GeneralUnit.translation
+    monkeypatch.setattr(GeneralUnit, "translation", lambda unit: units.append(unit) or translate(unit))
+    return units
+
+
+def hunt(folder, invariant, changes, *, shares_code):
+    constants = " ".join(f"{name} {value}" for name, value in (DEFAULTS | changes).items())
+    config = f"INIT Init NEXT Next CHECK_DEADLOCK FALSE INVARIANTS Typed {invariant} CONSTANTS {constants}"
+    options = Options(search=HUNT, vacuity=False, shares_code=shares_code)
+    result = CompiledEngine().check(problem(folder, config, MODULE), Limits(3_000), None, options)
+    counts = (result.stats.generated, result.stats.behaviours, result.stats.depth)
+    return result.verdict, result.violated, result.error and result.error.message, counts, behaviour(result)
+
+
+@pytest.mark.pinned("more-nodes", "order-of-strings", "lazy-set")
+@pytest.mark.parametrize(
+    ("invariant", "first", "second", "verdicts", "translation_count"),
+    [
+        pytest.param("Few", {}, {"Node": "= {a, b, c}"}, "incomplete invariant", 1, id="more-nodes"),
+        pytest.param("Few", {"Node": "= {1, 2}"}, {"Node": '= {"x", "y", "z"}'}, "incomplete invariant", 1, id="type"),
+        pytest.param("Few", {}, SYMMETRIC, "incomplete invariant", 1, id="symmetry"),
+        pytest.param("Low", {"Limit": "= 5"}, {"Limit": "<- Most"}, "incomplete invariant", 1, id="definition"),
+        pytest.param("Low", {}, {"Limit": "= 2"}, "incomplete invariant", 2, id="replaced-only-once"),
+        pytest.param("Low", {"Most": "= 99"}, {"Most": "= 50 + 50"}, "incomplete invariant", 1, id="expression"),
+        pytest.param("Low", {"Most": "= 99"}, DOUBLED, "incomplete invariant", 2, id="operator"),
+        pytest.param("Warm", {}, {"Node": '= {"cold", "at"}'}, "incomplete invariant", 1, id="order-of-strings"),
+        pytest.param("Filtered", {"Source": "<- Lazy"}, {}, "incomplete error", 2, id="lazy-set"),
+        pytest.param("Filtered", {"Source": "<- Evens"}, {}, "incomplete error", 2, id="computed-set"),
+        pytest.param("Divided", {}, {"Most": "= 3"}, "incomplete error", 2, id="failing-constant"),
+        pytest.param("Low", {}, {"Nil": "= 7"}, "incomplete error", 2, id="comparable-with-nothing"),
+        pytest.param("Low", {"Open": "= FALSE"}, {"Open": "= 1"}, "incomplete error", 2, id="no-boolean"),
+        pytest.param("Low", {}, {"Open": "<- Twice"}, "incomplete incomplete", 2, id="disjunction"),
+        pytest.param("Shallow", {}, {"Most": "= 0"}, "incomplete invariant", 1, id="level"),
+        pytest.param("Low", {"Step": "= 1"}, {"Step": "= 100"}, "incomplete invariant", 0, id="operator-as-value"),
+    ],
+)
+def test_a_second_configuration_walks_as_its_own_code_does(
+    tmp_path, monkeypatch, translations, invariant, first, second, verdicts, translation_count
+):
+    shared = [hunt(tmp_path, invariant, changes, shares_code=True) for changes in (first, second)]
+    assert [verdict for verdict, *_ in shared] == verdicts.split()
+    assert len(translations) == translation_count
+
+    monkeypatch.setenv(DISABLE_VARIABLE, "packed_states")  # a walk's preferences depend on the words of its states
+    assert hunt(tmp_path, invariant, second, shares_code=False) == shared[1]
+
+
+def test_each_version_of_the_code_is_kept(tmp_path, translations):
+    for source in ("Lazy", "Listed", "Lazy", "Listed"):
+        hunt(tmp_path, "Filtered", {"Source": f"<- {source}"}, shares_code=True)
+    assert len(translations) == 2
+
+
+def test_an_edit_is_translated_again(tmp_path, monkeypatch, translations):
+    assert hunt(tmp_path, "Low", {}, shares_code=True)[0] == "incomplete"
+    monkeypatch.setitem(globals(), "MODULE", MODULE.replace("count < Limit", "count > Limit"))
+    assert hunt(tmp_path, "Low", {}, shares_code=True)[0] == "invariant"
+
+
+def test_a_model_that_creates_strings_gets_its_own_code(tmp_path, translations):
+    assert hunt(tmp_path, "Sorted", {}, shares_code=True)[:2] == ("invariant", "Sorted")
+
+
+def test_the_switch_gives_each_configuration_its_own_code(tmp_path, monkeypatch, translations):
+    monkeypatch.setenv(DISABLE_VARIABLE, "general_hunts")
+    assert hunt(tmp_path, "Few", {"Node": "= {a, b, c}"}, shares_code=True)[0] == "invariant"
+    assert not translations
