@@ -58,7 +58,7 @@ class Office:
     """The last moment at which the core has led with each membership."""
     handed_over_at: Moment | None = None
     read_index: int = 0
-    """The highest index that the core has chosen for a read. Later reads may queue behind that one."""
+    """The highest index that a read may wait for. Later reads may queue behind that one."""
 
 
 class ReadRules:
@@ -83,6 +83,9 @@ class ReadRules:
         if core.current_term != self._office.term:
             self._office = Office(core.current_term, core.log.last_index - 1)
         self._office.memberships[core.membership] = now
+        if any(read.asked_at.batch == now.batch for read in self.open.values()):
+            # A read may wait for the whole log, even for an entry that is appended for this purpose.
+            self.waits_for(core.log.last_index)
 
     def waits_for(self, index: int) -> None:
         self._office.read_index = max(self._office.read_index, index)

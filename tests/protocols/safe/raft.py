@@ -1,6 +1,7 @@
 """Safe changes of Raft's core."""
 
 from comitia.impl.raft import AppendResponse, RaftCore, Role, VoteRequest
+from comitia.impl.raft.messages import NOOP, Entry
 from comitia.impl.raft.roles import Cause
 
 from .change import SafeChange
@@ -143,6 +144,22 @@ class ReadsAtLogEnd(RaftCore):
         return self.log.last_index
 
 
+class ReadsThroughLog(RaftCore):
+    """Answer a read when a no-op that was appended for it is applied, as rqlite's strong reads do.
+
+    It is safe because the commit of that entry shows that no later leader had been elected before the read.
+    """
+
+    def _on_read(self, context):
+        if self.role is not Role.LEADER or self.transferring_to is not None:
+            return super()._on_read(context)
+        self.log.append([Entry(self.current_term, NOOP)])
+        self._act("ClientRequest", v=NOOP)
+        self._reads.confirm_at_once(self.log.last_index, context)
+        self._count_own_copy()
+        return None
+
+
 class NoVoteUnderLeader(RaftCore):
     """Grant no further vote in a term whose leader is known, as etcd does.
 
@@ -204,6 +221,7 @@ _COMMITS_TO_LOG_END = (
     'bound  == IF Dropped("CommitVerifiedOnly")',
     'bound  == IF Dropped("CommitVerifiedOnly") \\/ LastTerm(merged) = m.mterm',
 )
+_APPENDS_NO_OPS = ("RaftExtended.tla", "v \\in Value : ClientRequest(", "v \\in Value \\cup {NoOp} : ClientRequest(")
 _ELECTION_RULE = "ElectionQuorumRule(voters, Q, isMajority) == isMajority"
 _COMMIT_RULE = "CommitQuorumRule(voters, Q, isMajority) == isMajority"
 _FLEXIBLE_RULES = (
@@ -218,6 +236,7 @@ CHANGES = (
     SafeChange(ResendsAfterSilence),
     SafeChange(GivesUpLostElections),
     SafeChange(ReadsAtLogEnd),
+    SafeChange(ReadsThroughLog, (_APPENDS_NO_OPS,)),
     SafeChange(NoVoteUnderLeader, (_MAY_REFUSE_VOTE, _MAY_REFUSE_PRE_VOTE)),
     SafeChange(CommitsToLogEnd, (_COMMITS_TO_LOG_END,)),
     SafeChange(FlexibleQuorums, _FLEXIBLE_RULES),
