@@ -20,6 +20,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import PurePath
 from typing import Any
 
@@ -165,6 +166,16 @@ class Coverage:
             self.points[key] = point
             self.hits += (0, 0)
         return point
+
+    @contextmanager
+    def unrecorded(self) -> Iterator[None]:
+        """Forget all that is evaluated inside the block."""
+        hits = list(self.hits)
+        try:
+            yield
+        finally:
+            self.hits[:] = hits + [0] * (len(self.hits) - len(hits))
+            self.wrapped_hit = None
 
     def exported(self, hits: list[int]) -> list[Exported]:
         """List all points for `adopt`, with the counts in `hits`. A point that is newer than `hits` gets no counts."""

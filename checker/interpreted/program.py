@@ -11,6 +11,7 @@ A `Program` generates either fast code, or code that checks every operation in o
 from __future__ import annotations
 
 import math
+import time
 import warnings
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -190,6 +191,8 @@ class Program(AnalysedProblem):
         self._functions: dict[ir.Definition, Function] = {}
         self.next_functions: dict[ir.Expr, Callable[[State, Found], None]] = {}
         """The cached results of `compile_next`."""
+        self.next_seconds = 0.0
+        """The processor time that generating the last of them took."""
         self.conjunct_tests: dict[tuple[ir.Expr, bool], Callable[..., bool]] = {}
         """The compiled conjuncts of `predicates`. The key also says whether the conjunct is tested on steps."""
         self.open_functions = 0
@@ -593,9 +596,11 @@ class Program(AnalysedProblem):
     def compile_next(self, node: ir.Expr) -> Callable[[State, Found], None]:
         """Compile Next to a function that calls `found((successor, action number))` for each successor of a state."""
         if node not in self.next_functions:
+            started = time.thread_time()
             walk = PythonWalk(self.emitter(CURRENT, {}), finish_state, is_step=True)
             name = Name("A0", role=Role.GLOBAL)
             self.next_functions[node] = self._compile_walk(walk, name, [CURRENT, FOUND], node, Context({}))
+            self.next_seconds = time.thread_time() - started
         return self.next_functions[node]
 
     def compile_sampled(self, node: ir.Expr) -> Callable[[State, Found], None]:

@@ -68,7 +68,7 @@ class CompilerHandover:
         self.built: Built | None = None
         self._compile_seconds = patience_seconds
         """The expected time to compile. `_spent_seconds` scales it to the model's size when the search starts."""
-        self._created = time.thread_time()
+        self._created = time.thread_time() - run.program.next_seconds  # a sample may have generated Next already
         self._started: float | None = None
         self._forecast_at = 0.0
         """The time of the next forecast. It is infinite once compiling has been tried."""

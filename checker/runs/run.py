@@ -667,7 +667,10 @@ class Run(OpenModel):
             return Decision(declared)
         from ..symmetry.decision import Examination
 
-        examination = Examination(self.program, declared, atoms(self.obligations()), self.temporal_obstacle)
+        # Generating code early renumbers what checkpoints hold. A sample also fills caches, which `--coverage` shows.
+        may_borrow = self.checkpointing is None and not self.options.coverage
+        temporal = atoms(self.obligations())
+        examination = Examination(self.program, declared, temporal, self.temporal_obstacle, may_borrow=may_borrow)
         return examination.decide(policy, self._refutations)
 
     def temporal_obstacle(self, sets: Sequence[frozenset[Value]]) -> str | None:

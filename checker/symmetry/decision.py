@@ -57,9 +57,17 @@ class Examination:
     """Examines the symmetries of one model. `atoms` are the predicates of its temporal formulas."""
 
     def __init__(
-        self, program: Program, declared: Group, atoms: Iterable[Atom], temporal_obstacle: TemporalObstacle
+        self,
+        program: Program,
+        declared: Group,
+        atoms: Iterable[Atom],
+        temporal_obstacle: TemporalObstacle,
+        *,
+        may_borrow: bool = False,
     ) -> None:
         self._program = program
+        self._may_borrow = may_borrow
+        """True if a sample may run the code of `program`, the search's own."""
         self._problem = program.problem
         self._declared = declared
         self._factors = declared.factors()
@@ -180,7 +188,7 @@ class Examination:
 
             group = _product(factor for factor in factors if factor not in self._rejected)
             try:
-                self._is_sampled = sample_symmetry(self._program, group, suspects)
+                self._is_sampled = sample_symmetry(self._program, group, suspects, self._may_borrow)
                 return
             except Refuted as refuted:
                 factor, reason = self._refuted_factor(refuted)

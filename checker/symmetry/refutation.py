@@ -8,8 +8,8 @@ The sample before the search stays near the initial states. After a pass, `PathS
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext, suppress
 from functools import cached_property
 from random import Random
 from typing import NamedTuple
@@ -48,30 +48,44 @@ class Refuted(Exception):
         self.formula = formula
 
 
-def sample_symmetry(searching: Program, group: Group, suspects: Sequence[Mapping]) -> bool:
+def sample_symmetry(searching: Program, group: Group, suspects: Sequence[Mapping], may_borrow: bool) -> bool:
     """Test some generators of a group on a sample of the unreduced model. Raise Refuted if one is no symmetry.
 
     Return whether the sample ran to its end without meeting a violation or an error. The search reports those.
+    With `may_borrow`, the sample runs the code of the search, so that Next is generated only once.
     """
     if not is_repeatable(searching):
         return False
-    program = Program(searching.problem, beside=searching)
-    sample = _PermutedSample(
-        program,
-        search_budget=SYMMETRY_STATES,
-        walk_budget=SYMMETRY_STATES,
-        steps_per_state=2 * STEPS_PER_STATE,  # a permutation of each state is expanded too
-        group=group,
-        suspects=suspects,
-    )
+    runs_on = _borrowed(searching) if may_borrow else nullcontext(Program(searching.problem, beside=searching))
     try:
         # A string that is created now would take another place in the order of strings.
-        with program.registers.aside(), frozen_strings():
+        with searching.registers.aside(), frozen_strings(), runs_on as program:
+            sample = _PermutedSample(
+                program,
+                search_budget=SYMMETRY_STATES,
+                walk_budget=SYMMETRY_STATES,
+                steps_per_state=2 * STEPS_PER_STATE,  # a permutation of each state is expanded too
+                group=group,
+                suspects=suspects,
+            )
             if sample.run() is Verdict.INVARIANT:
                 sample.inspect_violation()
     except (NewString, SpecError, *EVALUATION_FAILURES):
         return False
     return not sample.findings
+
+
+@contextmanager
+def _borrowed(searching: Program) -> Iterator[Program]:
+    """Generate the code of the search, in the search's order, and lend it to a sample that leaves no coverage."""
+    problem = searching.problem
+    assert problem.init is not None and problem.next is not None
+    compile_predicates(searching)
+    searching.compile_init(problem.init)
+    searching.compile_next(problem.next)
+    # The constants have been evaluated by now. Their hits stay, since the search will not evaluate them again.
+    with nullcontext() if searching.coverage is None else searching.coverage.unrecorded():
+        yield searching.with_repeatable_steps()
 
 
 def is_repeatable(program: Program) -> bool:

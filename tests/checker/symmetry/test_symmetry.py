@@ -136,6 +136,22 @@ def test_the_sample_of_a_proved_set_reuses_the_code_of_the_search(tmp_path):
     assert (prefixes.count("A"), prefixes.count("P")) == (1, 1)  # Next, and the invariant
 
 
+def test_the_sample_of_an_assumed_set_runs_the_code_of_the_search(tmp_path):
+    with mock.patch.object(Program, "install", autospec=True, side_effect=Program.install) as install:
+        assert "assumed for Node" in check(tmp_path, DECLARED + "INVARIANT Bits", FIRST_OF_ITS_KIND).report
+    prefixes = [printed(call.args[2])[0] for call in install.call_args_list]
+    assert (prefixes.count("A"), prefixes.count("P")) == (1, 1)
+
+
+@pytest.mark.parametrize("engine", ["interpreted", "compiled"])
+def test_what_only_the_sample_has_met_counts_for_no_vacuity_warning(tmp_path, compiler, engine):
+    premises = "OnlyLast == x[a] + x[b] < x[c] => TRUE\nAlways == 1 > 0 => x[a] < 2\n===="
+    module = MODULE.replace("GUARD", "TRUE").replace("====", premises)
+    file = write_model(tmp_path, DECLARED + "INVARIANTS OnlyLast Always", module)
+    warnings = comitia.check(file, engine=engine, symmetry="trust").warnings
+    assert [("OnlyLast" in text, "Always" in text) for text in warnings if "SYMMETRY" not in text] == [(True, False)]
+
+
 def test_a_set_of_mixed_types_is_dropped(tmp_path):
     result = check(tmp_path, DECLARED.replace("{d, e}", "{D_1, e}"))
     assert "is not used for Data: it exchanges model values of different types" in result.warnings[0]
