@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...model.modules.loader import load_module
 from ..conformance.mapping import SUFFIX
-from ..mutation.mutants import LAYOUT
+from ..explain.quoting import STRING_OR_BLANKS
 from ..targets.protocol_folders import ProtocolFolder, bundled_folder
 
 RESTATED = {
@@ -48,7 +48,7 @@ def _definitions(folder: ProtocolFolder, module: str) -> dict[str, str]:
     """Return the texts of the definitions that `RESTATED` names, without white space and comments."""
     definitions = load_module(folder.module(module)).definitions
     names = (name for name in (*RESTATED, *RESTATED.values()) if name in definitions)
-    return {name: LAYOUT.sub(r"\1", definitions[name].body.span.text) for name in names}
+    return {name: STRING_OR_BLANKS.sub(r"\1", definitions[name].body.span.text) for name in names}
 
 
 def _mapping_lines(folder: ProtocolFolder) -> list[str]:
