@@ -302,9 +302,9 @@ def _is_number(value: object, least: int) -> bool:
     return type(value) is int and least <= value <= MAX_NUMBER
 
 
-def _has_header(message: Message) -> bool:
+def _has_header(message: Message, least_term: int = 1) -> bool:
     has_names = isinstance(message.source, str) and isinstance(message.dest, str)
-    return has_names and _is_number(message.term, 1) and _are_incarnations(incarnations_in(message))
+    return has_names and _is_number(message.term, least_term) and _are_incarnations(incarnations_in(message))
 
 
 def _are_incarnations(value: object) -> bool:
@@ -345,7 +345,9 @@ def _is_candidacy(message: VoteRequest | PreVoteRequest) -> bool:
 
 
 def _is_vote_response(message: VoteResponse | PreVoteResponse) -> bool:
-    return _has_header(message) and isinstance(message.vote_granted, bool)
+    # A refused pre-vote has the voter's own term, which is 0 before the first election.
+    is_refused_pre_vote = type(message) is PreVoteResponse and message.vote_granted is False
+    return _has_header(message, 0 if is_refused_pre_vote else 1) and isinstance(message.vote_granted, bool)
 
 
 def _is_append_request(message: AppendRequest) -> bool:

@@ -18,7 +18,7 @@ from comitia.impl.raft import (
     VoteRequest,
     VoteResponse,
 )
-from comitia.impl.raft.messages import MAX_NUMBER, MAX_TERM_JUMP
+from comitia.impl.raft.messages import MAX_NUMBER, MAX_TERM_JUMP, PreVoteResponse
 
 from .support import append_request, append_response, elect, make_core, vote_request
 
@@ -27,6 +27,8 @@ MALFORMED: dict[str, object] = {
     "nothing": None,
     "a class": VoteRequest,
     "term 0": vote_request(0),
+    "a granted pre-vote for term 0": PreVoteResponse("n2", "n1", 0, True),
+    "a refused vote in term 0": VoteResponse("n2", "n1", 0, False),
     "a negative term": vote_request(-1),
     "a term that is no integer": vote_request("2"),  # pyright: ignore[reportArgumentType]
     "a term that is a boolean": vote_request(True),
@@ -131,3 +133,7 @@ def test_a_term_that_no_cluster_reaches_is_refused() -> None:
     core = make_core(1, 1)
     assert_refused(core, VoteResponse("n2", "n1", core.current_term + MAX_TERM_JUMP + 1, False), Refusal.MALFORMED)
     assert core.step(VoteResponse("n2", "n1", core.current_term + MAX_TERM_JUMP, False)).refused is None
+
+
+def test_a_server_may_refuse_a_pre_vote_before_the_first_election():
+    assert make_core().step(PreVoteResponse("n2", "n1", 0, False)).refused is None
