@@ -211,6 +211,8 @@ class Verification(Report):
         notes = [f"Levels were cut to {hunt.widest:,} states."] if hunt.widest else []
         if hunt.suffixes:
             notes.append(f"After each of {quantity(hunt.suffixes, 'walk')}, the system made progress without faults.")
+        if self._is_wide and not self.demands_progress:
+            notes.append("No progress was demanded, since the core changes timers.")
         self._explanation = " ".join(notes)
 
         if self.system.progress is not None and hunt.stats().behaviours and not hunt.suffixes:

@@ -21,6 +21,7 @@ MAX_WAITING = 40
 
 The real runtime has such a limit too.
 """
+NO_LEADER = "no leader"
 STARVING_REQUESTS = 10
 """A server starves its reads, or its writes, if it serves none while it gets this many."""
 
@@ -111,8 +112,10 @@ class OpenLoop:
         return bool(self._burst) and all(ticket.fate in (Fate.SERVED, Fate.LATE) for ticket in self._burst)
 
     def has_served_since(self, time_ms: int) -> bool:
-        """Return True if nothing has starved since `time_ms`: no leader of the quorum, and neither reads nor writes."""
+        """Return True if the quorum has mostly had a leader since `time_ms`, and neither reads nor writes starved."""
         recent = [ticket for ticket in self._watched if ticket.sent_ms >= time_ms]
+        if 2 * sum(ticket.server == NO_LEADER for ticket in recent) > len(recent):
+            return False
         asked = Counter((ticket.server, ticket.is_read) for ticket in recent)
         # A server that has led only briefly may have served nothing.
         steadily_asked = [kind for kind, count in asked.items() if count >= STARVING_REQUESTS]
@@ -193,7 +196,7 @@ class OpenLoop:
         leaders = self._leaders()
         if self._quorum and known_leaders.isdisjoint(leaders):
             # A moment without a leader interrupts steady service, just as a failed request does.
-            self._watched.append(Ticket(0, "no leader", False, self._clock.now_ms, Fate.FAILED))
+            self._watched.append(Ticket(0, NO_LEADER, False, self._clock.now_ms, Fate.FAILED))
 
         read_share = self._workload.read_share if self._quorum else self._workload.chaos_read_share
         if self._workload.chaos_servers and not self._quorum:

@@ -13,6 +13,7 @@ from comitia.impl.paxos.tracing import derive_events
 from comitia.impl.protocols import find_protocol
 from comitia.impl.replication import Proposal, Read, Receipt, Tick, can_serve
 from comitia.impl.simulator import OracleViolation
+from comitia.impl.simulator.registry import SIMULATORS
 from comitia.impl.simulator.replication import SCENARIOS, simulate
 from comitia.impl.simulator.replication.contract import Contract
 from comitia.impl.zab import ZabCore
@@ -202,3 +203,14 @@ def test_a_needless_write_is_only_a_budget():
         simulate("multipaxos", 0, scenario, make_core=WritesAgain)
     run = simulate("multipaxos", 0, scenario, make_core=WritesAgain, judge="without budgets")
     assert {finding.oracle for finding in run.findings} == {"durability"}
+
+
+class ObeysEveryCandidate(MultiPaxosCore):
+    def _has_other_leader(self, candidate):
+        return False
+
+
+@pytest.mark.pinned
+def test_a_cluster_that_mostly_lacks_a_leader_is_stalled():
+    with pytest.raises(OracleViolation, match="progress"):
+        SIMULATORS["multipaxos"].run(37, make_core=ObeysEveryCandidate, judge="without budgets")

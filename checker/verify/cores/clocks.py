@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from types import CodeType
 
-_CLOCK_NAME = re.compile(r"tick|timer|^_expire$|^_ask$")
+_CLOCK_NAME = re.compile(r"(^|_)(tick|timer)s?($|_)|Timer|^_expire$|^_ask$")
 """Matches the counters and settings of all timers, and the methods that run at each tick."""
 
 

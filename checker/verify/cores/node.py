@@ -147,7 +147,8 @@ def read_is_answered(history: Ledger) -> bool:
 
 def need_faulty_member(nodes: Mapping[str, CoreNode[Any]]) -> bool:
     """Return True if the core's own quorums allow no progress among the correct nodes."""
-    return not next(iter(nodes.values())).can_serve(nodes.keys())
+    node = next(iter(nodes.values()))
+    return not node.can_serve(nodes.keys()) and node.can_serve(list(node.model.nodes))
 
 
 def probe_is_applied(history: Ledger, nodes: Mapping[str, CoreNode[Any]]) -> bool:

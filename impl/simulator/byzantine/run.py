@@ -24,7 +24,7 @@ from ..resources import check_memory
 from ..rounds import RoundFaults
 from ..simulation import Simulation
 from ..twins import sides_of
-from ..violations import Finding, Judging
+from ..violations import Finding, Judging, over_budget
 from .behaviours import Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
 from .cluster import Cluster
@@ -190,6 +190,8 @@ class AttackSimulation(Simulation[Any], ABC):
 
         self.begin_liveness_phase()
         if self._needs_more_replicas():
+            detail = f"the core cannot serve with {', '.join(self.quorum)} alone, so no progress is demanded"
+            self.findings.append(over_budget("tolerance", detail))
             return
         # A new command can hide a stall, so the quorum must first converge without one.
         if self.converges_when_idle() and not self._converge():
@@ -214,6 +216,8 @@ class AttackSimulation(Simulation[Any], ABC):
 
     def _needs_more_replicas(self) -> bool:
         """Return True if the protocol promises progress, but the core's larger quorums do not."""
+        if not self.rules.can_serve(self.scenario.replica_ids):
+            return False  # A rule that even all replicas do not satisfy is a stall.
         groups = [[name for name in self.quorum if name != dest] for _, dest in self.broken_links] or [self.quorum]
         return any(self.scenario.must_progress(group) and not self._can_serve(group) for group in groups)
 

@@ -161,8 +161,23 @@ class UnanimousHotStuff(HotStuffCore):
 def test_progress_is_demanded_only_of_the_cores_own_quorums(protocol, core):
     with_one_down, without_faults = (SIMULATORS[protocol].run(seed, make_core=core) for seed in (1, 0))
     assert with_one_down.faulty and not with_one_down.decided
-    assert without_faults.decided
+    assert [finding.oracle for finding in with_one_down.findings] == ["tolerance"]
+    assert without_faults.decided and not without_faults.findings
     assert comitia.verify(protocol, core=core, search="hunt", max_states=100).violated is None
+
+
+class NeverCommits(TendermintCore):
+    sticky = True  # This name is no part of a timer.
+
+    def _is_commit(self, voters):
+        return False
+
+
+@pytest.mark.pinned
+def test_a_quorum_rule_that_nothing_satisfies_is_a_stall():
+    with pytest.raises(OracleViolation, match="progress"):
+        SIMULATORS["tendermint"].run(1, make_core=NeverCommits, judge="without budgets")
+    assert comitia.verify("tendermint", core=NeverCommits, search="hunt", max_states=100).verdict == "deadlock"
 
 
 class ProposesWithStatus(PbftCore):
