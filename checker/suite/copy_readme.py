@@ -44,6 +44,7 @@ than three servers.""",
   the core, they are `_prepares_needed` (one less), `_commits_needed`, `_view_changes_needed` and `_checkpoints_needed`.
 - `PBFT.tla` is the protocol with its messages. The Python core follows it.
 - `PBFTCore.tla` is the same protocol without messages. If it has a rule that you change in `PBFT.tla`, change both.
+  `PBFTCheckpoint.tla` adds its execution and checkpoints.
 
 `PBFTGeneral.tla` judges other people's logs, and keeps the standard quorums.""",
 }

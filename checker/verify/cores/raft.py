@@ -2,7 +2,7 @@
 
 node.py explains the methods that are overridden here, and why they set the core's private counters.
 
-A subclass may have timers of its own, which no model knows. So its clock is never set back, and it gets a few ticks
+A subclass may have timers of its own, which no model knows. So a hunt never sets its clock back. It gets a few ticks
 whenever it puts off work that the bundled core does at once.
 """
 
@@ -281,7 +281,7 @@ class RaftNode(CoreNode[RaftCore]):
 
     def forget_time(self) -> None:
         core = self.core
-        self._set_clock(core._ticks if self._is_changed else 0)
+        self._set_clock(core._ticks if self._is_changed and self.model.is_live else 0)
         for flow in core._flows.values():
             flow.silent_beats = 0
             flow.catch_up = CatchUp()

@@ -176,7 +176,7 @@ class NeverCommits(TendermintCore):
 @pytest.mark.pinned
 def test_a_quorum_rule_that_nothing_satisfies_is_a_stall():
     with pytest.raises(OracleViolation, match="progress"):
-        SIMULATORS["tendermint"].run(1, make_core=NeverCommits, judge="without budgets")
+        SIMULATORS["tendermint"].run(2, make_core=NeverCommits, judge="without budgets")
     assert comitia.verify("tendermint", core=NeverCommits, search="hunt", max_states=100).verdict == "deadlock"
 
 

@@ -111,6 +111,16 @@ def test_a_small_model_waits_for_work_that_needs_a_tick():
     assert comitia.verify("raft/large-commands", core=BatchesUntilTick)
 
 
+class Unchanged(RaftCore):
+    pass
+
+
+@pytest.mark.pinned
+def test_a_small_model_has_the_same_states_for_a_subclass_that_changes_nothing():
+    original = comitia.verify("raft/second-term")
+    assert comitia.verify("raft/second-term", core=Unchanged, max_states=1000).distinct == original.distinct
+
+
 class LimitsBacklog(RaftCore):
     def _on_proposals(self, commands, context=None):
         if self.role is Role.LEADER and self.log.last_index > self.commit_index:
