@@ -132,6 +132,7 @@ class Prover:
         self._constant_value = cache(self._compute_constant)
         self._large_values = cache(self._compute_large)
         self._is_moved = cache(lambda value: any(permuted(value, mapping) != value for mapping in generators))
+        self._real_hazards: dict[int, bool] = {}
         self._values: dict[ir.Node, Value] = {}
         """The constant expressions that are judged by their values."""
         self._large: dict[ir.Expr, None] = {}
@@ -217,15 +218,15 @@ class Prover:
         return any(is_partial(node) or isinstance(node, ir.FunctionApplication) for node in nodes)
 
     def _failures(self, permutation: Mapping) -> Iterator[Failure]:
-        if self._hazards is None:
-            next_state = self._program.problem.next
-            assert next_state is not None
-            yield Failure(next_state, next_state)
-            return
-        for hazard in self._hazards:
-            if self._may_reorder(hazard.path.quantifiers, permutation):
-                node = hazard.operation.node
-                yield Failure(node, hazard.path.library_call or node)
+        if self._hazards is not None:
+            with suppress(Inconclusive, RecursionError):
+                for index, (operation, path) in enumerate(self._hazards):
+                    if self._may_reorder(path.quantifiers, permutation) and self._is_real_hazard(index):
+                        yield Failure(operation.node, path.library_call or operation.node)
+                return
+        next_state = self._program.problem.next
+        assert next_state is not None
+        yield Failure(next_state, next_state)
 
     def _may_reorder(self, quantifiers: Iterable[ir.Quantifier], moved: Iterable[Value]) -> bool:
         """Test whether one of the quantifiers may range over values that contain a `moved` model value."""
@@ -236,11 +237,11 @@ class Prover:
 
     @cached_property
     def _hazards(self) -> list[Hazard] | None:
-        """The hazards that may really fail, or None if the model is too large to list them."""
+        """The hazards, or None if the model is too large to list them."""
         from .hazards import find_hazards
 
         try:
-            return list(filter(self._may_fail, find_hazards(self._program)))
+            return find_hazards(self._program)
         except (Inconclusive, RecursionError):
             return None
 
@@ -249,6 +250,13 @@ class Prover:
         from .preconditions import Preconditions
 
         return Preconditions(self._program, self._constant_value, self._reads_sequence)
+
+    def _is_real_hazard(self, index: int) -> bool:
+        """Test whether a hazard may really fail. That is slow, and most callers need only the first one that may."""
+        if index not in self._real_hazards:
+            assert self._hazards is not None
+            self._real_hazards[index] = self._may_fail(self._hazards[index])
+        return self._real_hazards[index]
 
     def _may_fail(self, hazard: Hazard) -> bool:
         operation, path = hazard
