@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import closing, suppress
 from functools import partial
+from importlib import import_module
 from typing import TYPE_CHECKING, Protocol
 
 from ..model.diagnostics import ConfigError, SpecError, UnsupportedError, quantity
@@ -206,6 +207,9 @@ class Hunts:
         """Prepare to run the remaining hunts in other processes."""
         from .hunts_ahead import Finding, HuntsAhead
 
+        for name in (".runs.general_code", ".compiled.generate.general_unit"):
+            import_module(name, __package__)  # once, and not in each child
+
         hunts = self._model.hunts
 
         def sample(number: int, workers: int, progress: Observer) -> Sample | Finding | None:
@@ -224,8 +228,8 @@ class Hunts:
                 self._loaded.keep(target, self._loaded.take(target))
 
         steps = {number: hunts[number].steps for number in range(self._finished, len(hunts))}
-        roots = {number: self._target.of_hunt(hunts[number]).module for number in steps}
-        return HuntsAhead(steps, sample, self._workers, observer, roots, prepare)
+        families = {number: (self._target.of_hunt(hunts[number]).module, _replaced(hunts[number])) for number in steps}
+        return HuntsAhead(steps, sample, self._workers, observer, families, prepare)
 
     def _found_ahead(
         self, ahead: HuntsAhead[Sample], searched: CheckResult, loaded: Callable[[Problem], None]
@@ -327,6 +331,11 @@ class Hunts:
                 raise
             # `_configure` has loaded this model, so the cause is an expression of `--watch`.
             raise LeftOut(error.message, is_expected=True) from error
+
+
+def _replaced(hunt: CatalogHunt) -> frozenset[str]:
+    """Return the names that a hunt replaces by other definitions. General code may hold those definitions."""
+    return frozenset(text.partition("<-")[0].strip("= ") for text in hunt.constants if "<-" in text)
 
 
 def _unfinished(searched: CheckResult, stage: str) -> CheckResult:

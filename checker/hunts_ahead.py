@@ -5,7 +5,8 @@ child's word only for a hunt that has found nothing. It repeats any other hunt i
 counterexample, an error or a warning never depends on which child was faster.
 
 The hunts share their code through the cache, and none should compile what another is compiling. So a hunt waits until
-the first one of its module has begun to walk. That one waits for the first of the module before it.
+the first one of its *family*, which probably has the same code, has begun to walk. That one waits for the first of the
+family before it.
 
 A child still sends its counterexample. That counts if the check is stopped before the caller has repeated the hunt.
 """
@@ -14,10 +15,9 @@ from __future__ import annotations
 
 import mmap
 import pickle
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from functools import partial
 from math import ceil
-from pathlib import Path
 from typing import Generic, TypeVar
 
 from ..model.diagnostics import SpecError
@@ -83,7 +83,7 @@ class HuntsAhead(Generic[T]):
     """The children for the hunts whose numbers are the keys of `steps`. They start with the first call of `result`.
 
     `hunt` takes a hunt's number, its workers and its observer, and returns None after a failure that is no Finding.
-    `modules` has the root module of each hunt. `prepare` runs here, just before a child starts.
+    `families` has the family of each hunt. `prepare` runs here, just before a child starts.
     """
 
     def __init__(
@@ -92,12 +92,12 @@ class HuntsAhead(Generic[T]):
         hunt: Callable[[int, int, Observer], T | Finding | None],
         workers: int,
         observer: Observer | None,
-        modules: Mapping[int, Path],
+        families: Mapping[int, Hashable],
         prepare: Callable[[int], None],
     ) -> None:
         at_once = min(workers, len(steps), MOST_AT_ONCE)
         self._observer = observer
-        self._forerunners = _forerunners(modules)
+        self._forerunners = _forerunners(families)
         self._prepare = prepare
         self._progress = {number: SharedProgress() for number in steps}
         self._awaited = min(steps)
@@ -149,13 +149,13 @@ class HuntsAhead(Generic[T]):
             self._observer.progress(self._progress[self._awaited].stats())
 
 
-def _forerunners(modules: Mapping[int, Path]) -> dict[int, int | None]:
+def _forerunners(families: Mapping[int, Hashable]) -> dict[int, int | None]:
     """Return for each hunt the earlier one that it waits for, if any."""
-    firsts: dict[Path, int] = {}
+    firsts: dict[Hashable, int] = {}
     forerunners: dict[int, int | None] = {}
-    for number, module in modules.items():
-        forerunners[number] = firsts.get(module, max(firsts.values(), default=None))
-        firsts.setdefault(module, number)
+    for number, family in families.items():
+        forerunners[number] = firsts.get(family, max(firsts.values(), default=None))
+        firsts.setdefault(family, number)
     return forerunners
 
 
