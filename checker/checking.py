@@ -66,6 +66,8 @@ class Request(Struct, eq=True):
     """True to give TLC's verdict even if the VIEW or SYMMETRY hides a violation."""
     hunts: bool = True
     """False to leave out the hunts that follow the complete search of a suite's model, and to stop at a lemma."""
+    is_one_of_many: bool = False
+    """True if other configurations of the module are checked too. Their simulations then share an executable."""
 
 
 def run_check(
@@ -214,7 +216,7 @@ def _run_engine(problem: Problem, target: Target, request: Request, observer: Ob
         options = replace(options, tests_reduction=not request.trusts_reduction)
         result = engine.check(problem, request.limits, observer, options)
     else:
-        result = engine.simulate(problem, simulation, observer)
+        result = engine.simulate(problem, replace(simulation, shares_code=request.is_one_of_many), observer)
 
     if problem.goals and result.verdict in (Verdict.PASS, Verdict.INCOMPLETE):
         result = _with_witnesses(result, problem, replace(request, simulation=simulation), observer)

@@ -100,4 +100,6 @@ def parse_request(values: dict[str, Any], shared: VerdictOptions, *, vacuity: bo
     simulation = parse_simulation(values)
     limits = Limits(values["max_states"])
     options = Options(vacuity=vacuity, all_warnings=True, memory_bytes=values["memory"], spill=parse_spill(values))
-    return Request(values["engine"], values["workers"], limits, options, simulation, seed=values["seed"])
+    return Request(
+        values["engine"], values["workers"], limits, options, simulation, seed=values["seed"], is_one_of_many=True
+    )

@@ -8,7 +8,7 @@ The meaning of the code still depends on a few facts, such as whether `S` is laz
 the `Constants` of one configuration for those, and notes each answer in an `Inputs`. Another configuration may use the
 code if its general problem is equal and it gives the same answers. `Inputs.encode` then fills the table for it.
 
-Only hunts run general code. They store few states, and so lose little without packed ones.
+Only hunts and simulations run general code. They store few states, and so lose little without packed ones.
 """
 
 from __future__ import annotations
@@ -117,7 +117,7 @@ class Inputs(Struct, frozen=False):
         return has_same_forms and all(constants.has(*asked) is answer for asked, answer in self.qualities.items())
 
     def encode(self, constants: Constants, symmetric: Sequence[base.ModelValue]) -> bytes:
-        """Return what `runtime/hunt/configuration.cpp` reads, for a configuration that fits."""
+        """Return what `runtime/search/configuration.cpp` reads, for a configuration that fits."""
         texts = {index: encode(value) for index, value in self.strings.items()}
         texts |= {index: encode(sequence(names)) for index, names in self.field_lists.items()}
         for index, node in self.expressions.items():
@@ -139,7 +139,7 @@ def types_of(names: Sequence[str]) -> str:
 
 
 def general_problem(constants: Constants) -> Problem | None:
-    """Return what a hunt evaluates of a model, with its constants hidden. Return None if a value cannot be hidden.
+    """Return what walks evaluate of a model, with its constants hidden. Return None if a value cannot be hidden.
 
     A name that the configuration replaces by a definition keeps that, unless the value says all about it.
     """

@@ -57,7 +57,7 @@ class Feature(Enum):
     WALKS = auto()  # take random walks beside the search
     DISK = auto()  # move the states to disk when memory runs out
     DISTRIBUTING = auto()
-    GENERAL_CODE = auto()  # let a hunt share its executable with other configurations
+    GENERAL_CODE = auto()  # let a hunt or a simulation share its executable with other configurations
 
 
 ORDERED = (Cause.ORDER, Cause.NEW_STRINGS)

@@ -116,7 +116,7 @@ class Options(Struct, eq=True):
     keeps_effects: with `keep_going`, evaluate predicates with effects exactly as TLC does. Only the interpreter can.
     is_assisted: let a long search look for deep violations with random walks, and suggest SYMMETRY.
     shortens: let a hunt shorten its counterexample.
-    shares_code: let a hunt run code that other configurations of the module can run too.
+    shares_code: let a hunt or a simulation run code that other configurations of the module can run too.
     tests_reduction: before a pass, look for a violation that the VIEW or SYMMETRY hides.
     symmetry: one of SYMMETRIES. With None, `run_check` takes the model's default, and an engine examines nothing.
     """
@@ -167,6 +167,8 @@ class Simulation(Struct, eq=True):
     """The number of actions, if they are tried one at a time. The run sets it."""
     shortens: bool = False
     """True to shorten a counterexample. TLC reports it as it was found."""
+    shares_code: bool = False
+    """True if other configurations of the module are simulated too, so that general code may pay."""
 
 
 class Observer(Protocol):

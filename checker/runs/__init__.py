@@ -22,7 +22,8 @@ values into few bits, and keeps all states in memory. If a guess proves wrong, t
 
     interpreted --hand-over--> compiled --> unpacked, in order or on disk --> interpreted to the end
 
-The *hand-over* (`handover.py`) is the first of these steps. It happens once compiling seems to pay.
+The *hand-over* (`handover.py`) is the first of these steps. It happens once compiling seems to pay. With several
+workers, another process may have begun to compile before that (`early_build.py`).
 
 A new attempt takes no states from the last one. Starting again wastes little, and needs no conversion between the
 engines' representations. It is sound only if the last attempt leaves no trace, so `Run.begin_attempt` resets the
@@ -48,7 +49,7 @@ model start sooner, and never change its result.
 Other files
 -----------
 
-compilation, general_code: generate and build the C++; find the executable that a hunt shares with others.
+compilation, general_code: generate and build the C++; find the executable that walks share across configurations.
 compiled_search, compiled_simulation, compiled_hunt: the three kinds of compiled attempt.
 spilling, disk_search: keep a compiled search within the memory limit; continue it on disk.
 simulating: the steps before and after a simulation.

@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from ..compiled.generate.unit import Unit
     from ..compiled.optimise.layouts import Layouts
     from .checkpoints.compiled import Checkpoints
+    from .general_code import GeneralCode
 
 INFERENCE_STEPS = 60_000
 """The budget of type inference, which is about a second. It counts steps, so that equal models get equal code."""
@@ -51,6 +52,14 @@ class Built(Struct):
     executable: Path
     configuration: bytes = b""
     """The input that general code needs first."""
+
+
+class Generated(Struct):
+    """A model translated to C++. The fields are those of `Built`."""
+
+    unit: Interface
+    translation: Translation
+    configuration: bytes = b""
 
 
 class Compilation:
@@ -87,47 +96,58 @@ class Compilation:
 
         return Checkpoints(run.checkpointing, run.problem, run.options, records_graph=run.records_graph)
 
+    def has_cache_key(self) -> bool:
+        """Hash the model, as `cached` requires. Return False if that is impossible."""
+        return self._cache is not None and self._cache.has_key
+
     def compile(self) -> Built:
         """Translate and build the model. Raise SpecError if either step fails."""
-        if (built := self._general() or self.cached()) is not None:
+        if (built := self.cached()) is not None:
             return built
-        unit, translation = self.translate()
-        return Built(self.plan, unit, self.build(translation))
+        generated = self.translate()
+        return self.built(generated, self.build(generated.translation))
 
-    def _general(self) -> Built | None:
-        """Return an executable that other configurations share, or None if the run needs one of its own."""
+    def built(self, generated: Generated, executable: Path) -> Built:
+        return Built(self.plan, generated.unit, executable, generated.configuration)
+
+    @cached_property
+    def _general(self) -> GeneralCode | None:
+        """The code that other configurations share, or None if the run needs its own."""
         if not self._run.options.shares_code:
             return None
         from .general_code import GeneralCode
 
-        code = GeneralCode.of(self._run, self._mode())
-        if code is None:
-            return None
-        try:
-            version, executable = code.restore(self.compiler) or code.make(self.build)
-        except (NotCompilable, compilers.CompilerMissing):
-            return None  # The generator may need a hidden value. Any other obstacle is reported for specialised code.
-        interface, configuration = code.configure(version)
-        return Built(self.plan, interface, executable, configuration)
+        return GeneralCode.of(self._run, self._mode())
 
     def cached(self) -> Built | None:
-        """Return the executable of an earlier run, if the model has not changed since."""
+        """Return the executable of an earlier run, if the model has not changed since, or only in its constants."""
         with suppress(compilers.CompilerMissing):  # building reports that
-            if self._cache is not None and (restored := self._cache.restore(self.compiler, self._mode())):
+            if self._general is not None:
+                if found := self._general.restore(self.compiler):
+                    version, executable = found
+                    interface, configuration = self._general.configure(version)
+                    return Built(self.plan, interface, executable, configuration)
+            elif self._cache is not None and (restored := self._cache.restore(self.compiler, self._mode())):
                 return Built(self.plan, *restored)
         return None
 
-    def generate(self) -> tuple[Unit, Translation]:
+    def generate(self) -> Generated:
         """Generate the C++, and remember it for the next run. Raise NotCompilable."""
+        if self._general is not None:
+            # The generator may need a hidden value. Any other obstacle is reported for specialised code.
+            with suppress(NotCompilable):
+                version, translation = self._general.translate()
+                interface, configuration = self._general.configure(version)
+                return Generated(interface, translation, configuration)
         unit = self.make_unit()
         translation = unit.translation()
         if translation.is_incremental:
             unit.numbers.save()
-        if self._cache is not None:
+        if self._general is None and self._cache is not None:
             self._cache.store(unit, translation.digest)
-        return unit, translation
+        return Generated(unit, translation)
 
-    def translate(self) -> tuple[Unit, Translation]:
+    def translate(self) -> Generated:
         """Generate the C++. Raise UnsupportedModelError if the generator does not support the model."""
         try:
             return self.generate()

@@ -110,6 +110,7 @@ class CompiledSimulation(CompiledAttempt):
             self._callbacks.answer,
             process.Sampling(pause_at, run.problem.view is not None, self._check_batch),
             seconds_left=run.program.progress.seconds_left,
+            configuration=self._built.configuration,
         )
 
     def _check_batch(self, child: process.SearchProcess, states: int) -> int:

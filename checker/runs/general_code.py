@@ -1,12 +1,11 @@
-"""Finds or makes the executable that a hunt shares with other configurations. `compiled/general.py` explains it.
+"""Finds or makes the code that a hunt or simulation shares with other configurations; see `compiled/general.py`.
 
-The configurations may be hunted in different processes, so they meet in the cache. An entry belongs to one general
+The configurations may be checked in different processes, so they meet in the cache. An entry belongs to one general
 problem. It lists *versions* of the code, since configurations may differ in the answers that the generator needs.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
@@ -15,6 +14,7 @@ from ...model.problem import Problem
 from ...model.structs import Struct
 from ...model.values.order import string_order
 from ..analysis.reachable import nodes_of, searched
+from ..compiled.external.ranks import JOINED
 from ..compiled.general import HIDDEN, Constants, Inputs, general_problem
 from ..compiled.interface import Interface
 from ..compiled.mode import Cause, Feature, Mode
@@ -57,13 +57,16 @@ class GeneralCode:
         program = run.program
         if not (program.optimisations.general_hunts and mode.allows(Feature.GENERAL_CODE)) or program.coverage:
             return None
+        # General code has no temporal formulas, does not try actions one at a time, and is not sent to other ranks.
+        if run.samples_temporal or program.progress.schedule.split is not None or run.problem.schema or JOINED.get():
+            return None
         if any(has_effect(program, node) for node in nodes_of(program, *searched(run.problem))):
             return None
         constants = Constants(program)
         problem = general_problem(constants)
         if problem is None:
             return None
-        # The other causes that remain are the VIEW and the SYMMETRY, which a hunt does not apply.
+        # The other causes that remain are the VIEW and the SYMMETRY, which walks do not apply.
         return GeneralCode(run, constants, problem, Mode(mode.causes & Cause.LEVEL))
 
     def _make_graph(self) -> ObjectGraph | None:
@@ -93,8 +96,8 @@ class GeneralCode:
                 return version, executable
         return None
 
-    def make(self, build_program: Callable[[Translation], Path]) -> tuple[Version, Path]:
-        """Translate and build the code, and store it for other configurations. Raise NotCompilable."""
+    def translate(self) -> tuple[Version, Translation]:
+        """Generate the C++, and store the version for other configurations. Raise NotCompilable."""
         from ..compiled.generate.general_unit import GeneralUnit
         from ..compiled.generate.numbering import Numbering
 
@@ -103,12 +106,11 @@ class GeneralCode:
         if translation.is_incremental:
             unit.numbers.save()
         version = Version(translation.digest, unit.inputs, unit.labels)
-        executable = build_program(translation)
         if self._graph is not None:
             versions = [version, *self._stored()][:MOST_VERSIONS]
             with suppress(Opaque):
                 caching.store(*self._entry(self._graph), self._graph.dumps(versions))
-        return version, executable
+        return version, translation
 
     def configure(self, version: Version) -> tuple[Interface, bytes]:
         """Return the interface of a version in this configuration, and the input that its executable needs."""

@@ -3,6 +3,7 @@
 The interpreter polls a `CompilerHandover` between states. Once a forecast says that compiling pays, a poll translates
 the model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`, which
 abandons the interpreted search. No states are carried over: the compiled search soon finds them again.
+If an early build (`early_build.py`) is under way, the poll waits for that instead, and takes its result from the cache.
 
 The time of the switch depends on the machine's load. The result does not, because both engines have the same counts.
 """
@@ -15,7 +16,7 @@ from functools import cached_property
 from math import inf
 from pathlib import Path
 from threading import Thread
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Never
 
 from ...model.values.steps import watched_by
 from ...model.warning_kinds import Notice, WarningKind
@@ -29,10 +30,10 @@ from .plan import HandedOver, Plan
 from .run import Run
 
 if TYPE_CHECKING:
-    from ..compiled.generate.unit import Unit
     from ..compiled.toolchain.compilers import Compiler
     from ..interpreted.simulation import RandomBehaviours
-    from .compilation import Built, Compilation
+    from .compilation import Built, Compilation, Generated
+    from .early_build import EarlyBuild
 
 PAUSE_SECONDS = 3.0
 """The longest time that the interpreter pauses for the C++ compiler, beyond three times the expected compile time.
@@ -60,7 +61,7 @@ class CompilerHandover:
     If the model cannot be compiled, the run gets a warning and the interpreter continues.
     """
 
-    def __init__(self, run: Run, plan: Plan, patience_seconds: float) -> None:
+    def __init__(self, run: Run, plan: Plan, patience_seconds: float, early_build: EarlyBuild | None) -> None:
         self._run = run
         self._plan = plan
         self._is_early = run.program.optimisations.early_handover
@@ -75,9 +76,10 @@ class CompilerHandover:
         self._polled_at = inf
         """The time of the last poll between states. Before the search starts, it cannot be stalled."""
         self._pause_end = 0.0
-        self._unit: Unit | None = None
-        self._builder: Thread | None = None
-        """The thread that runs the compiler, from `_start` until `_finish`. It sets `_executable` or `_failure`."""
+        self._early_build = early_build
+        self._generated: Generated | None = None
+        self._builder: Thread | EarlyBuild | None = None
+        """Runs the compiler, from `_start` until `_finish`. A thread sets `_executable` or `_failure`."""
         self._compiler: Compiler | None = None
         self._executable: Path | None = None
         self._failure: Exception | None = None
@@ -121,7 +123,7 @@ class CompilerHandover:
             # Once the time is up, a new attempt would stop at once, with fewer states than this one has.
             if not self._builder.is_alive() and self._run.program.progress.seconds_left:
                 self._finish()
-        elif now >= self._forecast_at and self._run.traversal is not None:
+        elif now >= self._forecast_at and self._run.traversal is not None and self._run.program.progress.seconds_left:
             self._forecast_at = now + FORECAST_SECONDS
             seconds = self._spent_seconds()
             if self._is_early:
@@ -143,11 +145,8 @@ class CompilerHandover:
 
     def compile_now(self) -> None:
         """Compile the model at once, before any interpreted search. Raise HandedOver if the build succeeds."""
-        self.built = self.compilation.cached()
-        if self.built is not None:
-            raise HandedOver(0)
         self._start()
-        if self._builder is not None:
+        while self._builder is not None:
             while self._builder.is_alive():  # an endless wait would miss a signal that another thread receives
                 self._builder.join(PAUSE_STEP_SECONDS)
                 if self._run.observer is not None and self._compiler is not None:
@@ -156,7 +155,7 @@ class CompilerHandover:
 
     def stop_compiler(self) -> None:
         """Stop a compiler that is still running, because its output is no longer needed."""
-        if self._builder is not None and self._compiler is not None:
+        if isinstance(self._builder, Thread) and self._compiler is not None:
             self._compiler.jobs.stop()
             self._builder.join()
 
@@ -178,8 +177,24 @@ class CompilerHandover:
         return not is_nearly_finished and time.monotonic() < self._pause_end
 
     def _start(self) -> None:
-        """Translate the model in this thread, and start the compiler in another."""
+        """Join the early build, or else start another. Raise HandedOver if the cache has the executable."""
         self._forecast_at = inf
+        early_build, self._early_build = self._early_build, None
+        if early_build is not None and early_build.has_guessed_right:
+            self._builder = early_build
+            self._allow_pause()
+            with watched_by(None), deeper_stack():
+                self.compilation.has_cache_key()  # takes some time, which is free now
+            return
+        if early_build is not None:
+            early_build.stop()
+        self._start_compiler()
+
+    def _allow_pause(self) -> None:
+        self._pause_end = time.monotonic() + 3 * self._compile_seconds + PAUSE_SECONDS
+
+    def _start_compiler(self) -> None:
+        """Translate the model in this thread, and start the compiler in another."""
         from ..compiled.interface import NotCompilable
         from ..compiled.toolchain import build, compilers, shared_parts
 
@@ -188,21 +203,23 @@ class CompilerHandover:
             compilation.require_restartable()
             compiler = compilation.compiler
             with watched_by(None), deeper_stack():  # this may run at the bottom of a recursion in the specification
-                unit, translation = compilation.generate()
+                if (built := compilation.cached()) is not None:
+                    self._hand_over(built)
+                generated = compilation.generate()
         except (NotCompilable, compilers.CompilerMissing) as reason:
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
             warn(Notice(WarningKind.FALLBACK, f"interpreted, which is slower: {reason}{place}"))
             return
 
-        self._unit = unit
+        self._generated = generated
         self._compiler = compiler
         if shared_parts.has_runtime(compiler):  # compiling the runtime as well takes too long to wait for
-            self._pause_end = time.monotonic() + 3 * self._compile_seconds + PAUSE_SECONDS
+            self._allow_pause()
 
         def compile_text() -> None:
             try:
-                self._executable = build.build(translation, compiler)
+                self._executable = build.build(generated.translation, compiler)
             except Exception as failure:  # store the exception for the searching thread, which handles it in `_finish`
                 self._failure = failure
 
@@ -213,19 +230,24 @@ class CompilerHandover:
         """Handle the end of the C++ compilation: raise HandedOver if it succeeded, or add a warning if it failed."""
         from ..compiled.toolchain import build
         from ..compiled.toolchain.jobs import CompilationFailed
-        from .compilation import Built
 
-        self._builder = None
+        builder, self._builder = self._builder, None
+        if not isinstance(builder, Thread):
+            self._start_compiler()  # this finds the result of the early build, or repeats it
+            return
         if self._failure is None:
-            assert self._unit is not None and self._executable is not None
-            self.built = Built(self._plan, self._unit, self._executable)
-            search = self._run.traversal
-            # The compiled search must find at least as many states, unless effects such as the clock may change them.
-            is_repeatable = Cause.ORDER not in self._unit.mode.causes
-            raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
+            assert self._generated is not None and self._executable is not None
+            self._hand_over(self.compilation.built(self._generated, self._executable))
         if not isinstance(self._failure, CompilationFailed | OSError):
             raise self._failure
         warn(build.fallback_warning(self._failure))
+
+    def _hand_over(self, built: Built) -> Never:
+        self.built = built
+        search = self._run.traversal
+        # The compiled search must find at least as many states, unless effects such as the clock may change them.
+        is_repeatable = Cause.ORDER not in built.unit.mode.causes
+        raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
 
 
 # --- the forecast -----------------------------------------------------------------------------------------------------

@@ -90,6 +90,8 @@ if TYPE_CHECKING:
 RESUMED_WITH_TRUST = old_warning(
     "the checkpoint was made with the whole SYMMETRY; for a reliable verdict, check without --resume"
 )
+MOST_GENERAL_STEPS = 1_000_000
+"""A longer simulation may gain more from specialised code than compiling that costs."""
 
 
 class EngineSearch:
@@ -107,6 +109,10 @@ class EngineSearch:
     def false_assumption(self) -> ir.Assumption | None:
         """Return the first ASSUME that is FALSE, if any."""
         return false_assumption(self._run.program)
+
+    def anticipating(self, limits: Limits) -> AbstractContextManager[None]:
+        """Return the context of a search, from before its SYMMETRY is examined. The engine may work ahead in it."""
+        return nullcontext()
 
     def explore(self, task: Limits | Simulation) -> CheckResult:
         """Check all states within the limits, or random behaviours."""
@@ -145,7 +151,8 @@ class Engine:
             options = replace(options, checkpointing=None)
 
     def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult:
-        run = Run(problem, observer, Options(vacuity=False), self.make_search)
+        shares_code = simulation.shares_code and simulation.behaviours * simulation.depth <= MOST_GENERAL_STEPS
+        run = Run(problem, observer, Options(vacuity=False, shares_code=shares_code), self.make_search)
         return replace(_conclude(run, lambda: run.simulate(simulation)), seed=simulation.seed)
 
 
@@ -300,12 +307,14 @@ class Run(OpenModel):
             return violated
         if self.options.search == HUNT:
             self._prepare_hunt()
-        self.warn_about_configuration()
         if self.problem.init is None or self.problem.next is None:
+            self.warn_about_configuration()
             result = CheckResult(Verdict.PASS, Stats(), self.search.name, warnings=self._all_warnings())
             return with_postconditions(self.program, result)
 
-        result = replace(self.search.explore(limits), symmetry=self._symmetry_use())
+        with self.search.anticipating(limits):
+            self.warn_about_configuration()
+            result = replace(self.search.explore(limits), symmetry=self._symmetry_use())
         if result.verdict is not Verdict.PASS:
             return result
         if self._needs_unreduced_sample():
@@ -647,6 +656,10 @@ class Run(OpenModel):
                 description = None
         self.problem.changed_symmetry = description
         return decision
+
+    def assume_symmetry(self) -> None:
+        """Apply the declared SYMMETRY unexamined. Such a run may translate the model, but must not search it."""
+        self.symmetry = Decision(self._declared_group())
 
     def _declared_group(self) -> Group:
         """Return the group that SYMMETRY generates. It is trivial if there is none, or if TLC would ignore it."""

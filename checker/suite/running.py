@@ -6,8 +6,10 @@ applies `--strict`, and returns the `Outcome` that the reports show.
 
 from __future__ import annotations
 
+import dataclasses
 import os
 import time
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass
@@ -42,6 +44,8 @@ class RunOptions:
     stop_after: float | None = None
     deadlock: bool = True
     """False to allow deadlocks in all models but those that expect one."""
+    shared_modules: frozenset[Path] = frozenset()
+    """The modules that several tests simulate. `run_cases` sets this."""
 
 
 Tested = tuple[Outcome, dict[str, Any]]
@@ -52,6 +56,7 @@ def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[
     """Yield each test's key and result as soon as it ends."""
     threads = max(1, options.workers // len(cases))
     prepare_forks(case.entry for case in cases.values())
+    options = dataclasses.replace(options, shared_modules=_simulated_repeatedly(case.entry for case in cases.values()))
     checks = {key: partial(_test, case, options, threads) for key, case in cases.items()}
     for key, end in run_each(checks, options.workers, cpu_seconds=None, wall_seconds=options.stop_after):
         case = cases[key]
@@ -64,6 +69,12 @@ def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[
         else:
             text = "its process ended without a result; it may have run out of memory"
             yield key, (Outcome(case.label, "error", "error", text, case.place), {})
+
+
+def _simulated_repeatedly(entries: Iterable[Entry]) -> frozenset[Path]:
+    simulated = (entry for entry in entries if isinstance(entry, CatalogModel) and entry.simulate)
+    counts = Counter(entry.root / entry.module for entry in simulated)
+    return frozenset(module for module, count in counts.items() if count > 1)
 
 
 def prepare_forks(entries: Iterable[Entry]) -> None:
@@ -153,7 +164,8 @@ def _run(case: Case, options: RunOptions, threads: int) -> Finding:
                 raise InputError(f"cannot tell which module {entry.config} belongs to", hint=ADOPT_HINT)
             if not options.deadlock and entry.verdict is not Verdict.DEADLOCK:
                 entry = replace(entry, deadlock=False)
-            request = Request(options.engine, 1 if entry.simulate else threads)
+            is_one_of_many = entry.root / entry.module in options.shared_modules
+            request = Request(options.engine, 1 if entry.simulate else threads, is_one_of_many=is_one_of_many)
             return check_model(entry, request, records=options.records)
         case CatalogProof():
             return check_proof(entry, threads)

@@ -435,6 +435,7 @@ class SimulationProcess(SearchProcess):
         sampling: Sampling = Sampling(),  # noqa: B008
         *,
         seconds_left: float = inf,
+        configuration: bytes = b"",
     ) -> None:
         self.answering = answering
         arguments = {
@@ -453,7 +454,9 @@ class SimulationProcess(SearchProcess):
             "check_deadlock": check_deadlock,
             "milliseconds_left": _milliseconds(seconds_left),
         }
-        self._process = start_child(executable, arguments, has_input=answering is not None)
+        self._process = start_child(executable, arguments, has_input=answering is not None or bool(configuration))
+        if configuration:
+            self._send(configuration)
 
 
 def _milliseconds(seconds: float) -> int:
@@ -496,13 +499,22 @@ def simulate(
     sampling: Sampling = Sampling(),  # noqa: B008
     *,
     seconds_left: float = inf,
+    configuration: bytes = b"",
 ) -> Answer:
     """Run random behaviours, starting with behaviour number `first`, until all are done or memory is used up.
 
     Raise SearchFailed if the child process gives no answer.
     """
     with SimulationProcess(
-        executable, workers, first, simulation, check_deadlock, answering, sampling, seconds_left=seconds_left
+        executable,
+        workers,
+        first,
+        simulation,
+        check_deadlock,
+        answering,
+        sampling,
+        seconds_left=seconds_left,
+        configuration=configuration,
     ) as process:
         return process.answer(progress, lambda states: sampling.check(process, states))
 

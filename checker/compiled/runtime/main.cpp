@@ -267,8 +267,8 @@ int main(int, char** command) {
     options.check_deadlock = number_argument("check_deadlock");
     all_hits = no_hits();
     if (mode == "hunt") return hunt_main();
-    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
     if (mode == "simulate") return simulation_main();
+    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
     identity = chosen_identity();
     generated_by = found_by = std::vector<u64>(SPECIFICATION.labels);
     return mode == "slices" ? slices_main() : search_main();

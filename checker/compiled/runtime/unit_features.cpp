@@ -34,6 +34,7 @@
 #include "liveness/labels.cpp"
 #include "liveness/predicate_bits.cpp"
 #include "liveness/fairness.cpp"
+#include "search/configuration.cpp"
 #include "search/simulation.cpp"
 #include "search/shuffled.cpp"
 #include "search/mutants.cpp"

@@ -1,5 +1,4 @@
 // The unity build of the guided random walks. It is compiled once and cached.
-#include "hunt/configuration.cpp"
 #include "hunt/stepping.cpp"
 #include "hunt/known_steps.cpp"
 #include "hunt/novelty.cpp"

@@ -275,7 +275,7 @@ def test_a_simulation_provides_its_statistics(tmp_path: Path, both: Both) -> Non
 def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
     model = problem(tmp_path, "INIT Init\nNEXT Step\nINVARIANT Late", LEVELS)
     with prepared_interpreter():
-        _, text = Compilation(Run(model, None, Options(vacuity=False)), Plan()).translate()
+        text = Compilation(Run(model, None, Options(vacuity=False)), Plan()).translate().translation
     executable = build.build(text)
 
     def failing(_question: Mapping[str, Any]) -> bytes:

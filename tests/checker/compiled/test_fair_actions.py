@@ -77,7 +77,7 @@ def test_which_fairness_atoms_are_decided_by_labels(following, fairness, decided
     text = FORMS.format(next=following, fairness=fairness).replace("TLC", "TLC, Json")
     model = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live", text)
     with prepared_interpreter():
-        unit, _ = Compilation(Run(model, None, Options()), Plan()).translate()
+        unit = Compilation(Run(model, None, Options()), Plan()).translate().unit
     assert {atom.kind.value for atom in unit.labelled} == decided
 
 

@@ -1,15 +1,20 @@
-"""The hunts of a module share general code. It must walk as the code for each single configuration does."""
+"""The hunts and simulations of a module share general code. It must walk as the code for one configuration does."""
 
 from __future__ import annotations
 
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.generate.general_unit import GeneralUnit
-from comitia.checker.control.interface import HUNT, Limits, Options
+from comitia.checker.compiled.generate.unit import Unit
+from comitia.checker.control.interface import HUNT, Limits, Options, Simulation
 from comitia.checker.runs import general_code
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.suite import running
+from comitia.checker.targets.catalog import find_target
 
 from ..interpreted.models import behaviour, problem
+from .support import hand_over_after
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
@@ -35,6 +40,7 @@ Divided == count < 2 \/ 6 \div (Most - 3) > 0
 Sorted == ToString(count) \o "x" # "3x"
 Shallow == TLCGet("level") < 5 * Most
 Symmetry == Permutations(Node)
+Ends == <>(count > Most)
 Twice == TRUE \/ TRUE
 Double(n) == 2
 Listed == {<<5>>, <<0>>, <<1>>}
@@ -57,11 +63,18 @@ def translations(tmp_path, monkeypatch):
     return units
 
 
-def hunt(folder, invariant, changes, *, shares_code):
+def configured(folder, invariant, changes):
     constants = " ".join(f"{name} {value}" for name, value in (DEFAULTS | changes).items())
     config = f"INIT Init NEXT Next CHECK_DEADLOCK FALSE INVARIANTS Typed {invariant} CONSTANTS {constants}"
+    return problem(folder, config, MODULE)
+
+
+def hunt(folder, invariant, changes, *, shares_code):
     options = Options(search=HUNT, vacuity=False, shares_code=shares_code)
-    result = CompiledEngine().check(problem(folder, config, MODULE), Limits(3_000), None, options)
+    return summary(CompiledEngine().check(configured(folder, invariant, changes), Limits(3_000), None, options))
+
+
+def summary(result):
     counts = (result.stats.generated, result.stats.behaviours, result.stats.depth)
     return result.verdict, result.violated, result.error and result.error.message, counts, behaviour(result)
 
@@ -119,3 +132,31 @@ def test_the_switch_gives_each_configuration_its_own_code(tmp_path, monkeypatch,
     monkeypatch.setenv(DISABLE_VARIABLE, "general_hunts")
     assert hunt(tmp_path, "Few", {"Node": "= {a, b, c}"}, shares_code=True)[0] == "invariant"
     assert not translations
+
+
+@pytest.mark.pinned
+def test_simulations_share_the_code_of_a_hunt_and_keep_their_behaviours(tmp_path, monkeypatch, translations):
+    hunt(tmp_path, "Few", {}, shares_code=True)
+    monkeypatch.setattr(Unit, "translation", None)
+    simulation = Simulation(50, 10, seed=1, shares_code=True)
+    verdicts = []
+    for changes in ({}, SYMMETRIC, {"Node": '= {"cold", "at", "z"}'}):
+        expected = summary(InterpretedEngine().simulate(configured(tmp_path, "Few", changes), simulation))
+        hand_over_after(monkeypatch, 2)
+        for engine in (CompiledEngine(2), AutoEngine()):
+            result = engine.simulate(configured(tmp_path, "Few", changes), simulation)
+            assert (result.engine, summary(result)) == ("compiled", expected)
+        verdicts.append(expected[0])
+    assert (verdicts, len(translations)) == (["incomplete", "invariant", "invariant"], 1)
+
+
+def test_a_simulation_of_a_temporal_property_gets_its_own_code(tmp_path, translations):
+    model = configured(tmp_path, "Low PROPERTY Ends", {})
+    assert CompiledEngine().simulate(model, Simulation(50, 10, seed=1, shares_code=True)).violated == "Ends"
+    assert not translations
+
+
+def test_a_suite_shares_code_only_if_it_simulates_a_module_several_times():
+    names = ("sync-locks", "sync-without-jump")
+    entries = [find_target(f"tendermint/{name}").model for name in names]
+    assert (len(running._simulated_repeatedly(entries)), len(running._simulated_repeatedly(entries[:1]))) == (1, 0)

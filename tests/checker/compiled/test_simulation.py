@@ -63,12 +63,12 @@ def test_a_simulation_continues_in_a_fresh_process(tmp_path: Path, monkeypatch: 
     firsts: list[int] = []
 
     def simulate(
-        executable: Path, workers: int, first: int, simulation: Simulation, *more: object, seconds_left: float
+        executable: Path, workers: int, first: int, simulation: Simulation, *more: object, **named: object
     ) -> process.Answer:
-        assert seconds_left == float("inf")
+        assert named["seconds_left"] == float("inf")
         firsts.append(first)
         part = Simulation(min(first + 300, simulation.behaviours), simulation.depth, simulation.seed)
-        return genuine(executable, workers, first, part, *more, seconds_left=seconds_left)  # type: ignore[arg-type]
+        return genuine(executable, workers, first, part, *more, **named)  # type: ignore[arg-type]
 
     genuine = process.simulate
     monkeypatch.setattr(process, "simulate", simulate)

@@ -26,7 +26,7 @@ from comitia.checker.compiled.driver import hunt
 from comitia.checker.compiled.toolchain import compilers, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
-from comitia.checker.control.interface import HUNT, Limits, Options
+from comitia.checker.control.interface import HUNT, Limits, Options, Simulation
 from comitia.checker.results.check_result import CheckResult, StateGraph, Verdict
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
@@ -114,7 +114,7 @@ def varied(folder: Path) -> Fields:
 
 
 def general(folder: Path) -> Fields:
-    """Hunt with general code that another configuration has left in the cache, and compare with specialised code.
+    """Hunt and simulate with general code that another configuration has left in the cache, and compare the results.
 
     `steps` is the number of translations that the two configurations have needed.
     """
@@ -125,13 +125,13 @@ def general(folder: Path) -> Fields:
     problem = problem_in(folder)
     unpacked = f"{os.environ.get(DISABLE_VARIABLE, '')} packed_states"  # walks depend on the words of their states
     with mock.patch.dict(os.environ, {DISABLE_VARIABLE: unpacked}):
-        expected = walks_of(problem, shares_code=False)
+        expected = walks_of(problem, shares_code=False), simulation_of(problem, shares_code=False)
     with (
         mock.patch.object(general_code, "general_lineage_of", return_value=str(folder)),
         mock.patch.object(GeneralUnit, "translation", autospec=True, side_effect=GeneralUnit.translation) as translated,
     ):
         walks_of(reconfigured(problem), shares_code=True)
-        found = walks_of(problem, shares_code=True)
+        found = walks_of(problem, shares_code=True), simulation_of(problem, shares_code=True)
     if found != expected:
         return {"verdict": "wrong", "message": f"{found}\ninstead of\n{expected}"}
     return {"verdict": "pass", "steps": translated.call_count}
@@ -143,6 +143,12 @@ def walks_of(problem: Problem, *, shares_code: bool) -> Fields:
     with mock.patch.object(hunt, "MEMO_BYTES", hunt.MEMO_BYTES * shares_code):
         result = CompiledEngine().check(problem, HUNT_LIMITS, None, options)
     return fields_of(result) | {"walks": result.stats.behaviours}
+
+
+def simulation_of(problem: Problem, *, shares_code: bool) -> Fields:
+    """Describe the result of a short simulation. Temporal properties would prevent general code."""
+    simulation = Simulation(20, 20, seed=1, shares_code=shares_code)
+    return fields_of(CompiledEngine().simulate(replace(problem, temporal_properties=[]), simulation))
 
 
 def reconfigured(problem: Problem) -> Problem:

@@ -23,10 +23,10 @@
 #include <cstdio>
 
 #include "../search/budget.hpp"
+#include "../search/configuration.hpp"
 #include "../search/host_callbacks.hpp"
 #include "../search/run.hpp"
 #include "../values/locks.hpp"
-#include "configuration.hpp"
 #include "known_steps.hpp"
 #include "novelty.hpp"
 

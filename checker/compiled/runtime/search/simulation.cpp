@@ -34,6 +34,7 @@
 #include "../values/locks.hpp"
 #include "../values/numbering.hpp"
 #include "answer.hpp"
+#include "configuration.hpp"
 #include "host_callbacks.hpp"
 #include "output.hpp"
 #include "run.hpp"
@@ -63,6 +64,8 @@ struct Behaviour {
     u32 last_action = 0;           // the action that was being tried at a violation or error
     u64 last_level = 0;            // the number of states, at most the depth limit; 0 if the behaviour was cut short
 };
+
+static Configuration simulated;
 
 // The arguments of the process.
 static u64 first_behaviour, behaviour_count, most_steps, seed;
@@ -500,7 +503,7 @@ static void write_simulation(Text& text, const Behaviour& last) {
 
 static void* first_simulator(void*) {
     run_or_exit([&] {
-        start_constants();
+        start_constants(simulated.constants);
         Behaviour last = simulate_all();
         merge_hits();
         write_simulation(simulation_answer, last);
@@ -509,6 +512,8 @@ static void* first_simulator(void*) {
 }
 
 int simulation_main() {
+    simulated = load_configuration();
+    start_names(simulated.names.data(), simulated.names.size(), simulated.types);
     first_behaviour = number_argument("first_behaviour");
     behaviour_count = number_argument("behaviours");
     most_steps = number_argument("depth");

@@ -35,7 +35,7 @@ struct Specification {
     const Name* names;
     u64 name_count;
     const char* types;      // for each entry of `names` that is a typed model value, its type letter (`n` for `n_1`)
-    const char* constants;  // the constants, serialised as in text.hpp; null in general code (hunt/configuration.hpp)
+    const char* constants;  // the constants, serialised as in text.hpp; null in general code (configuration.hpp)
     u64 constant_count;
     V* constant_values;  // receives the decoded constants at start-up
     void (*start)();     // builds the values and tables that depend on the constants

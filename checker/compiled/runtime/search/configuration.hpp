@@ -1,4 +1,4 @@
-// The names and constants of a hunt. Specialised code holds them. General code gets them on standard input.
+// The names and constants of a hunt or simulation. Specialised code holds them, and general code reads them as input.
 #pragma once
 
 #include <vector>
