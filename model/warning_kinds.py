@@ -53,6 +53,8 @@ class WarningKind(Enum):
     DROPPED_AFTER_LONGER_TEST = "dropped_after_longer_test", "0.8.0"
     """A large constant or a deep state rules out a set of the SYMMETRY. An older suite does not compare its counts."""
     TRUSTED_DESPITE_LARGE_CONSTANT = "trusted_despite_large_constant", "0.8.0"
+    STALE_RULE = "stale_rule", "0.8.0"
+    """An entry of a `.rules.toml` does not fit its module."""
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
     """A VIEW or SYMMETRY hides a counterexample from the complete search."""

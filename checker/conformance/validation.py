@@ -27,6 +27,7 @@ from ...model.warning_kinds import old_warning, warning_tuple
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..targets.java_classes import refuse_java_classes
+from .binding.labels import Warn
 from .binding.subject import Subject
 from .diagnosis.causes import explain_dead_end, explain_violation, find_causes, find_refusals
 from .logs.itf import closes_loop, unrolled
@@ -81,7 +82,10 @@ class _BehaviourStatistics:
 
 
 class Validator:
-    """Replays traces against one specification. Consecutive traces with the same constants reuse the compiled code."""
+    """Replays traces against one specification. Consecutive traces with the same constants reuse the compiled code.
+
+    With `warn`, a stale entry of a rule file is passed to it, and is no error; see `Subject`.
+    """
 
     def __init__(
         self,
@@ -89,11 +93,14 @@ class Validator:
         mapping: Mapping | None = None,
         max_steps: int | None = None,
         hint_seconds: float = HINT_SECONDS,
+        *,
+        warn: Warn | None = None,
     ) -> None:
         self.module = module
         self.mapping = migrate_copied_mapping(module, mapping or Mapping())
         self.max_steps = max_steps
         self.hint_seconds = hint_seconds
+        self._warn = warn
         self._subject: Subject | None = None
         self._invariants: Invariants | None = None
         self._recorder: Recorder | None = None
@@ -104,7 +111,7 @@ class Validator:
     def waiving(self, waivers: dict[str, str]) -> Validator:
         """Return a validator whose mapping has further waivers."""
         mapping = replace(self.mapping, waivers=self.mapping.waivers | waivers)
-        return Validator(self.module, mapping, self.max_steps, self.hint_seconds)
+        return Validator(self.module, mapping, self.max_steps, self.hint_seconds, warn=self._warn)
 
     def read(self, path: Path) -> Trace:
         """Read a trace file or log folder, as the mapping specifies. Raises InputError or TraceError."""
@@ -318,7 +325,7 @@ class Validator:
         constants = json.dumps([trace.header.spec, trace.header.constants, is_legacy], sort_keys=True)
         if self._subject is None or constants != self._constants:
             with ORDER_LOCK, prepared_interpreter():
-                self._subject = Subject(self.module, self.mapping, trace)
+                self._subject = Subject(self.module, self.mapping, trace, self._warn)
             self._constants = constants
         self._subject.order.select()
         return self._subject
@@ -343,7 +350,12 @@ def fits_with_full_budgets(again: Search) -> bool:
 
 
 def load_validator(
-    module: Path, mapping: Path | None = None, max_steps: int | None = None, library: Sequence[Path] = ()
+    module: Path,
+    mapping: Path | None = None,
+    max_steps: int | None = None,
+    library: Sequence[Path] = (),
+    *,
+    warn: Warn | None = None,
 ) -> Validator:
     """Load a module and its mapping (default: `<Module>.trace.toml` beside it, if present) into a Validator.
 
@@ -358,7 +370,7 @@ def load_validator(
     refuse_java_classes(loaded, library)
     if rules is not None and mapping is not None and default is not None and module.is_relative_to(SPECS):
         rules = _updated_copy(rules, read_mapping(default), loaded)
-    return Validator(loaded, rules, max_steps)
+    return Validator(loaded, rules, max_steps, warn=warn)
 
 
 def _updated_copy(copy: Mapping, bundled: Mapping, module: ResolvedModule) -> Mapping:

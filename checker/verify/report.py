@@ -91,7 +91,7 @@ class Report:
         self._headline: str | None = None
         """Replaces the usual phrase for the verdict."""
         self._explanation = ""
-        self._next_step: str | None = None
+        self._next_steps: list[str] = []
         self._shown: Counterexample | None = None
         """The counterexample of `result`, with its states as Python values."""
 
@@ -105,17 +105,23 @@ class Report:
             self._headline = f"{self._headline}; it breaks {breach.name}"
             self._explanation += f"\n\nbroken rule: {breach.name}. {breach.comment or ''}".rstrip()
 
+    def suggest_reporting(self, reporter: str) -> None:
+        """Say what to do if the specification has missed a step of a subclass."""
+        self._next_steps.append(
+            "The specification sees only the steps that the core reports. If your code sends a message or changes the "
+            f"state itself, it must then call `{reporter}`. See docs/reference/rule-methods.md#reporting-steps."
+        )
+
     def suggest_copy(self, protocol: str) -> None:
         """Say what to do if the bundled specification has refused a step that the user has intended."""
-        self._next_step = (
+        self._next_steps.append(
             f"If that step is intended, allow it in a copy: `comitia new mine --from {protocol}`. "
             "Then `check mine`, and `verify mine --core ...`."
         )
 
     def _all_notes(self) -> Iterator[str]:
         yield from self._notes()
-        if self._next_step is not None:
-            yield self._next_step
+        yield from self._next_steps
 
     def _exercised_notes(self) -> Iterator[str]:
         if self.exercised is None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace as with_fields
@@ -15,18 +16,18 @@ from ...impl.simulator.paxos import PaxosScenario
 from ...impl.simulator.raft import RaftScenario
 from ...impl.simulator.registry import SIMULATORS
 from ...model.diagnostics import TraceError
-from ...model.source import Source, Span
+from ...model.source import Span
 from ...model.structs import replace
 from ..conformance import validation
 from ..conformance.replay.search import Search
 from ..conformance.reports.page import trace_run
 from ..conformance.reports.text import text_report
-from ..conformance.trace import parse_trace
 from ..page.run import ShownRun
 from ..results.check_result import Stats, Verdict
 from ..targets.protocol_folders import ProtocolFolder
 from .errors import CodeError, failure_span, failure_text, reportable
 from .raft_copies import hidden_edits
+from .recorded_runs import UnknownStep, validate_lines
 from .report import Report, refusal_text
 from .saved_runs import SIMULATION_FORMAT
 from .subclasses import Subclass
@@ -100,7 +101,7 @@ class Simulations(Report):
         # Validate even after a violation, since the specification names the rule that was broken first.
         try:
             self._validate(lines)
-        except TraceError as error:
+        except UnknownStep as error:
             self._refuse("the specification", str(error))
         return len(lines) - 1
 
@@ -124,13 +125,12 @@ class Simulations(Report):
         return run.trace_lines
 
     def _load_validator(self, module: str) -> validation.Validator:
-        return validation.load_validator(self._folder.module(module))
+        return validation.load_validator(self._folder.module(module), warn=self._warn)
 
     def _validate(self, lines: list[str]) -> None:
-        trace = parse_trace(Source("events", "".join(f"{line}\n" for line in lines)))
-        module = trace.header.spec
+        module = json.loads(lines[0])["spec"]
         searches: list[Search] = []
-        result = self._validator_of(module).validate(trace, hinted=False, searched=searches.append)
+        result = validate_lines(self._validator_of(module), lines, searched=searches.append)
         self._validated = result, searches[-1]
         if result.verdict is validation.Verdict.CONFORMS:
             return

@@ -13,6 +13,7 @@ from ...model.source import Source
 from ...model.warning_kinds import Notice
 from ..analysis.actions import events_of
 from ..conformance.binding.events import Binder
+from ..conformance.binding.labels import Warn
 from ..conformance.replay.candidates import BudgetsLeft, Candidate, steps_of
 from ..conformance.replay.search import Search, StepLimitReached
 from ..conformance.result import Result
@@ -38,8 +39,9 @@ class Specification:
     `subject` is the specification with its constants, open for evaluation.
     """
 
-    def __init__(self, spec: Spec) -> None:
-        self._validator = load_validator(Path(spec.module), None if spec.mapping is None else Path(spec.mapping))
+    def __init__(self, spec: Spec, warn: Warn) -> None:
+        mapping = None if spec.mapping is None else Path(spec.mapping)
+        self._validator = load_validator(Path(spec.module), mapping, warn=warn)
         if self._validator.mapping.begins_anywhere:
             raise ConfigError('a search begins in the initial state, so its mapping cannot have `init = "observed"`')
         if self._validator.mapping.waivers:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dis
 import inspect
 from collections.abc import Iterator
 from difflib import get_close_matches
@@ -32,6 +33,15 @@ BASES: dict[str, tuple[type, ...]] = {
     "tendermint": (TendermintCore,),
     "hotstuff": (HotStuffCore,),
 }
+REPORTERS: dict[type, str] = {
+    RaftCore: 'self._act("Action", ...)',
+    MultiPaxosCore: "self.steps.append(...)",
+    ZabCore: "self.steps.append(...)",
+    EPaxosCore: "self.steps.append(...)",
+    TendermintCore: "self._steps.append(...)",
+    HotStuffCore: 'self._record_step("Action", ...)',
+}
+"""The call by which a core reports a step. The tracers of the other cores derive the steps from states and effects."""
 MISSPELLING_SIMILARITY = 0.85
 """An unused method is refused as a misspelling if its name is this similar to an inherited name."""
 
@@ -64,6 +74,12 @@ class Subclass:
         overridden = [name for name in inherited if getattr(self.core, name) is not getattr(self._base, name)]
         return f"{self.name} overrides {', '.join(dict.fromkeys(overridden)) or 'no method'}"
 
+    @property
+    def reporter(self) -> str | None:
+        """The call that reports a step, or None if the subclass seems to take no step itself."""
+        has_effects = any(_has_effects(method.__code__) for _, method in self._methods)
+        return REPORTERS.get(self._base) if has_effects else None
+
     def _own_methods(self) -> Iterator[tuple[str, Any]]:
         own_classes = [owner for owner in self.core.__mro__ if owner not in self._base.__mro__]
         for owner in own_classes:
@@ -85,6 +101,12 @@ class Subclass:
             if similar := get_close_matches(name, dir(self._base), 1, MISSPELLING_SIMILARITY):
                 problem = f"`{name}` overrides no method of {self._base.__name__}, and is never called"
                 raise InputError(problem, function_span(method), hint=f"did you mean `{similar[0]}`?")
+
+
+def _has_effects(code: CodeType) -> bool:
+    """Return True if a method assigns, appends or sends something. A rule method only returns an answer."""
+    stores = any(step.opname in ("STORE_ATTR", "STORE_SUBSCR") for step in dis.get_instructions(code))
+    return stores or any(name.startswith(("append", "extend", "_send")) for name in _names_in(code))
 
 
 def _names_in(code: CodeType) -> Iterator[str]:

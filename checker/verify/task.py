@@ -49,7 +49,11 @@ class Task:
         """Do the task. Raise SpecError if the target is unknown, or its code cannot be searched."""
         self._run(progress, seed, hunt_seconds)
         folder = self._core_target and self._core_target.folder
-        if self._subclass and folder and not folder.is_copy and self.report.result.verdict is Verdict.ACTION:
+        if not (self._subclass and folder and self.report.result.verdict is Verdict.ACTION):
+            return
+        if self._subclass.reporter is not None:
+            self.report.suggest_reporting(self._subclass.reporter)
+        if not folder.is_copy:
             self.report.suggest_copy(folder.protocol)
 
     def _run(self, progress: ProgressLine | None, seed: int, hunt_seconds: float | None) -> None:

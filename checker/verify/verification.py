@@ -108,7 +108,7 @@ class Verification(Report):
 
     def _new_parts(self, variant: int) -> _Parts:
         system = self._systems[variant]
-        spec = Specification(system.spec) if system.spec else None
+        spec = Specification(system.spec, self._warn) if system.spec else None
         properties = properties_of(system)
         driver = Driver(system, reads_messages=any("messages" in prop.reads for prop in properties))
         return _Parts(Rules(driver), properties, spec)

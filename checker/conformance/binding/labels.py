@@ -18,7 +18,7 @@ Reports print such names, and mappings waive guards by them.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -28,6 +28,7 @@ from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Source, Span
 from ....model.toml_file import parse_toml
+from ....model.warning_kinds import Notice, WarningKind
 from ...explain.quoting import comment_above
 from ..mapping import MappingError
 
@@ -47,10 +48,14 @@ class Label(NamedTuple):
 
 
 Labels = dict[Span, Label]
+Warn = Callable[[Notice], None]
 
 
-def read_labels(module: ResolvedModule) -> Labels:
-    """Return the labels of a module, and of those that it extends or instantiates. Raises InputError, MappingError."""
+def read_labels(module: ResolvedModule, warn: Warn | None = None) -> Labels:
+    """Return the labels of a module, and of those that it extends or instantiates. Raises InputError, MappingError.
+
+    With `warn`, a well-formed entry that does not fit the module gets a warning instead, and names nothing.
+    """
     labels: Labels = {}
     annotated = {source.name for source in module.sources if RULE_COMMENT.search(source.text)}
     for definition in module.definitions.values():
@@ -63,7 +68,7 @@ def read_labels(module: ResolvedModule) -> Labels:
             continue
         bodies = _bodies_in(module, path)
         if bodies:  # A LOCAL INSTANCE has none.
-            labels.update(_labels_in_file(read_source(rules_file), bodies, module))
+            labels.update(_labels_in_file(read_source(rules_file), bodies, module, warn))
     return labels
 
 
@@ -88,22 +93,38 @@ def _commented_sets(node: ir.Node, module: ResolvedModule) -> Iterator[tuple[Spa
         yield from _commented_sets(part, module)
 
 
-def _labels_in_file(source: Source, bodies: dict[str, ir.Expr], module: ResolvedModule) -> Iterator[tuple[Span, Label]]:
+def _labels_in_file(
+    source: Source, bodies: dict[str, ir.Expr], module: ResolvedModule, warn: Warn | None
+) -> Iterator[tuple[Span, Label]]:
     named: dict[Span, str] = {}
     for name, table in parse_toml(source, MappingError).items():
         place = _place(source, name)
         sentence, quotes = _parse_rule(name, table, place)
-        if name in bodies:
-            raise MappingError(f"the rule `{name}` has the name of a definition", place)
         for within, text in quotes:
-            for guard in _quoted_guards(bodies, within, text, place):
-                if named.setdefault(guard.span, name) != name:
-                    raise MappingError(f"`{named[guard.span]}` already names this guard", place, got=text)
+            try:
+                if name in bodies:
+                    raise MappingError(f"the rule `{name}` has the name of a definition", place)
+                guards = _quoted_guards(bodies, within, text, place)
+                _claim(guards, name, named, text, place)
+            except MappingError as error:
+                if warn is None:
+                    raise
+                advice = f"update or delete the entry `{name}`, which only names guards in reports"
+                warn(Notice(WarningKind.STALE_RULE, f"{place.place}: {error.message}; {advice}", name))
+                continue
+            for guard in guards:
                 for part in _with_conjuncts(guard):
                     is_predicate = isinstance(part, ir.Expr) and module.levels.level_of(part) <= ir.Level.STATE
                     # The conjuncts of a guard inherit its label, unless they have one of their own.
                     if part is guard or part.span not in named:
                         yield part.span, Label(name, sentence, is_predicate)
+
+
+def _claim(guards: Sequence[ir.Node], name: str, named: dict[Span, str], text: str, place: Span) -> None:
+    """Enter the name of some guards into `named`. Raises MappingError if one has another name."""
+    for guard in guards:
+        if named.setdefault(guard.span, name) != name:
+            raise MappingError(f"`{named[guard.span]}` already names this guard", place, got=text)
 
 
 def _quoted_guards(bodies: dict[str, ir.Expr], within: str, text: str, place: Span) -> list[ir.Node]:

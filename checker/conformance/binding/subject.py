@@ -53,7 +53,7 @@ from .configuration import (
 from .constants import constants_of, model_config, unused_replacements
 from .disjuncts import CallGraph, Occurrence, equality, occurrences, unfollowed_call
 from .expressions import ExpressionCompiler
-from .labels import read_labels
+from .labels import Warn, read_labels
 from .monitor import Monitor
 from .selection import Choice, Given, Selection, Successors, open_choice
 from .successors import MonitoredSteps, Retry, Rewrite, Steps, initial_states
@@ -82,8 +82,11 @@ class Subject(OpenModel):
     Runs with equal constants share a subject. Apart from its caches, only `begin_with` changes it for a run.
     """
 
-    def __init__(self, module: ResolvedModule, mapping: Mapping, trace: Trace) -> None:
-        """Raise TraceError or MappingError if the trace or the mapping does not match the TLA+ module."""
+    def __init__(self, module: ResolvedModule, mapping: Mapping, trace: Trace, warn: Warn | None = None) -> None:
+        """Raise TraceError or MappingError if the trace or the mapping does not match the TLA+ module.
+
+        `warn` gets the stale entries of rule files. With waivers these stay errors, since the verdict depends on them.
+        """
         self.module = module
         self.mapping = mapping
         check_spec(module, trace)
@@ -120,7 +123,7 @@ class Subject(OpenModel):
         self._steps: dict[tuple[ir.Definition | None, Given], Successors] = {}
         self._nodes: dict[str, Value] = {}
 
-        self.labels = read_labels(module)
+        self.labels = read_labels(module, None if mapping.waivers else warn)
         self.waived = frozenset(mapping.waivers)
         self.waived_invariants = self._waived_invariants()
         self._at_end = {name: state_predicate(module, mapping, trace, name) for name in mapping.at_end}

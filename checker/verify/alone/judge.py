@@ -9,17 +9,17 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ....impl.trace import TraceRecorder
-from ....model.diagnostics import SemanticError, TraceError
+from ....model.diagnostics import SemanticError
 from ....model.modules.loader import load_module
 from ....model.semantics.resolved import ResolvedModule
-from ....model.source import Source
 from ...conformance import validation
+from ...conformance.binding.labels import Warn
 from ...conformance.mapping import SUFFIX, read_mapping
 from ...conformance.reports.text import text_report
-from ...conformance.trace import parse_trace
 from ...results.check_result import Verdict
 from ...targets.protocol_folders import FOLLOWED_MODULES, ProtocolFolder, bundled_folder
 from ..errors import CodeError
+from ..recorded_runs import UnknownStep, validate_lines
 from .harness import BrokenRule, Unsupported
 from .runs import Run
 
@@ -36,7 +36,8 @@ class Finding(NamedTuple):
 class Judge:
     """Validates runs against a module of this folder. Raises Unsupported if that cannot extend a user's copy."""
 
-    def __init__(self, folder: ProtocolFolder, module_name: str) -> None:
+    def __init__(self, folder: ProtocolFolder, module_name: str, warn: Warn | None = None) -> None:
+        self._warn = warn
         self.followed = FOLLOWED_MODULES[folder.protocol]
         self.actions = Counter[str]()
         """The steps of each action, in the runs that conform."""
@@ -71,14 +72,13 @@ class Judge:
         return sorted(self.actions.keys() - own)
 
     def validate(self, run: Run, *, explained: bool = False) -> validation.Result:
-        """Validate the events of a run. Raise TraceError if they do not fit the specification's names."""
+        """Validate the events of a run. Raise UnknownStep if they do not fit the specification's names."""
         header = run.harness.header()
         key = header.to_json()
         if key not in self._validators:
-            self._validators[key] = validation.Validator(self._module, self._mapping)
+            self._validators[key] = validation.Validator(self._module, self._mapping, warn=self._warn)
         lines = TraceRecorder(header, run.harness.events).lines()
-        trace = parse_trace(Source("events", "".join(f"{line}\n" for line in lines)))
-        result = self._validators[key].validate(trace, explained=explained, hinted=False)
+        result = validate_lines(self._validators[key], lines, explained=explained)
         if result.verdict is validation.Verdict.INCONCLUSIVE:
             raise CodeError(f"too many steps of {self.followed} may match a run", got=text_report(result))
         return result
@@ -89,7 +89,7 @@ class Judge:
             return failure_of(run)
         try:
             result = self.validate(run)
-        except TraceError as error:
+        except UnknownStep as error:
             return Finding(Verdict.ACTION, error.message, len(run.moves))
         if result.verdict is validation.Verdict.CONFORMS:
             self.actions += result.actions

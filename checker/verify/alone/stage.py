@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace as with_fields
 from typing import Any
 
-from ....model.diagnostics import TraceError, place_object
+from ....model.diagnostics import place_object
 from ....model.gc_pause import gc_paused
 from ....model.source import Span
 from ....model.structs import replace, values_of
@@ -22,6 +22,7 @@ from ...targets.code_models import ALONE
 from ...targets.protocol_folders import ProtocolFolder
 from ..display import snapshot, value_of
 from ..errors import CodeError, failure_span, failure_text, line_span
+from ..recorded_runs import UnknownStep
 from ..report import Exercised, Report, refusal_text
 from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
@@ -55,7 +56,7 @@ class Alone(Report):
         self._protocol = folder.protocol
         self._harness_class = HARNESSES[folder.protocol]
         self._make_core = subclass.make_core if subclass else None
-        self._judge = Judge(folder, self._harness_class.MODULE)
+        self._judge = Judge(folder, self._harness_class.MODULE, self._warn)
         self._answer: Answer | None = None
         self._refused_at: Span | None = None
         """The formula that refuses a step, or else the first line of its module. The text has its own excerpts."""
@@ -160,7 +161,7 @@ class Alone(Report):
         self._refused_at = line_span(str(self._judge.followed_path), 1)
         try:
             refused = self._judge.validate(run, explained=True)
-        except TraceError as error:
+        except UnknownStep as error:
             self._explanation = str(error)
             return
         if refused.refusals:

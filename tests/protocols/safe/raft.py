@@ -182,6 +182,20 @@ class CommitsToLogEnd(RaftCore):
         return super()._index_to_commit(request)
 
 
+class RejectsOldHeartbeats(RaftCore):
+    """Answer the heartbeat of an earlier term by a rejection with the current term, as etcd does.
+
+    This is safe because a rejection confirms no read.
+    """
+
+    def _on_heartbeat_request(self, request):
+        if request.term >= self.current_term:
+            return super()._on_heartbeat_request(request)
+        names = self._response_incarnations(request)
+        self._outbox.append(AppendResponse(self.node_id, request.source, self.current_term, False, 0, 0, 0, 0, names))
+        self._act("HandleHeartbeatRequest", m=request)
+
+
 class FlexibleQuorums(RaftCore):
     """Commit with two copies and elect with all votes but one, as openraft's and NuRaft's custom quorums allow.
 
@@ -222,6 +236,15 @@ _COMMITS_TO_LOG_END = (
     'bound  == IF Dropped("CommitVerifiedOnly") \\/ LastTerm(merged) = m.mterm',
 )
 _APPENDS_NO_OPS = ("RaftExtended.tla", "v \\in Value : ClientRequest(", "v \\in Value \\cup {NoOp} : ClientRequest(")
+_REJECTS_OLD_HEARTBEATS = (
+    ("RaftExtended.tla", '  /\\ m.mterm >= currentTerm[i] \\/ Without("IgnoreOldHeartbeat")\n', ""),
+    (
+        "RaftExtended.tla",
+        '{[mtype   |-> "HeartbeatResponse",',
+        """{IF m.mterm < currentTerm[i] THEN Core!AppendAnswer(i, m, FALSE, 0) ELSE
+                [mtype   |-> "HeartbeatResponse",""",
+    ),
+)
 _ELECTION_RULE = "ElectionQuorumRule(voters, Q, isMajority) == isMajority"
 _COMMIT_RULE = "CommitQuorumRule(voters, Q, isMajority) == isMajority"
 _FLEXIBLE_RULES = (
@@ -239,5 +262,6 @@ CHANGES = (
     SafeChange(ReadsThroughLog, (_APPENDS_NO_OPS,)),
     SafeChange(NoVoteUnderLeader, (_MAY_REFUSE_VOTE, _MAY_REFUSE_PRE_VOTE)),
     SafeChange(CommitsToLogEnd, (_COMMITS_TO_LOG_END,)),
+    SafeChange(RejectsOldHeartbeats, _REJECTS_OLD_HEARTBEATS),
     SafeChange(FlexibleQuorums, _FLEXIBLE_RULES),
 )
