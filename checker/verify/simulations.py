@@ -15,6 +15,7 @@ from ...impl.simulator import OracleViolation
 from ...impl.simulator.paxos import PaxosScenario
 from ...impl.simulator.raft import RaftScenario
 from ...impl.simulator.registry import SIMULATORS
+from ...impl.simulator.violations import STALLS
 from ...model.diagnostics import TraceError
 from ...model.source import Span
 from ...model.structs import replace
@@ -32,8 +33,6 @@ from .report import Report, refusal_text
 from .saved_runs import SIMULATION_FORMAT
 from .subclasses import Subclass
 
-STALLS = "liveness", "progress"
-"""The guarantees whose violation means that the cluster is stuck."""
 MAX_NOTE_CHARACTERS = 160
 
 

@@ -19,6 +19,7 @@ _ISOLATION_MS: Range = (150, 450)
 _STRAGGLER_FROM_MS: Range = (150, 300)
 _BOUNCE_DOWN_MS: Range = (1, 5)
 _BOUNCE_UP_MS: Range = (15, 60)
+_FAST_CLOCK_FACTOR = 3
 
 
 def _two_sides(random: random.Random, ids: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -69,6 +70,8 @@ class FaultInjector:
         self._isolated_until_ms = 0
         if scenario.timed_faults.has_straggler:
             self._later(_STRAGGLER_FROM_MS, self._straggle)
+        if scenario.timed_faults.has_fast_clock:
+            self._add_fast_clock()
         self._repeat(scenario.crash_interval_ms, self._crash)
         if len(nodes) > 1:
             self._repeat(scenario.partition_interval_ms, self._partition)
@@ -149,6 +152,20 @@ class FaultInjector:
         links = self._links_of(self._random.choice(self._nodes))
         # The end of another partition may heal some of these links.
         self._repeat((10, 10), lambda: self._network.cut(links))
+
+    def _add_fast_clock(self) -> None:
+        """Cut off a server with a fast clock, and crash the others just before the safety phase ends."""
+        fast = self._random.choice(self._nodes)
+        fast.speed_up_clock(_FAST_CLOCK_FACTOR)
+        self._network.cut(self._links_of(fast))
+
+        def crash_others() -> None:
+            for node in self._nodes:
+                if node is not fast and node.core is not None:
+                    node.crash()
+
+        end_ms = self._scenario.safety_phase_ms
+        self._later((end_ms, end_ms), crash_others)
 
     def _links_of(self, node: AnyNode) -> Links:
         others = [other.node_id for other in self._nodes if other is not node]

@@ -141,6 +141,9 @@ class Server(ABC, Generic[Core, Cause, Effects, Message, DurableState]):
         for delay_ms, envelope in echoes:
             self._clock.after(self._crashes.randint(0, delay_ms), partial(self.take, self.receipt(envelope)))
 
+    def speed_up_clock(self, factor: int) -> None:
+        self._tick_ms = max(1, self._tick_ms // factor)
+
     def crash(self) -> None:
         """Stop at once: whatever is neither durable nor sent is lost."""
         assert self.core is not None

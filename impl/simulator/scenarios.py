@@ -56,6 +56,9 @@ class TimedFaults:
     gets no ticks, so it does not notice. With `bounces`, a crash is often followed by a quick restart and a second
     crash. With `echoes`, a restarted server gets duplicates of the first messages of its previous life. With
     `has_straggler`, one server is cut off for most of the safety phase.
+
+    With `has_fast_clock`, one server's clock runs three times as fast during the whole run. That server misses the
+    safety phase, at whose end the others restart. So they need an election, in which it always times out first.
     """
 
     isolation_share: float = 0.0
@@ -63,6 +66,7 @@ class TimedFaults:
     bounces: bool = False
     echoes: bool = False
     has_straggler: bool = False
+    has_fast_clock: bool = False
 
 
 def draw_timed_faults(random: Random) -> TimedFaults:
@@ -81,6 +85,9 @@ class Scenario:
     Crashes and partitions begin at intervals drawn from `crash_interval_ms` and `partition_interval_ms`, or never if
     that is None. Of the steps that persist and send, `crash_before_sending_share` crash after only some of their
     messages. With `has_lasting_faults` the liveness phase heals only one quorum; see `FaultInjector.end_chaos`.
+
+    With `has_bad_timing`, delays or clocks never fit the servers' first timeouts. The bundled cores cope with that, but
+    a safe change need not: it may limit its back-off, or assume similar clocks. So a stall only exceeds a budget.
     """
 
     name: str
@@ -96,9 +103,16 @@ class Scenario:
     partition_ms: Range = (100, 500)
     has_lasting_faults: bool = field(default=False, kw_only=True)
     timed_faults: TimedFaults = field(default=TimedFaults(), kw_only=True)
+    has_bad_timing: bool = field(default=False, kw_only=True)
 
 
 AnyScenario = TypeVar("AnyScenario", bound=Scenario)
+
+
+def with_fast_clock(calm: AnyScenario, name: str = "fast-clock") -> AnyScenario:
+    """Return `calm` with a server that lags, and whose clock is fast."""
+    faults = TimedFaults(has_fast_clock=True)
+    return replace(calm, name=name, safety_phase_ms=500, timed_faults=faults, has_bad_timing=True)
 
 
 def parameters_of(seed: int) -> Random:

@@ -15,7 +15,7 @@ from .clock import Clock
 from .network import Envelope, Message, Network
 from .randomness import Randomness
 from .scenarios import Range, Scenario
-from .violations import Finding, Judging, OracleViolation
+from .violations import STALLS, Finding, Judging, OracleViolation, over_budget
 
 OVERTIME_FACTOR = 3
 """A changed core that misses a deadline gets this many times as long again, since its timers may be longer."""
@@ -77,6 +77,7 @@ class Simulation(Generic[Message]):
         self.randomness = Randomness(seed)
         self.seed = seed
         self.judge = judge
+        self._has_bad_timing = scenario.has_bad_timing
         self.findings: list[Finding] = []
         self.recorder = TraceRecorder(header)
         self.clock = Clock()
@@ -110,6 +111,8 @@ class Simulation(Generic[Message]):
         """Record `finding`, and raise OracleViolation unless `judge` allows it."""
         if finding is None:
             return
+        if self._has_bad_timing and finding.oracle in STALLS:
+            finding = over_budget("timing", f"long delays or unequal clocks stop progress: {finding.detail}")
         self.findings.append(finding)
         if self.judge and not (finding.is_budget and self.judge == "without budgets"):
             violation = OracleViolation(finding.oracle, finding.detail, self.seed, self.clock.now_ms)

@@ -10,6 +10,8 @@ from ..trace import write_lines
 
 Judging = bool | Literal["without budgets"]
 """The findings that end a run: all, none, or those that are no budget."""
+STALLS = "liveness", "progress"
+"""The guarantees whose violation means that the cluster is stuck."""
 
 
 @dataclass(frozen=True, slots=True)

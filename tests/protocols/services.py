@@ -18,7 +18,7 @@ def assert_campaign_passes(protocol: ReplicationProtocol, runs: int, scenarios: 
 
 def find_failure(protocol: ReplicationProtocol, make_core: CoreFactory, seeds: range = range(100)) -> str | None:
     """Simulate a variant of the core until an oracle or trace validation fails. Return `Outcome.failure`, or None."""
-    scenarios = [name for name in SCENARIOS if name != "slow-link"]  # It has no faults, and few commands.
+    scenarios = [name for name in SCENARIOS if name not in ("slow-link", "fast-clock")]  # These have few commands.
     failed = first_failure(run_seeds(simulator_of(protocol), seeds, scenarios, make_core=make_core))
     assert failed is None or failed.failure != "exception", failed.detail
     return None if failed is None else failed.failure

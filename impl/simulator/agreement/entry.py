@@ -23,7 +23,7 @@ def simulator_of(
     scenarios: Mapping[str, AgreementScenario],
     draw: Callable[[int], AgreementScenario],
 ) -> Simulator:
-    """Return the simulator for `scenarios`: `calm`, `slow-link` and the attacks."""
-    attacks = {kind: scenario for kind, scenario in scenarios.items() if kind not in ("calm", "slow-link")}
+    """Return the simulator for `scenarios`: the attacks, and some without faulty replicas."""
+    attacks = {kind: scenario for kind, scenario in scenarios.items() if kind == scenario.attack.value}
     totals = "{decided} values decided, {rounds} rounds given up, {accused} replicas convicted"
     return Simulator(name, simulate, scenarios, "mixed", draw, attacks, totals)

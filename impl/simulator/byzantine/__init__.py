@@ -28,7 +28,7 @@ from .behaviours import (
 )
 from .conduct import Budget
 from .run import AttackSimulation
-from .scenarios import NEVER_TICKS, AttackScenario, Theme, vary_attack, without_faults
+from .scenarios import NEVER_TICKS, AttackScenario, Theme, vary_attack, with_long_delays, without_faults
 
 __all__ = [
     "MEMORY",
@@ -53,5 +53,6 @@ __all__ = [
     "Theme",
     "Unicast",
     "vary_attack",
+    "with_long_delays",
     "without_faults",
 ]

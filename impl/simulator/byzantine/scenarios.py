@@ -184,6 +184,21 @@ def without_faults(scenario: AnyScenario) -> AnyScenario:
     )
 
 
+def with_long_delays(calm: AnyScenario, timeout_ticks: int) -> AnyScenario:
+    """Return `calm` with one command, on links whose delay is about twice the first timeout. Timeouts must grow."""
+    delay_ms = 2 * timeout_ticks * calm.tick_ms
+    return replace(
+        calm,
+        name="long-delays",
+        link=LinkConditions(delay_ms=(delay_ms, delay_ms + calm.tick_ms)),
+        has_bad_timing=True,
+        safety_phase_ms=0,
+        liveness_phase_ms=PROGRESS_BOUND_MS,
+        clients=1,
+        commands=0,
+    )
+
+
 def _for_absence(scenario: AnyScenario) -> AnyScenario:
     """Return a scenario of the theme ABSENCE. Faults are mild, so that the others get ahead of the absent replica."""
     return replace(

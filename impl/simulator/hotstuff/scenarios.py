@@ -10,7 +10,7 @@ from ...hotstuff import Config
 from .. import agreement
 from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario, vary_agreement, with_slow_links
 from ..agreement.entry import draw_attack
-from ..byzantine import Theme
+from ..byzantine import Theme, with_long_delays
 from ..scenarios import LinkConditions
 
 
@@ -70,7 +70,12 @@ def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None
 
 ATTACKS: dict[str, HotStuffScenario] = attacks_of(HotStuffScenario)
 _CALM = calm_scenario(HotStuffScenario)
-SCENARIOS: dict[str, HotStuffScenario] = {"calm": _CALM, "slow-link": with_slow_links(_CALM), **ATTACKS}
+SCENARIOS: dict[str, HotStuffScenario] = {
+    "calm": _CALM,
+    "slow-link": with_slow_links(_CALM),
+    **ATTACKS,
+    "long-delays": with_long_delays(replace(_CALM, is_busy=False, pause_ticks=0, phase_ticks=2, status_ticks=20), 2),
+}
 BASIC_SCENARIOS: dict[str, HotStuffScenario] = {
     name: replace(scenario, is_basic=True) for name, scenario in SCENARIOS.items()
 }

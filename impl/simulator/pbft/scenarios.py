@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from ...pbft import Config
-from ..byzantine import NEVER_TICKS, AttackScenario, Theme, vary_attack
+from ..byzantine import NEVER_TICKS, AttackScenario, Theme, vary_attack, with_long_delays
 from ..scenarios import LinkConditions, parameters_of, slow_link
 
 
@@ -129,6 +129,7 @@ SCENARIOS: dict[str, PbftScenario] = {
     **ATTACKS,
     "hand-over": _HAND_OVER,
     "rotation": _ROTATION,
+    "long-delays": with_long_delays(replace(CALM, request_timeout_ticks=3, status_ticks=20), 3),
 }
 
 

@@ -106,6 +106,8 @@ class _RaftSimulation(Simulation[Message]):
         self._require(self._has_converged, "not converged without new work")
         self._client.set_commands(self._last_commands)
         self._require(lambda: self._has_served() and self._has_converged(), "not served and converged")
+        if any(finding.is_budget for finding in self.findings):
+            return  # A server that has not caught up may lack acknowledged writes.
         for node_id, node in self._nodes.items():
             assert node.core is not None
             self.report_finding(self._oracles.finished(node_id, node.core.snapshot()))

@@ -7,7 +7,16 @@ from random import Random
 
 from ..load import NO_LOAD, ONE_LARGE_WRITE, PART_BYTES, Workload, draw_backlog, vary_load
 from ..quiet import QuietBounds
-from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters_of, slow_link, vary_faults
+from ..scenarios import (
+    LinkConditions,
+    Range,
+    Scenario,
+    TimedFaults,
+    parameters_of,
+    slow_link,
+    vary_faults,
+    with_fast_clock,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -178,7 +187,15 @@ _SERVICES = (
     ),
 )
 
-SCENARIOS: dict[str, RaftScenario] = {scenario.name: scenario for scenario in (*_PAPER_SCENARIOS, *_SERVICES)}
+# Heartbeats are frequent enough for the server with the fast clock, too. Only a service has pre-votes.
+_FAST_CLOCKS = (
+    with_fast_clock(RaftScenario("", heartbeat_ticks=2, commands=2)),
+    with_fast_clock(ServiceScenario("", heartbeat_ticks=2, commands=2), "fast-clock-service"),
+)
+
+SCENARIOS: dict[str, RaftScenario] = {
+    scenario.name: scenario for scenario in (*_PAPER_SCENARIOS, *_SERVICES, *_FAST_CLOCKS)
+}
 
 
 def draw_scenario(seed: int) -> RaftScenario:

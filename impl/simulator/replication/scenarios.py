@@ -12,7 +12,16 @@ from random import Random
 from ...protocols import ReplicationProtocol
 from ..load import LATENCY_TIMEOUTS, NO_LOAD, ONE_LARGE_WRITE, PART_BYTES, Workload, draw_backlog, vary_load
 from ..quiet import QuietBounds
-from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters_of, slow_link, vary_faults
+from ..scenarios import (
+    LinkConditions,
+    Range,
+    Scenario,
+    TimedFaults,
+    parameters_of,
+    slow_link,
+    vary_faults,
+    with_fast_clock,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +112,7 @@ SCENARIOS: dict[str, ReplicationScenario] = {
         ReplicationScenario(
             name="slow-link", safety_phase_ms=800, link=slow_link(200), clients=0, workload=ONE_LARGE_WRITE
         ),
+        with_fast_clock(ReplicationScenario("", clients=2, operations=3, last_operations=1)),
     )
 }
 

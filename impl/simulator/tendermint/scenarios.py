@@ -11,7 +11,7 @@ from ...tendermint import Config
 from .. import agreement
 from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario, vary_agreement, with_slow_links
 from ..agreement.entry import draw_attack
-from ..byzantine import NEVER_TICKS, Theme, without_faults
+from ..byzantine import NEVER_TICKS, Theme, with_long_delays, without_faults
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +78,12 @@ def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None
 
 ATTACKS: dict[str, TendermintScenario] = attacks_of(TendermintScenario)
 _CALM = calm_scenario(TendermintScenario)
-SCENARIOS: dict[str, TendermintScenario] = {"calm": _CALM, "slow-link": with_slow_links(_CALM), **ATTACKS}
+SCENARIOS: dict[str, TendermintScenario] = {
+    "calm": _CALM,
+    "slow-link": with_slow_links(_CALM),
+    **ATTACKS,
+    "long-delays": with_long_delays(replace(_CALM, is_busy=False, pause_ticks=0, status_ticks=20), _CALM.propose_ticks),
+}
 
 
 def draw_scenario(seed: int) -> TendermintScenario:
