@@ -63,6 +63,8 @@ class CodeModel:
     """The steps that are taken before the search begins."""
     paused: str = ""
     """This, `prefix`, and the entries of `bounds` are passed to `System`; see `checker/verify/system.py`."""
+    is_wide: bool = False
+    """True for a variant of the table `wide`."""
     is_live: bool = False
     """True if a hunt demands progress after each walk."""
     falls_idle: bool = False
@@ -132,5 +134,5 @@ def wide_models() -> tuple[CodeModel, ...]:
             correct = entry["nodes"].replace(entry.get("faulty", ""), "")
             entry["requests"] = {text: names.replace("*", correct) for text, names in entry["requests"].items()}
             bounds = {"crashes": 5, "losses": math.inf, "duplicates": 20}
-            models.append(CodeModel(name=f"{protocol}/wide", bounds=bounds, **entry))
+            models.append(CodeModel(name=f"{protocol}/wide", is_wide=True, bounds=bounds, **entry))
     return tuple(models)

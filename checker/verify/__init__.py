@@ -40,6 +40,9 @@ With a specification, the handlers emit the events of a trace. Events need not d
 tables and run on live objects. A walk cannot show that something never happens, so a hunt never passes. It can suspect
 a stall, though: after each walk the faults end (`suffix`), and `progress` must then become true.
 
+A walk also varies the inputs of a bundled core, with batches and false signatures (`variations`). `contract` has the
+rules that it checks beyond the specification.
+
 `verification` runs one search, hunt or replay. For a bundled protocol, `stages` runs one for each model, with the
 validated `simulations` in between. `task` chooses among these, and `report` prints the result. The first
 stage of Raft and PBFT is no search: the package `alone` tests one core among made-up peers.

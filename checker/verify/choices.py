@@ -47,6 +47,14 @@ class Choices:
             self.taken += (names[index],)
         return index
 
+    def accepts(self, variation: str) -> bool:
+        """Return True if the script has this variation (`variations.py`) next. It never becomes one of `others`."""
+        position = len(self.taken)
+        is_named = self.script[position : position + 1] == (variation,)
+        if is_named:
+            self.taken += (variation,)
+        return is_named
+
     @property
     def fits(self) -> bool:
         """True if the step has offered every option that the script names."""
@@ -69,12 +77,23 @@ def all_choices(work: Callable[[Choices], T | None]) -> dict[T, Script]:
 
 
 class RandomChoices(Choices):
-    """Takes any option. A crash within a handler, whose first option is empty, has the chance `crashes`."""
+    """Takes any option. A crash within a handler, whose first option is empty, has the chance `crashes`.
 
-    def __init__(self, rng: Random, crashes: float = 0) -> None:
+    `draw_variation` decides on each variation that a node offers.
+    """
+
+    def __init__(
+        self, rng: Random, crashes: float = 0, draw_variation: Callable[[str], bool] = lambda variation: False
+    ) -> None:
         super().__init__()
         self._rng = rng
         self._crashes = crashes
+        self._draw_variation = draw_variation
+
+    def accepts(self, variation: str) -> bool:
+        if self._draw_variation(variation):
+            self.script = (*self.taken, variation)
+        return super().accepts(variation)
 
     def pick(self, names: Sequence[str]) -> int:
         """Draw an option, and append it to the script, which the base class then follows."""

@@ -14,7 +14,7 @@ import math
 import operator
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from functools import wraps
+from functools import partial, wraps
 from typing import Any, TypeVar, cast
 
 from ...impl.trace import encode
@@ -128,18 +128,32 @@ class Context:
         node: str | None = None,
     ) -> None:
         """Claim a step of the system's spec, if it has one, as an event of a trace does. `node` defaults to `name`."""
-        if self._driver.system.spec is not None:
+        if self._driver.system.spec is None:
+            return
+        text = ""  # Even an event that nobody reads has its place among the crash points.
+        if self._driver.reads_events:
             event = {"node": node or self.name, "action": action, "args": as_json(args), "obs": as_json(observed)}
             text = json.dumps(event)
-            self._emit(TRACE, text)
             if self._driver.trace_stacks is not None:
                 self._driver.trace_stacks[text] = _handler_stack()
+        self._emit(TRACE, text)
 
     def __deepcopy__(self, memo: object) -> Context:
         return self
 
     def _emit(self, kind: str, value: object) -> None:
         self._driver.output.effects.append((kind, value))
+
+
+def varies(ctx: Context, variation: str) -> bool:
+    """Offer a variation of the current input (`variations.py`). Return True if the step takes it."""
+    return ctx._driver.choices.accepts(variation)
+
+
+def copier(ctx: Context, value: T) -> Callable[[], T]:
+    """Return a function that builds copies of a value as it is now."""
+    freezer = ctx._driver.freezer
+    return partial(freezer.thaw, freezer.freeze(value, "a copied value"))
 
 
 def _handler_stack() -> list[Line]:
@@ -172,7 +186,7 @@ def _with_maps(data: Any) -> Any:
 
 
 class Driver:
-    """Gives moves to hosts. `host`, `output` and `choices` belong to the current move."""
+    """Gives moves to hosts. `host`, `output`, `choices` and `reads_events` belong to the current move."""
 
     def __init__(self, system: System, reads_messages: bool) -> None:
         self.system = system
@@ -182,6 +196,7 @@ class Driver:
         self.host = Host("")  # Between moves, this nameless host makes every context refuse its calls.
         self.output = Output()
         self.choices = Choices()
+        self.reads_events = True
         self.watch: Callable[..., Any] = operator.call
         """Calls a function that runs a handler. The search puts the hooks of `Monitor` or `Orders` here."""
         self.refusal: CodeError | None = None
@@ -201,14 +216,18 @@ class Driver:
         self._may_lose_all = system.losses == math.inf or (is_lossy and not reads_messages)
         """True if any message may fail to arrive, at no cost in any budget."""
 
-    def give(self, host: Host, move: Move, choices: Choices) -> Output:
-        """Change `host` by one move. `choices` also decides where handlers are cut short by a crash."""
+    def give(self, host: Host, move: Move, choices: Choices, *, reads_events: bool = True) -> Output:
+        """Change `host` by one move. `choices` also decides where handlers are cut short by a crash.
+
+        Without `reads_events`, the text of each traced event is empty, which saves encoding it.
+        """
         output = Output()
         original_move = move
         earlier_choices = len(choices.taken)
         self.host = host
         self.output = output
         self.choices = choices
+        self.reads_events = reads_events
 
         # A handler always runs to its end, since it could catch an exception that stood for a crash. A crash within it
         # drops the later effects instead, and the loop goes on with the restart.

@@ -25,6 +25,7 @@ from .search import Search
 from .specification import Specification
 from .suffix import run_suffix
 from .transitions import Transitions, collect_young
+from .variations import CHANCES
 from .walk import Walk
 from .wandering import Wanderer
 
@@ -54,6 +55,7 @@ class Hunt:
 
     def __init__(self, seed: int, max_depth: int | None, goes_on: Callable[[Stats], bool]) -> None:
         self._rng = Random(seed)
+        self._variations = Random(f"variations {seed}")
         self._max_depth = max_depth
         self._goes_on = goes_on
         self._started = time.perf_counter()
@@ -109,7 +111,7 @@ class Hunt:
             return None
 
         most_steps = self._max_depth - 1 if self._max_depth else None
-        Wanderer(walk, self._rng).wander(most_steps)
+        Wanderer(walk, self._rng, self._variations).wander(most_steps)
         suffix_seed = None
         if walk.finding is None and progress is not None:
             suffix_seed = self._rng.getrandbits(32)
@@ -138,6 +140,7 @@ class _Shortener:
         self._spent_steps = 0
 
     def shorten(self) -> Found:
+        self._try(list(map(_plain, self._steps)))
         # Try the largest cuts first: a message that stays in flight is as good as lost, and a whole node is often idle.
         self._try([step for step in self._steps if step.move.kind is not LOSE])
         for name in self._new_walk().hosts:
@@ -149,11 +152,15 @@ class _Shortener:
             size = (min(size, len(self._steps)) + 1) // 2
             for first in reversed(range(0, len(self._steps), size)):
                 self._try(self._steps[:first] + self._steps[first + size :])
+
+        # A variation that the finding does not need would mislead the reader.
+        for index in reversed(range(len(self._steps))):
+            self._try([*self._steps[:index], *map(_plain, self._steps[index : index + 1]), *self._steps[index + 1 :]])
         return Found(self._path.choices, self._steps, self._path.suffix)
 
     def _try(self, fewer: list[Step]) -> None:
-        """Take some of the steps in a new walk, and keep them if they still lead to the finding."""
-        if self._spent_steps > SHORTENING_STEPS or len(fewer) >= len(self._steps):
+        """Take fewer or plainer steps in a new walk, and keep them if they still lead to the finding."""
+        if self._spent_steps > SHORTENING_STEPS or fewer == self._steps:
             return
         walk = self._new_walk()
         if not walk.begin(Choices(self._path.choices)):
@@ -165,3 +172,7 @@ class _Shortener:
         if walk.finding == self._finding:
             self._steps = walk.steps
         self._spent_steps += walk.attempts
+
+
+def _plain(step: Step) -> Step:
+    return step._replace(choices=tuple(choice for choice in step.choices if choice not in CHANCES))

@@ -30,6 +30,7 @@ from .rules import Network
 from .run import Run, Step
 from .saved_runs import FORMAT
 from .suffix import run_suffix
+from .variations import CHANCES
 from .walk import Walk
 
 
@@ -130,6 +131,7 @@ class Replay:
             title = self._rules.title(move)
             handler = getattr(self.run.hosts[move.node].node, HANDLERS.get(move.kind, ""), None)
             span = function_span(handler)
+            title += "".join(f", {choice}" for choice in self._rules.driver.choices.taken if choice in CHANCES)
             title += "".join(f", crashes before a {kind} and restarts" for kind in output.cuts)
         self.diagram.add_step(len(self.shown), move, output)
         self._record_state(title, span)

@@ -14,6 +14,7 @@ from ...model.diagnostics import ConfigError
 from ...model.source import Span
 from ..results.check_result import Verdict
 from .choices import Choices, Script
+from .contract import BrokenRule
 from .display import key_of
 from .errors import call_user_code, failure_span, failure_text, function_span, reportable
 from .freezing import Frozen
@@ -63,6 +64,8 @@ class Run:
         """The position in the specification (see `Specification`), or None if events are not checked."""
         self.events: list[str] = []
         self.finding: Finding | None = None
+        self.broken_rule: BrokenRule | None = None
+        """The details of the finding, if it is one of `contract.py`."""
         self.observe: Callable[[Move | None, Output], None] = lambda move, output: None
         self._is_in_prefix = True
 
@@ -174,7 +177,7 @@ class Run:
     def _give(self, move: Move, rest: Network, choices: Choices) -> Output | None:
         """Run a move, and add what it sends to the messages `rest`. Return None if the bounds exclude it."""
         rules = self.rules
-        output = rules.driver.give(self.hosts[move.node], move, choices)
+        output = rules.driver.give(self.hosts[move.node], move, choices, reads_events=self.position is not None)
         budgets = rules.spend(self.budgets, self._account(move), output.crashes)
         if budgets is None or not output.is_possible:
             return None
@@ -198,7 +201,11 @@ class Run:
         return output
 
     def _fail(self, failure: BaseException) -> None:
-        self.finding = Finding(Verdict.ASSERT, failure_text(failure), failure_span(failure))
+        if isinstance(failure, BrokenRule):
+            self.broken_rule = failure
+            self.finding = Finding(Verdict.INVARIANT, failure.rule)
+        else:
+            self.finding = Finding(Verdict.ASSERT, failure_text(failure), failure_span(failure))
 
     def _finish_step(self, move: Move | None, output: Output) -> None:
         self.observe(move, output)

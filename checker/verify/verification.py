@@ -26,6 +26,7 @@ from ..page.run import MAX_FRAMES, Drawing, ShownRun
 from ..report.page import step_frames
 from ..results.check_result import Counterexample, Stats, Verdict
 from .answer import invariant_answer
+from .contract import RULES
 from .errors import CodeError
 from .handlers import Driver
 from .hunt import Found, Hunt
@@ -338,7 +339,11 @@ class Verification(Report):
 
         verdict, violated, span = replay.run.finding
         self.result = replace(self.result, verdict=verdict, violated=violated, violated_at=span)
-        if verdict is Verdict.INVARIANT:
+        if (broken := replay.run.broken_rule) is not None:
+            self._headline = broken.headline
+            self._explanation = broken.explanation(RULES[violated])
+            self._answer = Answer(violated, RULES[violated])
+        elif verdict is Verdict.INVARIANT:
             invariant = next(prop for prop in self._parts.properties if prop.name == violated)
             self._answer = invariant_answer(invariant, replay.shown)
         elif verdict is Verdict.ASSERT:

@@ -8,14 +8,24 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from random import Random
+from typing import NamedTuple
 
-from .choices import Choices
+from .choices import Choices, Script
 from .freezing import Frozen
-from .moves import DUPLICATE, FORGE, LOSE, RECEIVE, SEND, TIMER, Move, Output
+from .moves import DUPLICATE, FORGE, LOSE, RECEIVE, SEND, TIMER, Host, Move, Output
 from .properties import Property
 from .rules import Network, Rules
 from .run import Run, Step
 from .specification import Specification
+
+
+class _Backup(NamedTuple):
+    """An earlier state of a host, and the moves with their choices that lead from there to its present one."""
+
+    node: Frozen
+    disk: Frozen
+    timers: frozenset[str]
+    later: list[tuple[Move, Script]]
 
 
 class Walk(Run):
@@ -26,8 +36,9 @@ class Walk(Run):
         self.steps: list[Step] = []
         self.attempts = 0
         self.suffix_steps = 0
-        self._frozen: dict[str, Frozen] = {}
-        """A backup of each node that has not changed since its last attempt."""
+        self._backups: dict[str, _Backup] = {}
+        self._undone_kinds: set[str] = set()
+        """The kinds of the moves that have turned out to be impossible."""
         self.sent_at: dict[int, float] = {}
         """The attempt in which each message was sent, plus a random fraction that breaks ties."""
         self._is_in_suffix = False
@@ -42,21 +53,33 @@ class Walk(Run):
 
     def attempt(self, move: Move, rest: Network, choices: Choices) -> Output | None:
         """Run a move. If it turns out to be impossible, restore its host and return None."""
-        host = self.hosts[move.node]
-        freezer = self.rules.freezer
-        # Whether the bounds allow a step shows only after its handler has changed the node, so keep a copy.
-        if move.kind is not LOSE and move.node not in self._frozen:
-            self._frozen[move.node] = freezer.freeze(host.node, f"node {host.name}", is_local=True)
-        before = (host.disk, host.timers)
         self.attempts += 1
+        if move.kind is LOSE:
+            return self._give(move, rest, choices)
+
+        # Whether the bounds allow a step shows only after its handler has changed the node, so keep a copy. That costs
+        # more than most steps. If the handlers are trusted and the step will probably be possible, an old copy does.
+        host = self.hosts[move.node]
+        backup = self._backups.get(move.node)
+        needs_present_state = not self.system.trusted or move.kind in self._undone_kinds
+        if backup is None or (backup.later and needs_present_state):
+            node = self.rules.freezer.freeze(host.node, f"node {host.name}", is_local=True)
+            backup = self._backups[move.node] = _Backup(node, host.disk, host.timers, [])
 
         output = self._give(move, rest, choices)
         if output is None:
-            host.node = freezer.thaw(self._frozen[move.node])
-            host.disk, host.timers = before
-        elif move.kind is not LOSE:
-            del self._frozen[move.node]
+            self._undone_kinds.add(move.kind)
+            self._restore(host, backup)
+        else:
+            backup.later.append((move, choices.taken))
         return output
+
+    def _restore(self, host: Host, backup: _Backup) -> None:
+        host.node = self.rules.freezer.thaw(backup.node)
+        host.disk = backup.disk
+        host.timers = backup.timers
+        for move, script in backup.later:
+            self.rules.driver.give(host, move, Choices(script), reads_events=False)
 
     def step(self, move: Move, rest: Network, choices: Choices, rng: Random, seed: int | None = None) -> bool:
         """Take a move if the bounds and its node allow it. `rest` has the messages that it leaves in flight."""

@@ -9,11 +9,13 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from random import Random
 
 from .choices import RandomChoices
 from .moves import CRASH, DUPLICATE, FORGE, LOSE, RECEIVE, REQUEST, TIMER, Move
 from .rules import Rules
+from .variations import CHANCES, WAITS
 from .walk import Walk
 
 _PARTITION = "partition"
@@ -54,11 +56,13 @@ def _draw_profile(rules: Rules, rng: Random) -> _Profile:
 
 
 class Wanderer:
-    """Drives one walk, which has begun."""
+    """Drives one walk, which has begun. The variations have their own generator, so that they shift no other draw."""
 
-    def __init__(self, walk: Walk, rng: Random) -> None:
+    def __init__(self, walk: Walk, rng: Random, variations: Random) -> None:
         self._walk = walk
         self._rng = rng
+        self._variations = variations
+        self._chances = {variation: variations.choice(chances) for variation, chances in CHANCES.items()}
         self._profile = _draw_profile(walk.rules, rng)
         self._isolated = set[str]()
         """The nodes on the smaller side of the current partition."""
@@ -90,8 +94,11 @@ class Wanderer:
             elif kind is _PARTITION:
                 self._isolated = set(rng.sample(names, rng.randint(0, len(names) // 2)))
 
-    def _choices(self) -> RandomChoices:
-        return RandomChoices(self._rng, crashes=self._profile.weights[CRASH] / 2)
+    def _choices(self, may_wait: bool = False) -> RandomChoices:
+        return RandomChoices(self._rng, self._profile.weights[CRASH] / 2, partial(self._draw_variation, may_wait))
+
+    def _draw_variation(self, may_wait: bool, variation: str) -> bool:
+        return (may_wait or variation != WAITS) and self._variations.random() < self._chances[variation]
 
     def _try(self, move: Move) -> None:
         """Try a move that takes nothing from the network."""
@@ -127,10 +134,13 @@ class Wanderer:
             number = rng.choice(ready)
         walk.sent_at[number] = math.inf  # If it stays in flight, it now comes after all others.
 
-        move = walk.rules.moves.by_number[number]
+        moves = walk.rules.moves.by_number
+        move = moves[number]
+        # Without a further message, one that waits for a batch would stall its node until a timer expires.
+        may_wait = any(other != number and moves[other].node == move.node for other in ready)
         faults = [kind for kind in (LOSE, DUPLICATE) if rng.random() < self._profile.network_faults[kind]]
         for kind in (*faults, RECEIVE):
-            if walk.receive(move._replace(kind=kind), self._choices(), rng):
+            if walk.receive(move._replace(kind=kind), self._choices(may_wait), rng):
                 break
 
     def _ready_messages(self) -> list[int]:

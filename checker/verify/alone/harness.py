@@ -9,18 +9,10 @@ from random import Random
 from typing import Any, ClassVar
 
 from ....impl.trace import Event, Header
+from ..contract import BrokenRule
 
 Json = Any
 MakeCore = Callable[..., Any]
-
-
-class BrokenRule(Exception):
-    """The core has broken one of `Harness.RULES`."""
-
-    def __init__(self, rule: str, detail: str) -> None:
-        super().__init__(rule, detail)
-        self.rule = rule
-        self.detail = detail
 
 
 class Impossible(Exception):

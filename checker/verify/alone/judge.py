@@ -18,9 +18,10 @@ from ...conformance.mapping import SUFFIX, read_mapping
 from ...conformance.reports.text import text_report
 from ...results.check_result import Verdict
 from ...targets.protocol_folders import FOLLOWED_MODULES, ProtocolFolder, bundled_folder
+from ..contract import BrokenRule
 from ..errors import CodeError
 from ..recorded_runs import UnknownStep, validate_lines
-from .harness import BrokenRule, Unsupported
+from .harness import Unsupported
 from .runs import Run
 
 

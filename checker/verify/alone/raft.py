@@ -17,6 +17,8 @@ from ....impl.replication import Compaction
 from ....impl.simulator.raft.contract import Contract
 from ....impl.trace import Header
 from ....model.diagnostics import quantity
+from .. import contract
+from ..cores import recovery
 from ..cores.raft import PATIENCE_TICKS, require_given_pre_vote
 from ..display import text_of
 from .harness import Harness, Json, MakeCore, Unsupported
@@ -47,6 +49,7 @@ class RaftHarness(Harness):
     MOVES = 40
     RULES: ClassVar[Mapping[str, str]] = {
         "WriteEveryChange": "The writes add up to the server's term, vote, admission, snapshot and log.",
+        recovery.RULE: contract.RULES[recovery.RULE],
         "ApplyCommitted": "The state machine gets the committed entries in order, each once.",
         "KeepSnapshotIntact": "A snapshot is stored, restored and sent exactly as it was taken.",
         "SendWellFormed": "A server sends no message that its peers refuse as malformed.",
@@ -100,13 +103,7 @@ class RaftHarness(Harness):
     def boot(self) -> None:
         is_restart = self._starts > 0
         self._starts += 1
-        is_founder = self._peers.admission is None
-        members = INITIAL if is_founder else Membership(frozenset())
-        nonce = None if is_founder else self._starts
-        peers = sorted(members.voters - {OWN})
-        # A timer that fires early breaks a lease only if the timeout is the shortest that the configuration allows.
-        timeout = ELECTION_TICKS if self._config.lease_ticks else TIMEOUT_TICKS
-        core: RaftCore = self._make_core(OWN, peers, self._config, lambda: timeout, self._disk, members, nonce)
+        core = self._core_from_disk()
         require_given_pre_vote(core, self._config)
         if core.config.membership_changes != self._config.membership_changes:
             raise Unsupported("the core overrides `membership_changes`, which it must share with its peers")
@@ -119,6 +116,15 @@ class RaftHarness(Harness):
         if not is_restart and not self._awaits_admission:
             self.events.append(self._tracer.started(self._disk))
         self.events += self._tracer.take()
+
+    def _core_from_disk(self) -> RaftCore:
+        is_founder = self._peers.admission is None
+        members = INITIAL if is_founder else Membership(frozenset())
+        nonce = None if is_founder else self._starts
+        peers = sorted(members.voters - {OWN})
+        # A timer that fires early breaks a lease only if the timeout is the shortest that the configuration allows.
+        timeout = ELECTION_TICKS if self._config.lease_ticks else TIMEOUT_TICKS
+        return self._make_core(OWN, peers, self._config, lambda: timeout, self._disk, members, nonce)
 
     @property
     def _awaits_admission(self) -> bool:
@@ -330,6 +336,9 @@ class RaftHarness(Harness):
         if self._awaits_admission:
             only_asks = all(isinstance(message, JoinRequest) for message in (*effects.early, *effects.send))
             self.require("AwaitAdmission", only_asks and not effects.persist, "the core answers or writes.")
+        if effects.persist:
+            self.exercised[recovery.RULE] += 1
+            recovery.check_raft_recovery(self._core, self._disk, self._core_from_disk)
 
     def _check_messages(self, sent: tuple[Message, ...]) -> None:
         for message in sent:

@@ -20,13 +20,14 @@ from ...report.page import step_frames
 from ...results.check_result import Counterexample, Fingerprints, Stats, Step, Verdict
 from ...targets.code_models import ALONE
 from ...targets.protocol_folders import ProtocolFolder
+from ..contract import BrokenRule
 from ..display import snapshot, value_of
 from ..errors import CodeError, failure_span, failure_text, line_span
 from ..recorded_runs import UnknownStep
 from ..report import Exercised, Report, refusal_text
 from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
-from .harness import BrokenRule, Harness, Json
+from .harness import Harness, Json
 from .judge import Finding, Judge
 from .pbft.harness import PbftHarness
 from .raft import RaftHarness
@@ -144,8 +145,8 @@ class Alone(Report):
         elif isinstance(failure, BrokenRule):
             statement = self._harness_class.RULES[failure.rule]
             self.result = replace(self.result, violated=failure.rule)
-            self._headline = f"the code breaks {failure.rule}"
-            self._explanation = f"In the last step, {failure.detail}\n\nbroken rule: {failure.rule}. {statement}"
+            self._headline = failure.headline
+            self._explanation = failure.explanation(statement)
             self._answer = Answer(failure.rule, statement)
         else:
             assert failure is not None

@@ -4,7 +4,9 @@ A *core* is a protocol's state machine in `impl/`. A *model* (`CodeModel`) is an
 with the members, requests and bounds of one search. `system_of` combines the two.
 
 node: `CoreNode`, which gives a core the handlers of a node. Start there.
-raft, pbft, replication, agreement: its subclasses.
+batching, signatures: its two subclasses, which add batches and false signatures to a hunt.
+raft, replication, pbft, agreement: their subclasses.
+recovery, durable_votes: check the rules of `contract.py` for restarts and for batches.
 forging, pbft_forging, agreement_forging: assemble the messages of a Byzantine member.
 clocks: recognises a subclass with timers of its own.
 tampering: forges a message by changing a real one.

@@ -22,7 +22,6 @@ from .forging import keys_of
 from .node import (
     NEVER,
     ORDER_OF_VOTES,
-    CoreNode,
     Ledger,
     Machine,
     members_have_caught_up,
@@ -31,6 +30,7 @@ from .node import (
     trace,
     uncounted,
 )
+from .signatures import SigningNode
 
 Core = TypeVar("Core", bound=tendermint.TendermintCore | hotstuff.HotStuffCore)
 
@@ -68,7 +68,7 @@ def all_work_is_decided(nodes: Mapping[str, AgreementNode[Any]]) -> bool:
     return is_decided or need_faulty_member(nodes)
 
 
-class AgreementNode(CoreNode[Core]):
+class AgreementNode(SigningNode[Core]):
     """A replica. `position` is that of the core after its last traced step."""
 
     ADAPTER = AgreementAdapter

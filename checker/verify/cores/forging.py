@@ -66,6 +66,9 @@ class Forger(Generic[Config]):
         self.sign: Callable[[Any], Signed[Any]] = cache(self.keys.sign)
         self.overheard: list[Signed[Any]] = []
         """The statements that correct members have signed, in a fixed order."""
+        self._remembered = frozenset[Signed[Any]]()
+        self._read: tuple[list[object], frozenset[Signed[Any]]] = [], frozenset()
+        """The messages that the last draw has seen, and the statements in them."""
         self._signed_in = cache(self._find_signed)
         self._forged = cache(self._forge)
         self._interned: dict[object, object] = {}
@@ -83,7 +86,7 @@ class Forger(Generic[Config]):
         if recent and rng.random() < CHANGED_SHARE:
             return tamper(recent, self.keys, rng)
 
-        self._remember(self._signed_among(seen))
+        self._overhear(seen)
         kind = rng.choice(self.model.forged_kinds)
         view, self.height = self._draw_view_and_height(recent, rng)
 
@@ -94,6 +97,15 @@ class Forger(Generic[Config]):
         finally:
             self._random = None
             self.height = 1
+
+    def _overhear(self, seen: Sequence[object]) -> None:
+        """Remember the statements in `seen`. Within a walk it only grows, so most of it has been read before."""
+        known, statements = self._read
+        if list(seen[: len(known)]) != known:
+            known, statements = [], frozenset[Signed[Any]]()
+        statements |= self._signed_among(seen[len(known) :])
+        self._read = list(seen), statements
+        self._remember(statements)
 
     def _draw_view_and_height(self, recent: Sequence[object], rng: Random) -> tuple[int, int]:
         """Draw one of the model's views at the first height or, more often, the place of a recent message."""
@@ -120,7 +132,9 @@ class Forger(Generic[Config]):
         return [tuple(pool[index] for index in indices)]
 
     def _remember(self, statements: frozenset[Signed[Any]]) -> None:
-        self.overheard = sorted(statements, key=lambda signed: (signed.sender, repr(signed.proof)))
+        if statements != self._remembered:
+            self._remembered = statements
+            self.overheard = sorted(statements, key=lambda signed: (signed.sender, repr(signed.proof)))
 
     def _signed_among(self, values: Iterable[object]) -> frozenset[Signed[Any]]:
         return frozenset[Signed[Any]]().union(*map(self._signed_in, values))

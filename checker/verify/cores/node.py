@@ -254,6 +254,9 @@ class CoreNode(ABC, Generic[Core]):
     def on_timer(self, ctx: Context, timer: str) -> None:
         ctx.set_timer(timer)
         self.expire(ctx, timer)
+        self.tick(ctx)
+
+    def tick(self, ctx: Context) -> None:
         self.drive(ctx, lambda adapter: adapter.tick())
 
     def on_request(self, ctx: Context, request: str) -> None:

@@ -6,6 +6,7 @@ node.py explains the methods that are overridden here, and why they set the core
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from functools import partial
 from typing import Any
 
 from ....impl.common.encoding import digest_of
@@ -19,8 +20,10 @@ from ..handlers import Context
 from ..introspection import attributes
 from .clocks import uses_clock
 from .forging import keys_of
-from .node import NEVER, ORDER_OF_VOTES, CoreNode, Machine, sort_keys, trace, uncounted
+from .node import NEVER, ORDER_OF_VOTES, Machine, sort_keys, trace, uncounted
 from .pbft_forging import PbftForger, request_of
+from .recovery import check_pbft_recovery
+from .signatures import SigningNode
 
 
 class _LocalTracer(Tracer):
@@ -55,7 +58,19 @@ def _sort_votes(node: PbftNode) -> None:
         sort_keys(slot.prepares, slot.commits)
 
 
-class PbftNode(CoreNode[PbftCore]):
+def _machine_from(disk: DurableState | None) -> Machine:
+    machine = Machine()
+    if disk is not None and disk.state is not None:
+        machine.load(disk.state.service)
+    return machine
+
+
+def _execute(machine: Machine, execution: Execution) -> Outcome:
+    results = tuple(machine.execute(request.operation) for request in execution.requests)
+    return Outcome(results, machine.save() if execution.is_checkpoint else None)
+
+
+class PbftNode(SigningNode[PbftCore]):
     CORE = PbftCore
     ADAPTER = PbftAdapter
     EPOCH = "view"
@@ -85,9 +100,12 @@ class PbftNode(CoreNode[PbftCore]):
     def epoch(self) -> int:
         return self.core.view
 
+    def _new_core(self, ctx: Context, disk: DurableState | None) -> PbftCore:
+        return self.CORE(ctx.name, self.config(), keys_of(ctx.name), disk)
+
     def boot(self, ctx: Context, disk: DurableState | None) -> None:
-        self.core = self.CORE(ctx.name, self.config(), keys_of(ctx.name), disk)
-        self.machine = Machine()
+        self.core = self._new_core(ctx, disk)
+        self.machine = _machine_from(disk)
         self._tracer = _LocalTracer(self.core.config)
         self._before: Snapshot | None = None
         """The core's state before its current input. It is None between moves."""
@@ -95,7 +113,6 @@ class PbftNode(CoreNode[PbftCore]):
         """The batch whose outcome is the core's next input."""
 
         if disk is not None:
-            self.machine.load(b"" if disk.state is None else disk.state.service)
             trace(ctx, [self._tracer.restart_event(self.core)])
             self.drive(ctx, PbftAdapter.tick)
             return
@@ -137,6 +154,10 @@ class PbftNode(CoreNode[PbftCore]):
                 observed[f"history[{ctx.name}]"] = self._tracer.history_of(0, self.machine.save())
             ctx.trace(event.action, event.args, observed)
         self.report(ctx, isinstance(cause, Executed))
+        if effects.persist is not None and self.model.is_wide:
+            disk = ctx.saved
+            execute = partial(_execute, _machine_from(disk))
+            check_pbft_recovery(self.core, disk, lambda: self._new_core(ctx, disk), execute)
 
     def _current_input(self, message: Any) -> Input:
         """Return the input behind the current effects. After a batch, the adapter itself gives the core the outcome."""

@@ -26,14 +26,16 @@ from ....impl.raft import (
     Refusal,
     Role,
 )
-from ....impl.raft.inputs import Change, CompactionAt, Input, Proposal, Read, Transfer
+from ....impl.raft.inputs import Change, CompactionAt, Input, Proposal, Read, Receipt, Tick, Transfer
 from ....impl.raft.messages import AppendRequest, HeartbeatRequest, SnapshotRequest
 from ....impl.raft.tracing import Tracer, make_extended_header
 from ....impl.simulator.adapters import RaftAdapter
 from ....impl.trace import Header
 from ..errors import CodeError, function_span
 from ..handlers import Context
-from .node import NEVER, CoreNode, SealedMachine, never, rewound, trace, uncounted
+from .batching import Batch, BatchingNode
+from .node import NEVER, SealedMachine, never, rewound, trace, uncounted
+from .recovery import check_raft_recovery
 
 PATIENCE_TICKS = 9
 """The time for which a core may put off its work. An election timeout would end most work, so this is shorter."""
@@ -109,7 +111,7 @@ def _has_work(core: RaftCore) -> bool:
     return can_commit or can_send or core._reads.needs_round
 
 
-class RaftNode(CoreNode[RaftCore]):
+class RaftNode(BatchingNode[RaftCore]):
     """A server. `log` has the text of all entries, even of compacted ones. `led_term` is 0 unless it leads."""
 
     CORE = RaftCore
@@ -148,18 +150,23 @@ class RaftNode(CoreNode[RaftCore]):
         """Test whether the server is an initial member that still has its first disk. Any other one has to join."""
         return ctx.name in self._initial_members().members and not ctx.saved.wipes
 
-    def _create(self, ctx: Context, *, is_restart: bool) -> None:
+    def _config(self) -> Config:
+        return Config(**{"overlap_persist": True, "retained_entries": 0, **self.model.settings})
+
+    def _core_from_disk(self, ctx: Context) -> RaftCore:
         durable, wipes = ctx.saved
         is_founder = self._is_founder(ctx)
         members = self._initial_members() if is_founder else _membership("")
-        settings = {"overlap_persist": True, "retained_entries": 0, **self.model.settings}
         peers = sorted(members.members - {ctx.name})
         nonce = None if is_founder else wipes
-        config = Config(**settings)
-        self.core = self.CORE(ctx.name, peers, config, never, durable, members, nonce)
-        if self.model.has_spec:
-            require_given_pre_vote(self.core, config)
+        return self.CORE(ctx.name, peers, self._config(), never, durable, members, nonce)
 
+    def _create(self, ctx: Context, *, is_restart: bool) -> None:
+        self.core = self._core_from_disk(ctx)
+        if self.model.has_spec:
+            require_given_pre_vote(self.core, self._config())
+
+        durable = ctx.saved.durable
         self.machine = SealedMachine()
         self.machine.load(b"" if durable.snapshot is None else durable.snapshot.data)
         # The header must list all servers in advance, so a wiped one keeps its name, as only `SpecByName` allows.
@@ -205,26 +212,33 @@ class RaftNode(CoreNode[RaftCore]):
             super().drive(ctx, methodcaller("tick"))
         return effects
 
-    def _give(self, ctx: Context, *inputs: Input) -> None:
-        effects = self.drive(ctx, lambda adapter: adapter.carry_out(self.core.handle(inputs)))
-        if isinstance(effects.outcomes[-1], Refusal):
+    def handle(self, ctx: Context, batch: Batch, cause: Input) -> Effects:
+        message = cause.message if isinstance(cause, Receipt) else None
+        match batch:
+            case [Receipt()]:
+                return self.drive(ctx, methodcaller("receive", message), message)
+            case [Tick()]:
+                return self.drive(ctx, methodcaller("tick"))
+        effects = self.drive(ctx, lambda adapter: adapter.carry_out(self.core.handle(batch)), message)
+        if message is None and isinstance(effects.outcomes[batch.index(cause)], Refusal):
             ctx.postpone()
+        return effects
 
     def _ask_write(self, ctx: Context, command: str) -> None:
-        self._give(ctx, Proposal(self.model.command(command)))
+        self.give(ctx, Proposal(self.model.command(command)))
 
     def _ask_read(self, ctx: Context, name: str = "") -> None:
         ctx.record(("asked", name))
-        self._give(ctx, Read(name))
+        self.give(ctx, Read(name))
 
     def _ask_compact(self, ctx: Context, _name: str = "") -> None:
-        self._give(ctx, CompactionAt(len(self.machine.applied), self.machine.save()))
+        self.give(ctx, CompactionAt(len(self.machine.applied), self.machine.save()))
 
     def _ask_members(self, ctx: Context, members: str) -> None:
-        self._give(ctx, Change(_membership(members)))
+        self.give(ctx, Change(_membership(members)))
 
     def _ask_transfer(self, ctx: Context, successor: str) -> None:
-        self._give(ctx, Transfer(successor))
+        self.give(ctx, Transfer(successor))
 
     def _ask_wipe(self, ctx: Context) -> None:
         ctx.save(_Disk(DurableState(), ctx.saved.wipes + 1))
@@ -258,6 +272,8 @@ class RaftNode(CoreNode[RaftCore]):
         self._read_log()
         if effects.persist and effects.persist.snapshot:
             self._check_membership(effects.persist.snapshot)
+        if effects.persist and self.model.is_wide:
+            check_raft_recovery(self.core, ctx.saved.durable, lambda: self._core_from_disk(ctx))
 
     def _check_membership(self, snapshot: MachineSnapshot) -> None:
         # Only the text of a membership has a slash; see `_entry_text`.

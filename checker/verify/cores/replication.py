@@ -23,8 +23,10 @@ from ....impl.replication import Compaction, Effects, Input, Proposal, Read, Rec
 from ....impl.simulator.adapters import ReplicationAdapter
 from ....impl.trace import Header
 from ....impl.zab import ZabCore
-from ..handlers import Context
-from .node import NEVER, CoreNode, SealedMachine, never, rewound, trace
+from ..handlers import Context, copier
+from .batching import Batch, BatchingNode
+from .durable_votes import check_votes, sends_undurable_vote
+from .node import NEVER, SealedMachine, never, rewound, trace
 
 Core = TypeVar("Core", bound=PaxosLog | MultiPaxosCore | ZabCore | EPaxosCore)
 LeaderCore = TypeVar("LeaderCore", bound=MultiPaxosCore | ZabCore)
@@ -32,7 +34,7 @@ PATIENCE_TICKS = 10
 """The time for which a core may put off its work. In the simulator, a longer delay would let timeouts expire."""
 
 
-class ReplicationNode(CoreNode[Core]):
+class ReplicationNode(BatchingNode[Core]):
     ADAPTER = ReplicationAdapter
     HEARTBEATS: ClassVar[tuple[type, ...]] = ()
     """The messages that mere ticks cause."""
@@ -59,16 +61,26 @@ class ReplicationNode(CoreNode[Core]):
     def _give(self, ctx: Context, *inputs: Input) -> Effects:
         return self.drive(ctx, lambda adapter: adapter.give(*inputs))
 
+    def handle(self, ctx: Context, batch: Batch, cause: Input) -> Effects:
+        effects = self._give(ctx, cause) if len(batch) == 1 else self._give_several(ctx, batch)
+        is_unanswered = self._is_changed and isinstance(cause, Receipt) and not self._shows_work(effects)
+        if is_unanswered and self._may_have_put_off_work():
+            self._await_work(ctx)
+        return effects
+
+    def _give_several(self, ctx: Context, batch: Batch) -> Effects:
+        copy_core = copier(ctx, self.core)
+        old_disk = ctx.saved
+        effects = self._give(ctx, *batch)
+        with_ticks = (*batch, *[Tick()] * PATIENCE_TICKS)
+        check_votes(effects.send, ctx.saved, lambda: sends_undurable_vote(copy_core(), old_disk, with_ticks))
+        return effects
+
     def _request(self, ctx: Context, request: Input) -> Effects:
-        effects = self._give(ctx, request)
+        effects = self.give(ctx, request)
         if effects.refused:
             ctx.postpone()
         return effects
-
-    def on_message(self, ctx: Context, sender: str, message: object) -> None:
-        effects = self._give(ctx, Receipt(message))
-        if self._is_changed and not self._shows_work(effects) and self._may_have_put_off_work():
-            self._await_work(ctx)
 
     def _ask_write(self, ctx: Context, command: str) -> None:
         effects = self._request(ctx, Proposal(command.encode(), command))

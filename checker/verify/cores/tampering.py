@@ -5,8 +5,9 @@ Messages consist of dataclasses and tuples. A *path* leads to a part: ("header",
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import fields, is_dataclass, replace
+from functools import cache
 from random import Random
 from typing import Any
 
@@ -21,7 +22,7 @@ DONOR_MESSAGES = 30
 def tamper(messages: Sequence[object], keys: Authentication, rng: Random) -> object:
     """Return one of the messages with one part changed. `keys` are those of the Byzantine member."""
     message = rng.choice(messages)
-    donated = [part for donor in messages[-DONOR_MESSAGES:] for _, part in walk_parts(donor)]
+    donated = (part for donor in messages[-DONOR_MESSAGES:] for _, part in walk_parts(donor))
     path, old = rng.choice(list(walk_parts(message)))
     new = _draw_other_value(old, donated, rng)
     return _replace_part(message, path, new, keys, rng)
@@ -48,13 +49,18 @@ def walk_parts(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[tuple[A
     if isinstance(value, tuple):
         for index, part in enumerate(value):
             yield from walk_parts(part, (*path, index))
-    elif is_dataclass(value):
-        for field in fields(value):
-            if field.init:
-                yield from walk_parts(getattr(value, field.name), (*path, field.name))
+    else:
+        for name in field_names(type(value)):
+            yield from walk_parts(getattr(value, name), (*path, name))
 
 
-def _draw_other_value(old: Any, others: Sequence[Any], rng: Random) -> Any:
+@cache
+def field_names(kind: type) -> tuple[str, ...]:
+    """Return the fields that the constructor of a dataclass takes. Any other type has none."""
+    return tuple(field.name for field in fields(kind) if field.init) if is_dataclass(kind) else ()
+
+
+def _draw_other_value(old: Any, others: Iterable[Any], rng: Random) -> Any:
     """Return another value of the same type: a nearby number, a shorter or longer tuple, or one of `others`."""
     if type(old) is bool:
         return not old

@@ -28,6 +28,8 @@ from .....impl.pbft.messages import (
     fault_of,
 )
 from .....impl.trace import Event, Value
+from ... import contract
+from ...cores import recovery
 from ..harness import Harness, MakeCore, Unsupported
 from .disks import implied_messages
 from .evidence import Evidence
@@ -38,6 +40,7 @@ RULES = {
     "SendValidMessages": "A replica sends only well-formed messages with genuine signatures and complete certificates.",
     "StoreValidMessages": "A replica stores only genuine signatures, complete certificates and certified states.",
     "PersistBeforeSending": "A replica's votes, checkpoints and view changes are on its disk before it sends them.",
+    recovery.RULE: contract.RULES[recovery.RULE],
     "KeepBatches": "A replica keeps each stored batch that a later view may choose.",
     "StoreWithinWindow": "A replica has slots only between its water marks.",
     "RememberReplies": "A replica knows each client's last executed request, and waits only for later ones.",
@@ -60,6 +63,7 @@ class Driver:
     def __init__(self, harness: Harness, peers: Peers, make_core: MakeCore, disk: DurableState) -> None:
         self._events = harness.events
         self._require = harness.require
+        self._exercised = harness.exercised
         self._peers = peers
         self._make_core = make_core
         self.evidence = Evidence(peers)
@@ -91,13 +95,15 @@ class Driver:
         peers = self._peers
         self.core: PbftCore = self._make_core(self.disk)
         self.state = self.core.snapshot()
-        state = self.disk.state
-        self.history: History = () if state is None else peers.histories[state.service]
-        self._applied = 0 if state is None else state.sequence
+        self.history = self._history_on_disk()
+        self._applied = 0 if self.disk.state is None else self.disk.state.sequence
         self.liars = Liars(partial(self._make_core, self.disk), peers.config.primary)
         self.liars.note(self.disk, self.evidence.statements(self.disk))
         self._events.append(self.evidence.restart_event(self.core))
         self._check_state()
+
+    def _history_on_disk(self) -> History:
+        return () if self.disk.state is None else self._peers.histories[self.disk.state.service]
 
     def tick(self) -> None:
         self.ticks += 1
@@ -137,10 +143,9 @@ class Driver:
         sequence = execution.sequence
         self._require("ExecuteNextBatch", sequence == self._applied + 1, f"{sequence} follows {self._applied}")
         self._applied = sequence
-        results = tuple(b"%d" % position for position, _ in enumerate(execution.requests, len(self.history) + 1))
         self.history += tuple(execution.requests)
-        state = self._peers.make_state(sequence, self.history)
-        return Outcome(results, state.service if execution.is_checkpoint else None)
+        self._peers.make_state(sequence, self.history)
+        return _outcome(execution, self.history)
 
     def _give(self, cause: Input, is_lie: bool = False) -> Effects:
         effects = give(self.core, cause)
@@ -176,6 +181,8 @@ class Driver:
             self._check_disk(effects.persist, old_disk)
             self._support_new_view(effects.persist)
         self._check_state()
+        if effects.persist is not None:
+            self._check_recovery()
         return effects
 
     def _record_again(self, new_view: Signed[Any]) -> None:
@@ -279,7 +286,9 @@ class Driver:
                 is_durable = not is_new or (sequence, digest) in stored_batches(disk)
             case _:
                 return
-        self._require("PersistBeforeSending", is_durable, f"the disk lacks the data for {brief(statement)}")
+        self._require(
+            "PersistBeforeSending", is_durable, "" if is_durable else f"the disk lacks the data for {brief(statement)}"
+        )
 
     def _check_disk(self, persist: Persist, old: DurableState) -> None:
         disk = self.disk
@@ -293,6 +302,17 @@ class Driver:
         is_kept = old.last_checkpoint <= max(disk.last_checkpoint, disk.stable.sequence)
         self._require("PersistBeforeSending", is_kept, f"the disk loses the vote for checkpoint {old.last_checkpoint}")
 
+    def _check_recovery(self) -> None:
+        history = self._history_on_disk()
+
+        def execute(execution: Execution) -> Outcome:
+            nonlocal history
+            history += tuple(execution.requests)
+            return _outcome(execution, history)
+
+        self._exercised[recovery.RULE] += 1
+        recovery.check_pbft_recovery(self.core, self.disk, partial(self._make_core, self.disk), execute)
+
     def _check_state(self) -> None:
         state = self.state
         high = state.low + self._peers.config.window
@@ -303,6 +323,13 @@ class Driver:
         detail = f"the core has the timestamps {state.timestamps} and waits for {state.waiting}, after {executed}"
         waits_for_later = all(timestamp > executed.get(client, 0) for client, timestamp in state.waiting.items())
         self._require("RememberReplies", state.timestamps == executed and waits_for_later, detail)
+
+
+def _outcome(execution: Execution, history: History) -> Outcome:
+    """Return the outcome of a batch whose requests end `history`."""
+    positions = range(len(history) - len(execution.requests) + 1, len(history) + 1)
+    results = tuple(b"%d" % position for position in positions)
+    return Outcome(results, digest_of(history) if execution.is_checkpoint else None)
 
 
 def _without_history(step: Event) -> Event:

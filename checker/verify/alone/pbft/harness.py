@@ -15,7 +15,8 @@ from .....impl.pbft.messages import Message, NewView, PreparedCertificate, Propo
 from .....impl.pbft.state import SlotPicture
 from .....impl.pbft.tracing import make_header
 from .....impl.trace import Header
-from ..harness import BrokenRule, Harness, Json, MakeCore
+from ...contract import BrokenRule
+from ..harness import Harness, Json, MakeCore
 from . import driver, duties
 from .disks import after_executing, after_leaving, make_disk
 from .driver import Driver

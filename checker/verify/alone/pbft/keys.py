@@ -45,7 +45,7 @@ class Keys:
         return proof.value
 
     def is_genuine(self, message: Signed[Any], receiver: str | None = None) -> bool:
-        if message.sender not in self._secrets or message in self.forgeries:
+        if message.sender not in self._secrets or (self.forgeries and message in self.forgeries):
             return False
         expected = self.seal(message.sender, message.content, receiver).proof
         if isinstance(expected, Authenticator) and isinstance(message.proof, Authenticator):
