@@ -136,7 +136,7 @@ def check(
     )
 
     options = Options(search=search, is_assisted=True, symmetry=symmetry)
-    request = replace(request, limits=Limits(max_states, max_depth), options=options, seed=seed)
+    request = replace(request, limits=Limits(max_states, max_depth), options=options, seed=seed, aims_at_edits=True)
     name = name_to_check(os.fspath(target), config)
     model = _find_model(name, config, constants, library, invariants, properties, cinit=cinit, deadlock=deadlock)
     return _run_plain(model, request)

@@ -2,7 +2,7 @@
 
 Further searches may follow if nothing is violated: one for each *goal*, which is a predicate of `--reachable`, and the
 *hunts* of a suite's model, which are random walks in larger configurations (`hunts.py`). If only a lemma is violated,
-the check goes on without the lemmas (`lemmas.py`).
+the check goes on without the lemmas (`lemmas.py`). In a copy of a bundled protocol, both aim at the edits (`edits/`).
 
 The commands and the Python API both call `run_check`. Checks run one at a time, because the order of strings, which
 decides how sets are enumerated, is process-wide.
@@ -26,6 +26,7 @@ from .control.interface import (
     TRUST,
     Checkpointing,
     Interrupted,
+    LemmaObserver,
     Limits,
     Observer,
     Options,
@@ -36,7 +37,7 @@ from .control.interrupts import keeping_interrupts
 from .control.notices import is_delivered
 from .report.checked import checked_by, short_path
 from .results.check_result import CheckResult, Verdict
-from .targets.catalog import Target
+from .targets.catalog import Target, specs_folder
 from .targets.expected_warnings import expected_among, newer_than
 
 if TYPE_CHECKING:
@@ -68,6 +69,8 @@ class Request(Struct, eq=True):
     """False to leave out the hunts that follow the complete search of a suite's model, and to stop at a lemma."""
     is_one_of_many: bool = False
     """True if other configurations of the module are checked too. Their simulations then share an executable."""
+    aims_at_edits: bool = False
+    """True to compare a copy of a bundled protocol with its original, and to aim the hunts at the difference."""
 
 
 def run_check(
@@ -131,6 +134,8 @@ def _follow(
     problems: list[Problem] = []
 
     def check_rest() -> CheckResult:
+        if isinstance(observer, LemmaObserver):
+            observer.lemma_failed(result)
         rest = searched
         if searched.verdict is not Verdict.PASS:
             rest = _search_without_lemmas(searched, target, request, observer, problems.append)
@@ -170,7 +175,12 @@ def _hunts_of(target: Target, request: Request) -> Hunts | None:
     from .hunts import Hunts
 
     load = partial(_load, request=replace(request, reachable=()))
-    return Hunts(target, request.engine, request.workers, request.options.memory_bytes, load)
+    copy = None
+    if request.aims_at_edits and model.hunts and model.root != specs_folder():
+        from .edits.aiming import CopyCheck
+
+        copy = CopyCheck.of(target, has_own_seed=request.seed is not None)
+    return Hunts(target, request.engine, request.workers, request.options.memory_bytes, load, copy)
 
 
 def _with_short_paths(result: CheckResult) -> CheckResult:

@@ -6,6 +6,8 @@ nor the number of workers. It keeps the counts of the complete search, even if a
 
 A hunt may also name another `model` of the suite, so that one check covers several specifications. The user's options
 were written for the checked model. If they do not suit the other one, its hunt is left out without a warning.
+
+In a copy of a bundled protocol, `edits/aiming.py` plans each hunt, and adds further ones.
 """
 
 from __future__ import annotations
@@ -27,7 +29,7 @@ from ..model.warning_kinds import Notice, WarningKind, old_warning, warning_tupl
 from .compiled.external.ranks import JOINED
 from .compiled.toolchain.compilers import CompilerMissing, find_compiler
 from .compiled.toolchain.shared_parts import has_runtime
-from .control.interface import HUNT, INTERPRETED, Interrupted, Limits, Observer, Options, StageObserver
+from .control.interface import HUNT, INTERPRETED, Aim, Interrupted, Limits, Observer, Options, StageObserver
 from .interactive.session import Session
 from .lemmas import with_violated_lemmas, without_lemmas
 from .report.checked import SAFETY_ONLY, UNDESCRIBED_SCOPE, specifications_of
@@ -35,9 +37,12 @@ from .results.check_result import Checked, CheckResult, Verdict
 from .runs.compiled import CompiledEngine
 from .runs.hunted import refutes
 from .targets.catalog import CatalogHunt, CatalogModel, Suite, Target
+from .targets.expected_warnings import newer_than
+from .targets.hunt_configuration import Configuration
 from .targets.loading import LoadedModules
 
 if TYPE_CHECKING:
+    from .edits.aiming import CopyCheck, Visit
     from .hunts_ahead import HuntsAhead
 
 
@@ -47,25 +52,20 @@ class Load(Protocol):
     def __call__(self, target: Target, *, modules: LoadedModules) -> Problem: ...
 
 
-class Configuration(Struct):
-    """A larger configuration. `constants` has the assignments of the hunt that the user has not overridden."""
-
-    target: Target
-    constants: tuple[str, ...]
-    steps: int
-    scope: str
-    """A phrase that describes the configuration, such as "5 servers, crashes"."""
-    other_model: str | None = None
-    """The name of the hunt's model, if that is not the checked one."""
-    mismatch: str | None = None
-    """The reason why that model cannot be loaded with the user's options."""
-
-
 class Sample(Struct):
     """A hunt that has found nothing. `modules` are the specifications that it uses beyond those of the search."""
 
     scope: str
     modules: tuple[str, ...]
+    visit: Visit | None
+
+
+class Walked(Struct):
+    """The model and the result of a hunt. `visit` is None unless the suite is a protocol's copy."""
+
+    problem: Problem
+    result: CheckResult
+    visit: Visit | None
 
 
 class LeftOut(Exception):
@@ -82,20 +82,27 @@ class Hunts:
     Other models are loaded only when their hunts begin, since that would delay every quick counterexample.
     """
 
-    def __init__(self, target: Target, engine: str, workers: int, memory_bytes: int | None, load: Load) -> None:
+    def __init__(
+        self, target: Target, engine: str, workers: int, memory_bytes: int | None, load: Load, copy: CopyCheck | None
+    ) -> None:
         assert target.model is not None
         self._model = target.model
         self._target = target
         self._engine = engine
         self._workers = workers
         shares_code = len(self._model.hunts) > 1
-        self._options = Options(search=HUNT, vacuity=False, memory_bytes=memory_bytes, shares_code=shares_code)
+        self._options = Options(
+            search=HUNT, vacuity=False, memory_bytes=memory_bytes, shares_code=shares_code, names_inner_actions=True
+        )
+        self._copy = copy
         self._loaded = LoadedModules()
         self._load = partial(load, modules=self._loaded)
         session = Session.open(target, self._loaded)
-        self._modules = session.problem.module.module_names
+        self._problem = session.problem
         self._scope = _describe(session, self._model) or UNDESCRIBED_SCOPE
         self._configurations = {hunt: self._configure(hunt) for hunt in self._model.hunts if hunt.model is None}
+        self._queue = [(hunt, hunt.steps) for hunt in self._model.hunts]
+        """The listed hunts, and then any further ones, each with its steps."""
         self._finished = 0
         """The number of hunts that have found nothing, or were left out."""
         self._sampled: list[str] = []
@@ -104,6 +111,11 @@ class Hunts:
         self._left_out: dict[str, list[str]] = {}
         """For each reason, the scopes of the hunts that could not run."""
         self._warnings: list[Notice] = []
+
+    def _queued(self, number: int) -> Configuration:
+        hunt, steps = self._queue[number]
+        seed_offset = 0 if number < len(self._model.hunts) else number
+        return replace(self._configuration(hunt), steps=steps, seed_offset=seed_offset)
 
     def _configuration(self, hunt: CatalogHunt) -> Configuration:
         if hunt not in self._configurations:
@@ -131,8 +143,10 @@ class Hunts:
                 _locate(error, self._model, "hunts")
             raise
         if hunt.model is None:
-            return Configuration(target, constants, hunt.steps, scope or ", ".join(constants) or "the same constants")
-        return Configuration(target, constants, hunt.steps, scope or ", ".join([hunt.model, *constants]), target.name)
+            scope = scope or ", ".join(constants) or "the same constants"
+            return Configuration(hunt, target, constants, hunt.steps, scope)
+        scope = scope or ", ".join([hunt.model, *constants])
+        return Configuration(hunt, target, constants, hunt.steps, scope, target.name)
 
     def follow(
         self,
@@ -144,9 +158,44 @@ class Hunts:
     ) -> CheckResult:
         """Run the hunts after a search without a violation. If one fails, pass its model to `loaded`.
 
-        A further call begins with the hunt that has failed.
+        A second call begins with the listed hunt that has failed, if one has.
         """
-        if len(self._model.hunts) - self._finished < 2 or not self._may_fork():
+        del self._queue[len(self._model.hunts) :]
+        self._finished = min(self._finished, len(self._queue))
+        failure = self._run_queue(searched, observer, loaded, checks_lemmas)
+        if failure is None and self._copy is not None:
+            if checks_lemmas:
+                self._prove(self._copy, searched, observer)
+            self._queue += self._copy.further_hunts(self._problem, checks_lemmas=checks_lemmas)
+            failure = self._run_queue(searched, observer, loaded, checks_lemmas)
+        return failure or self._without_finding(searched, checks_lemmas)
+
+    def _prove(self, copy: CopyCheck, searched: CheckResult, observer: Observer | None) -> None:
+        stage = "a quick proof"
+        try:
+            if isinstance(observer, StageObserver):
+                observer.stage(stage)
+            copy.prove(self._workers)
+        except KeyboardInterrupt as interrupt:
+            raise Interrupted(_unfinished(searched, stage)) from interrupt
+
+    def _without_finding(self, searched: CheckResult, checks_lemmas: bool) -> CheckResult:
+        """Add to the result of the search what the hunts have covered."""
+        warnings = list(dict.fromkeys(self._warnings))
+        if self._copy is not None and checks_lemmas:
+            comparison = self._copy.comparison(lambda hunt: self._load(self._configuration(hunt).target))
+            of_proofs = self._copy.warnings()
+            warnings += of_proofs
+            newer = warning_tuple(*searched.newer_warnings, *newer_than(self._model.warnings_version, of_proofs))
+            searched = replace(searched, comparison=comparison, newer_warnings=newer)
+        checked = searched.checked and self._with_summary(searched.checked)
+        return replace(searched, checked=checked, warnings=warning_tuple(*searched.warnings, *warnings))
+
+    def _run_queue(
+        self, searched: CheckResult, observer: Observer | None, loaded: Callable[[Problem], None], checks_lemmas: bool
+    ) -> CheckResult | None:
+        """Run the remaining hunts, and return the first failure."""
+        if len(self._queue) - self._finished < 2 or not self._may_fork():
             return self._take_in_turn(searched, observer, loaded, checks_lemmas, lambda _number: None)
 
         with closing(self._ahead(observer, checks_lemmas)) as ahead:
@@ -158,7 +207,7 @@ class Hunts:
                     return replace(found, is_interrupted=True)
                 raise Interrupted(_with_unconfirmed(interrupt.result, ahead.unconfirmed())) from interrupt
             # A hunt that ends in an error without a counterexample, as for lack of memory, stops the check too.
-            if result.error is not None and not refutes(result):
+            if result is not None and result.error is not None and not refutes(result):
                 cause = Notice(WarningKind.STOPPED_WITH_FINDING, str(result.error))
                 if (found := self._found_ahead(ahead, searched, loaded)) is not None:
                     found = replace(found, warnings=warning_tuple(*found.warnings, cause))
@@ -172,25 +221,27 @@ class Hunts:
         loaded: Callable[[Problem], None],
         checks_lemmas: bool,
         sample_of: Callable[[int], Sample | None],
-    ) -> CheckResult:
-        """Take the results of the hunts in order. Run each one for whose number `sample_of` returns None."""
+    ) -> CheckResult | None:
+        """Take the results of the hunts in order, up to a failure. Run each for which `sample_of` returns None."""
         # Loading a hunt's model replaces the process-wide order of strings. Restore it unless the hunt gives the
         # result.
         order = current_order()
-        for hunt in self._model.hunts[self._finished :]:
-            stage = f"hunt {self._finished + 1} of {len(self._model.hunts)}"
+        for hunt, _ in self._queue[self._finished :]:
+            stage = f"hunt {self._finished + 1} of {len(self._queue)}"
             try:
                 if isinstance(observer, StageObserver):
                     observer.stage(stage if checks_lemmas else f"{stage}, without lemmas")
                 sample = sample_of(self._finished)
                 if sample is None:
-                    configuration = self._configuration(hunt)
-                    problem, hunted = self._hunt(configuration, self._workers, observer, checks_lemmas)
-                    sample = self._sample(configuration, problem, hunted)
+                    configuration = self._queued(self._finished)
+                    walked = self._hunt(configuration, self._workers, observer, checks_lemmas)
+                    sample = self._sample(configuration, walked)
                     if sample is None:
-                        loaded(problem)
-                        return _combine(searched, hunted, configuration)
-                self._note_sample(sample)
+                        loaded(walked.problem)
+                        if self._copy is not None:
+                            self._copy.note_failure(hunt)
+                        return _combine(searched, walked.result, configuration)
+                self._note_sample(hunt, sample)
             except LeftOut as reason:
                 self._note_omission(self._configurations[hunt], reason)
             except KeyboardInterrupt as interrupt:
@@ -198,10 +249,7 @@ class Hunts:
                 raise Interrupted(_unfinished(searched, stage)) from interrupt
             order.select()  # the values in `searched` are still to be printed
             self._finished += 1
-        checked = searched.checked and self._with_summary(searched.checked)
-        return replace(
-            searched, checked=checked, warnings=warning_tuple(*searched.warnings, *dict.fromkeys(self._warnings))
-        )
+        return None
 
     def _ahead(self, observer: Observer | None, checks_lemmas: bool) -> HuntsAhead[Sample]:
         """Prepare to run the remaining hunts in other processes."""
@@ -210,24 +258,27 @@ class Hunts:
         for name in (".runs.general_code", ".compiled.generate.general_unit"):
             import_module(name, __package__)  # once, and not in each child
 
-        hunts = self._model.hunts
+        hunts = [hunt for hunt, _ in self._queue]
 
         def sample(number: int, workers: int, progress: Observer) -> Sample | Finding | None:
-            configuration = self._configuration(hunts[number])
+            configuration = self._queued(number)
             self._options = replace(self._options, shortens=False)  # only in the child: the repetition shortens
             try:
-                problem, hunted = self._hunt(configuration, workers, progress, checks_lemmas)
+                walked = self._hunt(configuration, workers, progress, checks_lemmas)
             except LeftOut:
                 return None
-            return Finding.of(hunted) if refutes(hunted) else self._sample(configuration, problem, hunted)
+            return Finding.of(walked.result) if refutes(walked.result) else self._sample(configuration, walked)
 
         def prepare(number: int) -> None:
             """Load the module here, so that later children inherit it. The hunt itself reports a mistake."""
             with suppress(SpecError), gc_paused():
                 target = self._target.of_hunt(hunts[number])
-                self._loaded.keep(target, self._loaded.take(target))
+                module = self._loaded.take(target)
+                self._loaded.keep(target, module)
+                if self._copy is not None and (original := self._copy.original_of(target, module)):
+                    self._loaded.keep(original, self._loaded.take(original))
 
-        steps = {number: hunts[number].steps for number in range(self._finished, len(hunts))}
+        steps = {number: self._queue[number][1] for number in range(self._finished, len(hunts))}
         families = {number: (self._target.of_hunt(hunts[number]).module, _replaced(hunts[number])) for number in steps}
         return HuntsAhead(steps, sample, self._workers, observer, families, prepare)
 
@@ -238,7 +289,7 @@ class Hunts:
         if (first := ahead.first_finding()) is None:
             return None
         number, finding = first
-        configuration = self._configuration(self._model.hunts[number])
+        configuration = self._queued(number)
         loaded(self._load(configuration.target))
         return _combine(searched, finding.result(), configuration)
 
@@ -256,18 +307,22 @@ class Hunts:
         if not reason.is_expected:
             self._warnings.append(Notice(WarningKind.HUNTS_LEFT_OUT, f"hunts were left out: {reason}"))
 
-    def _sample(self, configuration: Configuration, problem: Problem, hunted: CheckResult) -> Sample | None:
+    def _sample(self, configuration: Configuration, walked: Walked) -> Sample | None:
         """Describe what a hunt has covered. Return None if it has a finding."""
         # A hunt never passes: without a finding, it is incomplete.
-        if hunted.verdict is not Verdict.INCOMPLETE:
+        if walked.result.verdict is not Verdict.INCOMPLETE:
             return None
-        scope = configuration.scope + (SAFETY_ONLY if hunted.unchecked else "")
-        further = set(problem.module.module_names).difference(self._modules)
-        return Sample(scope, tuple(name for name in specifications_of(self._model) if name in further))
+        scope = configuration.scope + (SAFETY_ONLY if walked.result.unchecked else "")
+        further = set(walked.problem.module.module_names).difference(self._problem.module.module_names)
+        return Sample(scope, tuple(name for name in specifications_of(self._model) if name in further), walked.visit)
 
-    def _note_sample(self, sample: Sample) -> None:
-        scopes = self._sampled_modules.setdefault(sample.modules, []) if sample.modules else self._sampled
-        scopes.append(sample.scope)
+    def _note_sample(self, hunt: CatalogHunt, sample: Sample) -> None:
+        is_listed = self._finished < len(self._model.hunts)
+        if is_listed:
+            scopes = self._sampled_modules.setdefault(sample.modules, []) if sample.modules else self._sampled
+            scopes.append(sample.scope)
+        if self._copy is not None and sample.visit is not None:
+            self._copy.note(hunt, replace(sample.visit, is_further=not is_listed))
 
     def _with_summary(self, checked: Checked) -> Checked:
         """Add which configurations were sampled, and which were left out for which reason."""
@@ -284,29 +339,40 @@ class Hunts:
 
     def _hunt(
         self, configuration: Configuration, workers: int, observer: Observer | None, checks_lemmas: bool
-    ) -> tuple[Problem, CheckResult]:
+    ) -> Walked:
         """Take the steps in one configuration. Raise LeftOut if that is impossible."""
+
+        def walk(problem: Problem, steps: int, aim: Aim | None) -> CheckResult:
+            try:
+                return CompiledEngine(workers).check(problem, Limits(steps), observer, replace(self._options, aim=aim))
+            except Interrupted as interrupt:
+                if interrupt.result.verdict is Verdict.INCOMPLETE:
+                    raise
+                # Keep a violation that was found before the interrupt.
+                return replace(interrupt.result, is_interrupted=True)
+
         problem = self._prepare(configuration)
-        if not checks_lemmas:
-            problem = without_lemmas(problem, configuration.target)
-        try:
-            result = CompiledEngine(workers).check(problem, Limits(configuration.steps), observer, self._options)
-        except Interrupted as interrupt:
-            if interrupt.result.verdict is Verdict.INCOMPLETE:
-                raise
-            # Keep a violation that was found before the interrupt.
-            result = replace(interrupt.result, is_interrupted=True)
+        if configuration.seed_offset:
+            problem.seed = (problem.seed or 0) + configuration.seed_offset
+        if self._copy is None:
+            problem = problem if checks_lemmas else without_lemmas(problem, configuration.target)
+            result = walk(problem, configuration.steps, None)
+            visit = None
+        else:
+            result, visit = self._copy.visit(configuration, problem, self._loaded, walk, checks_lemmas=checks_lemmas)
 
         may_not_suit = configuration.other_model is not None and self._target.settings != self._model.settings
         if isinstance(result.error, UnsupportedError):
             raise LeftOut(result.error.message, is_expected=may_not_suit)
         if result.error is not None and may_not_suit and self._may_come_from_options(result.error):
             raise LeftOut(result.error.message, is_expected=True)
+        if result.verdict is Verdict.ASSUMPTION and configuration.hunt not in self._model.hunts:
+            raise LeftOut("an assumption is false with the constants of a proof", is_expected=True)
         if result.verdict is Verdict.ASSUMPTION and self._target.changed_constants:
             raise LeftOut("an assumption is false with the given constants", is_expected=may_not_suit)
         if result.verdict is Verdict.INCOMPLETE and result.stats.depth <= 1:
             raise LeftOut("no step is possible within the constraints", is_expected=may_not_suit)
-        return problem, result
+        return Walked(problem, result, visit)
 
     def _may_come_from_options(self, error: SpecError) -> bool:
         """Test whether the user has changed a constant, or has written the formula in which an error lies."""

@@ -49,7 +49,7 @@ LAYERS = (
     ("checker/symbolic",),
     ("checker/report",),
     ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation", "checker/verify"),
-    ("checker/lemmas",),
+    ("checker/lemmas", "checker/edits"),
     ("checker/hunts_ahead",),
     ("checker/hunts",),
     ("checker/checking",),

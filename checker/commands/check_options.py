@@ -275,6 +275,7 @@ def parse_check_options(values: dict[str, Any]) -> CheckOptions:
             values["watch"],
             values["seed"],
             reachable=values["reachable"],
+            aims_at_edits=True,
         ),
         emit_cpp=values["emit_cpp"],
         itf=values["itf"],

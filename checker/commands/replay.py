@@ -26,7 +26,7 @@ from ..report.steps import counterexample_lines
 from ..report.styled import Printer
 from ..report.watches import watch_lines
 from ..results.check_result import Counterexample
-from ..targets.catalog import Target, find_entry
+from ..targets.catalog import CatalogHunt, Suite, Target, find_entry
 from ..targets.settings import add_watches
 from .check_options import watch_option
 from .expectation import exit_code_expecting, expect_option
@@ -181,6 +181,10 @@ def _configuration_for(trace: SavedTrace, target: Target) -> Target:
     """
     constants = target.without_overridden(trace.constants)
     hunts = target.model.hunts if target.model is not None else ()
+    if hunts and constants and target.model is not None:
+        # After a failed proof, a check may hunt with some of its constants.
+        proofs = Suite(target.model.protocol, target.model.root).proofs
+        hunts += tuple(CatalogHunt(proof.settings.constants, steps=0) for proof in proofs)
     for hunt in hunts:
         if hunt.model == trace.model and set(constants) <= set(hunt.constants):
             return target.of_hunt(hunt).with_constants(constants)

@@ -10,6 +10,7 @@ from typing import Protocol, runtime_checkable
 from ...model.diagnostics import InputError, SpecError
 from ...model.structs import Struct, field
 from ..results.check_result import CheckResult, Counterexample, Stats
+from ..results.signs import Signs
 
 AUTO = "auto"
 INTERPRETED = "interpreted"
@@ -96,6 +97,15 @@ FINGERPRINTS = ("64", "128", "exact")
 """The choices for storing a seen state: a fingerprint of that many bits, or `exact` for the whole state."""
 
 
+class Aim(Struct, frozen=False):
+    """The names of the formulas that steer a hunt and cannot fail it. The hunt leaves in `signs` what it has met."""
+
+    original: frozenset[str] = frozenset()
+    """The initial predicate and the action of the specification before its edit."""
+    lemmas: frozenset[str] = frozenset()
+    signs: Signs = Signs()
+
+
 class Options(Struct, eq=True):
     """The options of an exhaustive search.
 
@@ -119,6 +129,8 @@ class Options(Struct, eq=True):
     shares_code: let a hunt or a simulation run code that other configurations of the module can run too.
     tests_reduction: before a pass, look for a violation that the VIEW or SYMMETRY hides.
     symmetry: one of SYMMETRIES. With None, `run_check` takes the model's default, and an engine examines nothing.
+    aim: the formulas that steer a hunt.
+    names_inner_actions: name the steps of a counterexample after the actions that a model's own action has chosen.
     """
 
     keep_going: bool = False
@@ -141,6 +153,8 @@ class Options(Struct, eq=True):
     tests_reduction: bool = False
     symmetry: str | None = None
     shares_code: bool = False
+    aim: Aim | None = None
+    names_inner_actions: bool = False
 
 
 class Simulation(Struct, eq=True):
@@ -189,6 +203,13 @@ class HuntObserver(Protocol):
     """An Observer that is also shown a violation or error that random walks find while the search goes on."""
 
     def found(self, result: CheckResult) -> None: ...
+
+
+@runtime_checkable
+class LemmaObserver(Protocol):
+    """An Observer that is also shown a violated lemma, before the check looks for harm."""
+
+    def lemma_failed(self, result: CheckResult) -> None: ...
 
 
 @runtime_checkable

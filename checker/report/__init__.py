@@ -2,8 +2,8 @@
 
 Text is built as `styled.Text`, which has colours only on a terminal, and is wrapped by `layout`.
 
-terminal: the report of a check. It calls `headlines` (the verdict and the counts), `checked` (what a pass covers) and
-    `coverage`.
+terminal: the report of a check. It calls `headlines` (the verdict and the counts), `checked` (what a pass covers),
+    `comparison` (the edits of a protocol's copy) and `coverage`.
 answer_text, timeline_text, message_text: the short form of a failure. It has the data of the HTML page.
 steps, tables, explanation_text: the steps, the states and the explanation without omissions.
 progress, watches: the line that a running search updates; the values of `--watch`.

@@ -46,6 +46,9 @@ def report_object(
     if result.lemmas is not None:
         checked = result.lemmas.checked
         report["lemmas"] = values_of(result.lemmas) | {"checked": checked and values_of(checked)}
+    if result.comparison is not None:
+        new_step = result.comparison.new_step
+        report["comparison"] = values_of(result.comparison) | {"new_step": new_step and values_of(new_step)}
     if result.expected_warnings:
         report["expected_warnings"] = list(map(str, result.expected_warnings))
     if result.explanation is not None:

@@ -78,6 +78,13 @@ class ProgressLine(StatusLine):
         print_early_result(self._stream, result)
         self._stream.flush()
 
+    def lemma_failed(self, result: CheckResult) -> None:
+        from .terminal import print_failed_lemma
+
+        self.clear()
+        print_failed_lemma(self._stream, result)
+        self._stream.flush()
+
     def compiling(self, files: int) -> None:
         seconds = time.monotonic() - self._start
         self._update(f"{self._prefix}compiling C++, {quantity(max(files, 1), 'file')} left, {seconds:.0f} s")

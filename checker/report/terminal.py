@@ -82,6 +82,15 @@ def print_early_result(stream: TextIO, result: CheckResult) -> None:
     report.printer.print("the search goes on to a shortest counterexample; Ctrl-C stops it and reports this one")
 
 
+def print_failed_lemma(stream: TextIO, result: CheckResult) -> None:
+    """Say which lemma is violated and why, while the check goes on. The final report has the steps."""
+    report = _Report(stream, listing=None, bug=None)
+    place = "" if result.hunted_in is None else f" with {result.hunted_in}"
+    report.printer.print(Text(f"the lemma {result.violated} is violated{place}", style=VIOLATION_STYLE))
+    report.print_short_answer(result)
+    report.printer.print("the check goes on to look for harm; Ctrl-C stops it and reports the lemma")
+
+
 class _Report:
     """Prints the findings of one check."""
 
@@ -119,6 +128,13 @@ class _Report:
             self.is_abridged = True
         else:
             print_explanation(self.printer, explanation, self.width)
+
+    def print_short_answer(self, finding: CheckResult) -> None:
+        """Print only the answer, if the finding has one."""
+        if finding.counterexample is not None and finding.explanation is not None:
+            from .page import finding_run
+
+            self._print_answer(finding, finding_run(finding, self._bug))
 
     def _print_answer(self, finding: CheckResult | Violation, run: ShownRun) -> None:
         from .answer_text import answer_lines, departure_lines
@@ -178,6 +194,10 @@ def _scope_lines(result: CheckResult, *, is_short: bool) -> Iterator[Text | str]
     for name, reason in result.untested:
         yield Text(f"  not tested: {' '.join(name.split())}, since {reason}", style=UNTESTED_STYLE)
     yield from checked_lines(result.checked, is_short=is_short) if result.checked else failure_lines(result)
+    if result.comparison is not None:
+        from .comparison import comparison_lines
+
+        yield from comparison_lines(result.comparison)
     yield from (f"  bound: {bound}" for bound in result.bounds)
 
 

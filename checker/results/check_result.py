@@ -298,6 +298,37 @@ class LemmaFailure(Struct, eq=True):
     """The reason why that check is incomplete."""
 
 
+class NewStep(Struct, eq=True):
+    """A step of a protocol's copy that the original does not allow. Its values are TLA+ text."""
+
+    action: str | None
+    """The action with its arguments, or None for a new initial state."""
+    number: int
+    """The position of the step in its walk, or 0 for a new initial state."""
+    scope: str
+    changes: tuple[str, ...]
+
+
+class Comparison(Struct, eq=True):
+    """What the check of a protocol's copy has learnt about its edits; see `checker/edits/`."""
+
+    original: str | None
+    """The name of the bundled protocol, or None if the copy was not made from the installed one."""
+    differences: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    """For each edited module's file, the definitions and declarations that differ."""
+    compared_hunts: int = 0
+    new_step: NewStep | None = None
+    """The one with the shortest walk."""
+    not_compared: tuple[str, ...] = ()
+    """The reasons why some or all steps were not compared."""
+    brief_hunts: tuple[str, ...] = ()
+    """The scopes of the hunts that took few steps, since no edit affects them."""
+    further_hunts: tuple[str, ...] = ()
+    """The scopes of the hunts that were added for the edits."""
+    proofs: dict[str, str] = field(default_factory=dict)
+    """The outcome of each proof that reads an edited module: "proved", "not proved" or "not run"."""
+
+
 class CheckResult(Struct, eq=True):
     """The outcome of a check.
 
@@ -354,6 +385,8 @@ class CheckResult(Struct, eq=True):
     """True if a symbolic check has given up looking for a deadlock."""
     dead_end: DeadEnd | None = None
     """If a property or postcondition has failed: why the furthest state has no successor, if it has none."""
+    comparison: Comparison | None = None
+    """For a protocol's copy that has passed, how it differs from the original."""
 
     @property
     def violates_only_lemmas(self) -> bool:

@@ -9,6 +9,7 @@ import time
 from contextlib import closing
 
 from ...model.diagnostics import InputError
+from ...model.problem import NamedExpr
 from ...model.structs import replace
 from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import budget_of
@@ -16,7 +17,7 @@ from ..compiled.driver.callbacks import HostCallbacks
 from ..compiled.driver.hunt import Hunt, HuntSettings
 from ..control.interface import Limits
 from ..interpreted.search_record import SearchRecord
-from ..results.check_result import CheckResult, Stats
+from ..results.check_result import CheckResult, Stats, Violation
 from .compiled_attempt import CompiledAttempt
 from .hunted import refutes
 from .side_hunt import keep_finding
@@ -41,7 +42,7 @@ class CompiledHunt(CompiledAttempt):
             self._report(search, Stats(generated, depth=longest, seconds=seconds, behaviours=walks, hint=hint))
 
         def on_finding(answer: Answer) -> None:
-            keep_finding(run, self._replay, answer)
+            keep_finding(run, self._replay_checked, answer)
             progress(answer.generated, answer.behaviours, answer.depth, 0)
 
         hunt = Hunt(settings, callbacks.answer, on_finding)
@@ -49,6 +50,8 @@ class CompiledHunt(CompiledAttempt):
         with run.program.progress.searching(callbacks), closing(hunt):
             answer = hunt.answer(progress=progress)
         assert answer is not None
+        if run.options.aim is not None:
+            run.options.aim.signs = answer.signs
         progress(answer.generated, answer.behaviours, answer.depth, 0)
         if answer.verdict == "nothing":
             message = "there is nothing to hunt: no initial state that satisfies the constraints was found"
@@ -65,4 +68,24 @@ class CompiledHunt(CompiledAttempt):
         seed = problem.seed or 0
         settings = HuntSettings(self._built.executable, self._workers, limits, problem.check_deadlock, seed, memory)
         memoises = self._run.program.optimisations.memoisation
-        return replace(settings, shortens=options.shortens, memoises=memoises, configuration=self._built.configuration)
+        settings = replace(settings, shortens=options.shortens, memoises=memoises, roles=self._roles())
+        return replace(settings, configuration=self._built.configuration)
+
+    def _roles(self) -> str:
+        """Return the letter of each predicate's role, for `runtime/hunt/suspicion.hpp`."""
+        aim = self._run.options.aim
+        if aim is None:
+            return ""
+        letters = dict.fromkeys(aim.original, "o") | dict.fromkeys(aim.lemmas, "l")
+        return "".join(letters.get(predicate.name, "c") for predicate in self._predicates())
+
+    def _predicates(self) -> list[NamedExpr]:
+        problem = self._run.problem
+        return [*problem.invariants, *problem.initial_properties, *problem.action_properties]
+
+    def _replay_checked(self, record: SearchRecord, answer: Answer) -> tuple[Violation, ...]:
+        """Replay a finding without the formulas that only steer the walks."""
+        if (aim := self._run.options.aim) is not None:
+            steering = aim.original | aim.lemmas
+            record.dropped = [predicate for predicate in self._predicates() if predicate.name in steering]
+        return self._replay(record, answer)

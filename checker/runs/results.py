@@ -7,6 +7,7 @@ postconditions, the reason for an early stop, the warnings of a vacuous pass, or
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 
 from ...model import exit_codes
 from ...model.diagnostics import EvaluationError, InputError, did_you_mean
@@ -193,7 +194,7 @@ def action_report(name: str, search: SearchRecord) -> ActionReport:
     return ActionReport(name, span, generated, distinct, guards(separate, name, search.states))
 
 
-def with_display_states(program: Program, result: CheckResult) -> CheckResult:
+def with_display_states(program: Program, result: CheckResult, *, names_inner_actions: bool = False) -> CheckResult:
     """Explain the violations, add the arguments of actions to the counterexamples, and apply the ALIAS to them."""
     if result.counterexample is None and not result.violations and result.violated_at is None:
         return result
@@ -201,6 +202,10 @@ def with_display_states(program: Program, result: CheckResult) -> CheckResult:
     from ..interpreted.display import Alias, with_arguments, with_watches
 
     result = with_explanations(program, with_arguments(program, result))
+    if names_inner_actions and not result.is_interrupted:
+        from ..explain.inner_actions import with_inner_actions
+
+        result = result.with_counterexamples(partial(with_inner_actions, program))
     first = result.counterexample
     if program.problem.watches and first is not None:
         watched = with_watches(program, first)

@@ -209,7 +209,7 @@ def _complete(run: Run, result: CheckResult, *, may_evaluate: bool) -> CheckResu
     is_complete = isinstance(run.traversal, SearchRecord) and run.traversal.is_complete
     result = run.hunted.apply(result, is_complete=is_complete, may_replay=may_evaluate)
     if may_evaluate:
-        result = with_display_states(run.program, result)
+        result = with_display_states(run.program, result, names_inner_actions=run.options.names_inner_actions)
     return result
 
 

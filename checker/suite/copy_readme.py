@@ -65,7 +65,7 @@ In this folder:
 
 | command | what it does |
 |---|---|
-| `comitia check .` | looks for a violation in the specification |
+| `comitia check .` | looks for a violation, and compares the steps with the original's; that needs `origin.toml` |
 {verify}| `comitia test --quick` | runs the suite's small entries. After an edit, `--record` updates their counts |
 | `comitia test --strict` | runs all entries, which takes much longer |
 """
@@ -73,9 +73,9 @@ VERIFY = "| `comitia verify . --core mine.py:Mine` | checks your subclass of the
 PROOFS = """
 ## Proofs
 
-An edit can invalidate each proof that reads the edited file. `comitia prove inductive ./NAME` runs one again; `check`
-and `verify` run none. A failed proof may only need other lemmas. A proof that does not read the file says nothing about
-your edit.
+An edit can invalidate each proof that reads the edited file. `check` runs those that take only seconds, and
+`comitia prove inductive ./NAME` runs any. A failed proof may only need other lemmas. A proof that does not read the
+file says nothing about your edit.
 
 | file | proofs that read it |
 |---|---|

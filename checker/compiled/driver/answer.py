@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....model.structs import Struct
+from ...results.signs import Signs
 
 OUTGROWN = "outgrown"
 """The search has stopped for lack of memory, and sends its states so that it can continue on disk."""
@@ -69,13 +70,15 @@ class Answer(Struct, eq=True):
     """The violations after which the search went on."""
     memory_bytes: int = 0
     disk_bytes: int = 0
+    signs: Signs = Signs()
 
 
 def answer_of(message: Mapping[str, Any]) -> Answer:
     """Parse the last message that a compiled search prints. Raise ValueError if it is not a valid answer."""
     try:
         violations = [found_of(fields) for fields in message.get("violations", ())]
-        answer = Answer(**{**message, "path": _path(message), "violations": tuple(violations)})
+        parts = {"path": _path(message), "violations": tuple(violations), "signs": _signs(message)}
+        answer = Answer(**{**message, **parts})
     except TypeError as error:
         raise ValueError(f"its answer is incomplete: {error}") from error
     if answer.verdict not in VERDICTS:
@@ -87,6 +90,13 @@ def answer_of(message: Mapping[str, Any]) -> Answer:
 
 def found_of(fields: Mapping[str, Any]) -> Found:
     return Found(**{**fields, "path": _path(fields)})
+
+
+def _signs(message: Mapping[str, Any]) -> Signs:
+    if (fields := message.get("signs")) is None:
+        return Signs()
+    states = tuple(state for _, state in fields["states"])
+    return Signs(states, fields["level"], (), fields["failure"], bool(fields["has_broken_lemma"]))
 
 
 def _path(message: Mapping[str, Any]) -> Steps:

@@ -50,6 +50,8 @@ class HuntSettings(Struct):
     memoises: bool = True
     configuration: bytes = b""
     """The names and constants, if the executable has general code."""
+    roles: str = ""
+    """The role of each predicate, as in `runtime/hunt/suspicion.hpp`. By default, all are checked."""
 
 
 class _Pending(Exception):
@@ -81,15 +83,18 @@ class _HuntProcess(SearchProcess):
             "permille": settings.permille,
             "shortens": settings.shortens,
             "memo_bytes": MEMO_BYTES if settings.memoises else 0,
+            "roles": settings.roles,
         }
         self._process = start_child(settings.executable, arguments, has_input=True)
         self._send(settings.configuration)
 
+    def strings(self) -> list[str]:
+        with self._order.installed():
+            return string_order()
+
     def adopt_strings(self) -> None:
         """Give the interpreter this child's order of strings, which a replay needs."""
-        with self._order.installed():
-            names = string_order()
-        for name in names:
+        for name in self.strings():
             rank_of(name)
 
     def _rank_strings(self, message: Mapping[str, Any]) -> None:
@@ -198,9 +203,11 @@ class Hunt:
 
     def _take_answer(self, answer: Answer) -> None:
         """Add a child's answer to the total, and pass on its violation, if it has one."""
+        assert self._child is not None
+        if answer.signs.states:
+            answer = replace(answer, signs=replace(answer.signs, names=tuple(self._child.strings())))
         self._total = self._add_earlier_counts(answer)
         if answer.found is not None:
-            assert self._child is not None
             self._child.adopt_strings()
             self._violation = self._total
             self._violation_time = time.monotonic()
@@ -214,4 +221,6 @@ class Hunt:
         before = self._earlier
         generated = before.generated + answer.generated
         behaviours = before.behaviours + answer.behaviours
-        return replace(answer, generated=generated, behaviours=behaviours, depth=max(before.depth, answer.depth))
+        depth = max(before.depth, answer.depth)
+        signs = before.signs.combined_with(answer.signs)
+        return replace(answer, generated=generated, behaviours=behaviours, depth=depth, signs=signs)

@@ -210,7 +210,7 @@ static char** arguments;
     _exit(2);
 }
 
-static const char* text_argument(const char* name) {
+const char* text_argument(const char* name) {
     const u64 size = std::strlen(name);
     for (char** argument = arguments; *argument != nullptr; argument++)
         if (std::strncmp(*argument, name, size) == 0 && (*argument)[size] == '=') return *argument + size + 1;

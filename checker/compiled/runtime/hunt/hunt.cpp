@@ -54,16 +54,18 @@ struct Walk {
     u32 start;  // a node of the archive, or NO_STATE for an initial state
     Trail trail = {};
     std::vector<u32> kinds = {};  // those that were enabled, once for each state
+    Signs signs = {};
     std::vector<Sighting> seen = {};
 };
 
 static Configuration configuration;
 static Trail starts;  // the initial states; this is a list, and not a behaviour
 static Archive archive;
+static SignSummary sign_summary;
 static std::vector<Walk> walks;
 static std::vector<KnownSteps> known_steps;  // by worker
-static std::vector<u64> changes;  // for each variable, the number of steps that changed it
-static u32 times_enabled[KINDS];  // for each kind, the number of states in which it was enabled
+static std::vector<u64> changes;             // for each variable, the number of steps that changed it
+static u32 times_enabled[KINDS];             // for each kind, the number of states in which it was enabled
 static std::atomic<u64> next_walk, generated, walk_count, longest;
 
 // --- one walk --------------------------------------------------------------------------------------------------------
@@ -148,7 +150,8 @@ static void take_walk(Walk& walk, KnownSteps& known) {
     Scheduler scheduler{walk.random};
     for (; level < end && walk.trail.generated < MOST_IN_WALK; level++)
         if (!known.expand(walk.trail, level) || !scheduler.take_step(walk, known)) break;
-    walk.seen = archive.sightings(walk.trail);
+    walk.signs = signs_in(walk.trail, archive.level(walk.start), archive.suspicion(walk.start));
+    walk.seen = archive.sightings(walk.trail, walk.signs.suspicions);
 }
 
 // --- rounds and phases -----------------------------------------------------------------------------------------------
@@ -177,7 +180,8 @@ static void merge(const Walk& walk) {
     generated += walk.trail.generated;
     walk_count++;
     longest = std::max<u64>(longest, archive.level(walk.start) + walk.trail.size() - 1);
-    archive.add(walk.start, walk.trail, walk.seen);
+    archive.add(walk.start, walk.trail, walk.signs.suspicions, walk.seen);
+    sign_summary.add(walk.signs, walk.trail, archive.level(walk.start));
     for (u32 kind : walk.kinds) times_enabled[kind]++;
     for (u64 i = 1; i < walk.trail.size(); i++)
         for (u32 variable = 0; variable < changes.size(); variable++)
@@ -296,6 +300,7 @@ static void report(const Trail& trail, bool is_last) {
     add_number_field(text, "generated", generated);
     add_number_field(text, "behaviours", walk_count);
     add_number_field(text, "depth", longest);
+    sign_summary.write(text);
     if (trail.has_failed()) {
         write_finding(text, trail.found, trail.index, trail.fault);
         text.add(",\"path\":[");
@@ -333,6 +338,7 @@ int hunt_main() {
     start_names(configuration.names.data(), configuration.names.size(), configuration.types);
     options.max_states = number_argument("max_states");
     options.max_depth = number_argument("max_depth");
+    assign_roles(text_argument("roles"));
     start_budget(number_argument("memory_bytes"), 0);
     start_host_callbacks({[] { return Statistics{}; }, [](Text&) {}}, ~u64(0));
     start_helpers(options.workers);

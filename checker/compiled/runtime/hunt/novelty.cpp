@@ -70,7 +70,7 @@ static void find_features(V value, u64* features) {
 
 // --- the archive -----------------------------------------------------------------------------------------------------
 
-constexpr u32 MOST_CELLS = 1 << 16;  // in one projection
+constexpr u32 MOST_CELLS = 1 << 16;  // in one grid
 constexpr u32 PROJECTIONS = 20;
 constexpr u32 RENEWED_PAIRS = 2;
 constexpr u32 UNBIASED_ONE_IN = 4;
@@ -78,13 +78,25 @@ constexpr u32 SIZES_ONE_IN = 6;
 constexpr u32 GAP_RATIO = 10;  // on average, a tenth of the variables is skipped before each feature
 constexpr u32 TOURNAMENT = 32;
 constexpr u32 ANCESTOR_ONE_IN = 4;
+#include <cstdlib>
+static u64 knob(const char* n, u64 d) {
+    const char* v = std::getenv(n);
+    return v ? std::strtoull(v, nullptr, 0) : d;
+}
+static const u64 LESS_SUSPECT_ONE_IN = knob("K_LESS", 4), K_FOCUS = knob("K_FOCUS", 0);
 
 // Return the bit of a variable in a mask. From the 65th on, variables share their bits with earlier ones.
 static u64 bit_of(u32 variable) { return u64(1) << variable % 64; }
 
+u64 Archive::Projection::cell_count() const {
+    u64 count = 0;
+    for (const Grid& grid : grids) count += grid.cells.size();
+    return count;
+}
+
 void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
     // Drop the projection with the most cells, which calls nearly everything new, and the oldest one.
-    auto is_coarser = [](const Projection& a, const Projection& b) { return a.cells.size() < b.cells.size(); };
+    auto is_coarser = [](const Projection& a, const Projection& b) { return a.cell_count() < b.cell_count(); };
     for (u32 i = 0; i < RENEWED_PAIRS && !projections.empty(); i++) {
         projections.erase(std::max_element(projections.begin(), projections.end(), is_coarser));
         projections.erase(projections.begin());
@@ -107,13 +119,19 @@ void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
             const Resolution resolution = random.below(SIZES_ONE_IN) == 0 ? SIZES : ANONYMOUS;
             features.push_back(u32(order[rank % order.size()]) * RESOLUTIONS + resolution);
         }
+        if (K_FOCUS != 0 && random.below(2) == 0) {
+            u32 v;
+            do v = random.below(64);
+            while (!(K_FOCUS >> v & 1));
+            features.insert(features.begin(), v * RESOLUTIONS);
+        }
         u64 variables = 0;
         for (u32 feature : features) variables |= bit_of(feature / RESOLUTIONS);
         projections.push_back({features, variables});
     }
 }
 
-std::vector<Sighting> Archive::sightings(const Trail& walk) const {
+std::vector<Sighting> Archive::sightings(const Trail& walk, const std::vector<Suspicion>& suspicions) const {
     std::vector<Sighting> seen;
     std::vector<u64> features(SPECIFICATION.variables * RESOLUTIONS), keys(projections.size());
     u64 watched = 0;
@@ -127,43 +145,46 @@ std::vector<Sighting> Archive::sightings(const Trail& walk) const {
             find_features(value_of_component(variable, walk.state(step) + SPECIFICATION.starts[variable]),
                           &features[variable * RESOLUTIONS]);
         }
+        const bool is_sign = step > 0 && suspicions[step] != suspicions[step - 1];
         for (u32 i = 0; i < projections.size(); i++) {
-            if (!(projections[i].variables & changed)) continue;
+            if (!(projections[i].variables & changed) && !is_sign) continue;
             u64 key = 0;
             for (u32 feature : projections[i].features) key = mix(key + features[feature]);
-            if (step > 0 && key != keys[i]) seen.push_back({step, i, key, features[projections[i].features[0]]});
+            if (is_sign || (step > 0 && key != keys[i]))
+                seen.push_back({step, i, key, features[projections[i].features[0]]});
             keys[i] = key;
         }
     }
     return seen;
 }
 
-void Archive::add(u32 start, const Trail& walk, const std::vector<Sighting>& seen) {
+void Archive::add(u32 start, const Trail& walk, const std::vector<Suspicion>& suspicions,
+                  const std::vector<Sighting>& seen) {
     // The walk's states become nodes only as far as some cell needs them. `node` is the last of them, and `stored` is
     // their number. The first state of a walk from a node is stored already.
     u32 node = start, stored = start == NO_STATE ? 0 : 1;
     for (const Sighting& sighting : seen) {
-        Projection& projection = projections[sighting.projection];
+        Grid& grid = projections[sighting.projection].grids[suspicions[sighting.step]];
         u32 number;
-        // A full projection gets no further cells.
-        if (projection.cells.size() < MOST_CELLS)
-            number = projection.keys.number(sighting.key);
-        else if (!projection.keys.find(sighting.key, number))
+        // A full grid gets no further cells.
+        if (grid.cells.size() < MOST_CELLS)
+            number = grid.keys.number(sighting.key);
+        else if (!grid.keys.find(sighting.key, number))
             continue;
 
-        if (number == projection.cells.size()) {
-            projection.cells.push_back({NO_STATE, 0, 0});
-            const u32 group = projection.group_keys.number(sighting.group);
-            projection.groups.resize(projection.group_keys.count);
-            projection.groups[group].push_back(number);
+        if (number == grid.cells.size()) {
+            grid.cells.push_back({NO_STATE, 0, 0});
+            const u32 group = grid.group_keys.number(sighting.group);
+            grid.groups.resize(grid.group_keys.count);
+            grid.groups[group].push_back(number);
         }
 
-        Cell& cell = projection.cells[number];
+        Cell& cell = grid.cells[number];
         cell.visits++;
         if (cell.node != NO_STATE && level(cell.node) <= level(start) + sighting.step)
             continue;  // it has a shallower state
         for (; stored <= sighting.step; stored++) {
-            nodes.push_back({node, level(start) + stored});
+            nodes.push_back({node, level(start) + stored, suspicions[stored]});
             kept.add(walk.ordinals[stored], walk.state(stored));
             node = u32(nodes.size() - 1);
         }
@@ -171,15 +192,24 @@ void Archive::add(u32 start, const Trail& walk, const std::vector<Sighting>& see
     }
 }
 
+// Prefer the most suspect states. The others still get walks, since the first signs may be harmless ones.
+Archive::Grid& Archive::choose_grid(Projection& projection, SplitMix64& random) {
+    for (u32 suspicion = SUSPICIONS - 1; suspicion > NO_SIGN; suspicion--) {
+        Grid& grid = projection.grids[suspicion];
+        if (!grid.cells.empty() && random.below(LESS_SUSPECT_ONE_IN) != 0) return grid;
+    }
+    return projection.grids[NO_SIGN];
+}
+
 u32 Archive::choose(SplitMix64& random) {
     if (projections.empty()) return NO_STATE;
-    Projection& projection = projections[random.below(projections.size())];
-    if (projection.cells.empty()) return NO_STATE;
+    Grid& grid = choose_grid(projections[random.below(projections.size())], random);
+    if (grid.cells.empty()) return NO_STATE;
 
     // Draw a group first, so that a rare value of the first feature is as likely as a common one.
     auto draw = [&] {
-        const std::vector<u32>& group = projection.groups[random.below(projection.groups.size())];
-        return &projection.cells[group[random.below(group.size())]];
+        const std::vector<u32>& group = grid.groups[random.below(grid.groups.size())];
+        return &grid.cells[group[random.below(group.size())]];
     };
     // A shallow state has used up less of the model's bounds, and an unbounded counter is new at any depth.
     auto cost = [&](const Cell* cell) {

@@ -4,11 +4,14 @@
 // some resolution. A projection combines a few features, say the terms and the sizes of the logs, and each of its
 // values is a cell. A cell keeps the shallowest state that had the value. Walks start from the cells that were seldom
 // entered. The kept states and their ancestors form a tree of nodes, from which a counterexample is read.
+//
+// The states after a sign of harm (suspicion.hpp) have cells of their own, and most walks start from those.
 #pragma once
 
 #include "../search/split_mix.hpp"
 #include "../values/numbering.hpp"
 #include "stepping.hpp"
+#include "suspicion.hpp"
 
 // A step that changes the value of a projection.
 struct Sighting {
@@ -29,9 +32,11 @@ public:
     // Choose a node from which to walk, or return NO_STATE.
     u32 choose(SplitMix64& random);
     // Keep what is new in a walk from the node `start`, which is NO_STATE for an initial state.
-    void add(u32 start, const Trail& walk, const std::vector<Sighting>& seen);
+    void add(u32 start, const Trail& walk, const std::vector<Suspicion>& suspicions, const std::vector<Sighting>& seen);
 
-    std::vector<Sighting> sightings(const Trail& walk) const;  // Any worker may call this; it changes nothing.
+    // Any worker may call this; it changes nothing.
+    std::vector<Sighting> sightings(const Trail& walk, const std::vector<Suspicion>& suspicions) const;
+    Suspicion suspicion(u32 node) const { return node == NO_STATE ? NO_SIGN : nodes[node].suspicion; }
     u32 level(u32 node) const { return node == NO_STATE ? 1 : nodes[node].level; }
     void copy(u32 node, Trail& to) const { to.add(kept.ordinals[node], kept.state(node)); }
     void prepend_ancestors(u32 node, Trail& walk) const;
@@ -39,19 +44,27 @@ public:
 private:
     struct Node {
         u32 parent, level;
+        Suspicion suspicion;
     };
     struct Cell {
         u32 node;
         u32 visits;   // how often a walk has entered the cell
         u32 choices;  // how often a walk was started from it
     };
-    struct Projection {
-        std::vector<u32> features;
-        u64 variables;  // a mask of those that the features read
+    // The cells of one projection, for the states with one suspicion.
+    struct Grid {
         Numbering keys{1}, group_keys{1};
         std::vector<Cell> cells = {};
         std::vector<std::vector<u32>> groups = {};  // the cells, by the value of the first feature
     };
+    struct Projection {
+        std::vector<u32> features;
+        u64 variables;  // a mask of those that the features read
+        Grid grids[SUSPICIONS] = {};
+        u64 cell_count() const;
+    };
+
+    Grid& choose_grid(Projection& projection, SplitMix64& random);
 
     std::vector<Projection> projections;
     std::vector<Node> nodes;

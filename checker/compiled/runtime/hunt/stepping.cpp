@@ -8,6 +8,7 @@
 #include "../search/output.hpp"
 #include "../search/run.hpp"
 #include "../search/single_state.hpp"
+#include "suspicion.hpp"
 
 void Trail::add(u32 ordinal, const V* added) {
     ordinals.push_back(ordinal);
@@ -47,7 +48,7 @@ bool Trail::admits(u32 ordinal) {
         is_inside = meets_constraints(before, next);
         for (PredicateKind kind : {INVARIANTS, before == nullptr ? INITIAL : STEPS}) {
             unchanged_words = kind == INVARIANTS ? unchanged : 0;
-            const int broken = first_false(kind, before, next, skipped_predicates(kind, 0));
+            const int broken = first_false(kind, before, next, skipped_unless(Role::CHECKED, kind));
             if (broken < 0) continue;
             found = violation_of(kind);
             index = broken;

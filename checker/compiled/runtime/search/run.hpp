@@ -20,7 +20,9 @@ struct Options {
 };
 
 extern Options options;
-u64 number_argument(const char* name);  // Return the value of the process's argument NAME=VALUE, which must exist.
+// Return the value of the process's argument NAME=VALUE, which must exist.
+const char* text_argument(const char* name);
+u64 number_argument(const char* name);
 
 // The step by which a state was first reached.
 struct Link {
