@@ -150,8 +150,9 @@ static void take_walk(Walk& walk, KnownSteps& known) {
     Scheduler scheduler{walk.random};
     for (; level < end && walk.trail.generated < MOST_IN_WALK; level++)
         if (!known.expand(walk.trail, level) || !scheduler.take_step(walk, known)) break;
-    walk.signs = signs_in(walk.trail, archive.level(walk.start), archive.suspicion(walk.start));
-    walk.seen = archive.sightings(walk.trail, walk.signs.suspicions);
+    walk.signs =
+        signs_in(walk.trail, archive.level(walk.start), archive.suspicion(walk.start), archive.actor(walk.start));
+    walk.seen = archive.sightings(walk.trail, walk.signs);
 }
 
 // --- rounds and phases -----------------------------------------------------------------------------------------------
@@ -180,7 +181,7 @@ static void merge(const Walk& walk) {
     generated += walk.trail.generated;
     walk_count++;
     longest = std::max<u64>(longest, archive.level(walk.start) + walk.trail.size() - 1);
-    archive.add(walk.start, walk.trail, walk.signs.suspicions, walk.seen);
+    archive.add(walk.start, walk.trail, walk.signs, walk.seen);
     sign_summary.add(walk.signs, walk.trail, archive.level(walk.start));
     for (u32 kind : walk.kinds) times_enabled[kind]++;
     for (u64 i = 1; i < walk.trail.size(); i++)

@@ -26,45 +26,52 @@ void find_anonymous_values(const V* state, const std::vector<u32>& symmetric) {
     }
 }
 
-// Hash a value as if all anonymous model values were the same one. The result is cached by the value's address.
-static u64 anonymous_hash(V value) {
-    if (tag_of(value) == MODEL && place_of(value) < known_names() && is_anonymous[place_of(value)]) return MODEL;
+// Hash a value as if all anonymous model values were the same one, except for the one at the place `actor`. The result
+// is cached by the value's address.
+static u64 anonymous_hash(V value, u32 actor) {
+    if (tag_of(value) == MODEL && place_of(value) < known_names() && is_anonymous[place_of(value)])
+        return place_of(value) == actor ? mix(MODEL) : u64(MODEL);
     if (!is_explicit(value)) return hash_of(value);
 
     constexpr u64 CACHED = 1 << 14;
-    static __thread Code* cache;
-    if (cache == nullptr) cache = static_cast<Code*>(zeroed(CACHED * sizeof(Code)));
-    Code& entry = cache[mix(u64(value)) % CACHED];
-    if (entry.word == u64(value)) return entry.code;
+    struct Entry {
+        u64 word, hash;
+        u32 actor;
+    };
+    static __thread Entry* cache;
+    if (cache == nullptr) cache = static_cast<Entry*>(zeroed(CACHED * sizeof(Entry)));
+    Entry& entry = cache[(mix(u64(value)) + actor) % CACHED];
+    if (entry.word == u64(value) && entry.actor == actor) return entry.hash;
 
     const Object* object = object_of(value);
     u64 sum = object->kind;
     for (u32 i = 0; i < object->size; i++) {
         u64 key = object->kind == SET ? 0 : i;
-        if (object->kind == FUNCTION) key = anonymous_hash(object->domain->keys[i]);
-        sum += pair_term(key_mix(key), anonymous_hash(object->items()[i]));
+        if (object->kind == FUNCTION) key = anonymous_hash(object->domain->keys[i], actor);
+        sum += pair_term(key_mix(key), anonymous_hash(object->items()[i], actor));
     }
-    entry = Code{u64(value), sum};
+    entry = Entry{u64(value), sum, actor};
     return sum;
 }
 
 // Hash only the sizes of the sets and sequences in a value.
-static u64 size_hash(V value) {
+static u64 size_hash(V value, u32 actor) {
     if (is_kind(value, SET) || is_kind(value, SEQUENCE)) return object_of(value)->size;
-    if (!is_kind(value, FUNCTION)) return anonymous_hash(value);
+    if (!is_kind(value, FUNCTION)) return anonymous_hash(value, actor);
     u64 sum = 0;
-    for (u32 i = 0; i < object_of(value)->size; i++) sum += element_term(size_hash(object_of(value)->items()[i]));
+    for (u32 i = 0; i < object_of(value)->size; i++)
+        sum += element_term(size_hash(object_of(value)->items()[i], actor));
     return sum;
 }
 
-static void find_features(V value, u64* features) {
+static void find_features(V value, u32 actor, u64* features) {
     features[ANONYMOUS] = features[SIZES] = 0;
     const bool is_indexed = is_kind(value, SEQUENCE);  // perhaps by the numbers of processes
     const V* items = is_indexed ? object_of(value)->items() : &value;
     const u32 count = is_indexed ? object_of(value)->size : 1;
     for (u32 i = 0; i < count; i++) {
-        features[ANONYMOUS] += element_term(anonymous_hash(items[i]));
-        features[SIZES] += element_term(size_hash(items[i]));
+        features[ANONYMOUS] += element_term(anonymous_hash(items[i], actor));
+        features[SIZES] += element_term(size_hash(items[i], actor));
     }
 }
 
@@ -78,12 +85,7 @@ constexpr u32 SIZES_ONE_IN = 6;
 constexpr u32 GAP_RATIO = 10;  // on average, a tenth of the variables is skipped before each feature
 constexpr u32 TOURNAMENT = 32;
 constexpr u32 ANCESTOR_ONE_IN = 4;
-#include <cstdlib>
-static u64 knob(const char* n, u64 d) {
-    const char* v = std::getenv(n);
-    return v ? std::strtoull(v, nullptr, 0) : d;
-}
-static const u64 LESS_SUSPECT_ONE_IN = knob("K_LESS", 4), K_FOCUS = knob("K_FOCUS", 0);
+constexpr u32 LESS_SUSPECT_ONE_IN = 4;
 
 // Return the bit of a variable in a mask. From the 65th on, variables share their bits with earlier ones.
 static u64 bit_of(u32 variable) { return u64(1) << variable % 64; }
@@ -119,35 +121,30 @@ void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
             const Resolution resolution = random.below(SIZES_ONE_IN) == 0 ? SIZES : ANONYMOUS;
             features.push_back(u32(order[rank % order.size()]) * RESOLUTIONS + resolution);
         }
-        if (K_FOCUS != 0 && random.below(2) == 0) {
-            u32 v;
-            do v = random.below(64);
-            while (!(K_FOCUS >> v & 1));
-            features.insert(features.begin(), v * RESOLUTIONS);
-        }
         u64 variables = 0;
         for (u32 feature : features) variables |= bit_of(feature / RESOLUTIONS);
-        projections.push_back({features, variables});
+        projections.push_back(Projection{features, variables});
     }
 }
 
-std::vector<Sighting> Archive::sightings(const Trail& walk, const std::vector<Suspicion>& suspicions) const {
+std::vector<Sighting> Archive::sightings(const Trail& walk, const Signs& signs) const {
     std::vector<Sighting> seen;
     std::vector<u64> features(SPECIFICATION.variables * RESOLUTIONS), keys(projections.size());
     u64 watched = 0;
     for (const Projection& projection : projections) watched |= projection.variables;
     for (u32 step = 0; step < walk.size(); step++) {
         reset(arena);
+        const bool is_sign = step > 0 && signs.suspicions[step] != signs.suspicions[step - 1];
+        const u32 actor = signs.suspicions[step] == NO_SIGN ? NO_STATE : signs.actor;
         u64 changed = 0;
         for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
-            if (!(watched & bit_of(variable)) || (step > 0 && !walk.changes(step, variable))) continue;
+            if (!(watched & bit_of(variable)) || (step > 0 && !is_sign && !walk.changes(step, variable))) continue;
             changed |= bit_of(variable);
-            find_features(value_of_component(variable, walk.state(step) + SPECIFICATION.starts[variable]),
+            find_features(value_of_component(variable, walk.state(step) + SPECIFICATION.starts[variable]), actor,
                           &features[variable * RESOLUTIONS]);
         }
-        const bool is_sign = step > 0 && suspicions[step] != suspicions[step - 1];
         for (u32 i = 0; i < projections.size(); i++) {
-            if (!(projections[i].variables & changed) && !is_sign) continue;
+            if (!(projections[i].variables & changed)) continue;
             u64 key = 0;
             for (u32 feature : projections[i].features) key = mix(key + features[feature]);
             if (is_sign || (step > 0 && key != keys[i]))
@@ -158,13 +155,12 @@ std::vector<Sighting> Archive::sightings(const Trail& walk, const std::vector<Su
     return seen;
 }
 
-void Archive::add(u32 start, const Trail& walk, const std::vector<Suspicion>& suspicions,
-                  const std::vector<Sighting>& seen) {
+void Archive::add(u32 start, const Trail& walk, const Signs& signs, const std::vector<Sighting>& seen) {
     // The walk's states become nodes only as far as some cell needs them. `node` is the last of them, and `stored` is
     // their number. The first state of a walk from a node is stored already.
     u32 node = start, stored = start == NO_STATE ? 0 : 1;
     for (const Sighting& sighting : seen) {
-        Grid& grid = projections[sighting.projection].grids[suspicions[sighting.step]];
+        Grid& grid = projections[sighting.projection].grids[signs.suspicions[sighting.step]];
         u32 number;
         // A full grid gets no further cells.
         if (grid.cells.size() < MOST_CELLS)
@@ -184,7 +180,7 @@ void Archive::add(u32 start, const Trail& walk, const std::vector<Suspicion>& su
         if (cell.node != NO_STATE && level(cell.node) <= level(start) + sighting.step)
             continue;  // it has a shallower state
         for (; stored <= sighting.step; stored++) {
-            nodes.push_back({node, level(start) + stored, suspicions[stored]});
+            nodes.push_back({node, level(start) + stored, signs.actor, signs.suspicions[stored]});
             kept.add(walk.ordinals[stored], walk.state(stored));
             node = u32(nodes.size() - 1);
         }

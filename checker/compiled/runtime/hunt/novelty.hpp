@@ -5,7 +5,8 @@
 // values is a cell. A cell keeps the shallowest state that had the value. Walks start from the cells that were seldom
 // entered. The kept states and their ancestors form a tree of nodes, from which a counterexample is read.
 //
-// The states after a sign of harm (suspicion.hpp) have cells of their own, and most walks start from those.
+// The states after a sign of harm (suspicion.hpp) have cells of their own, and most walks start from those. Their
+// features tell the process that took the suspect step from the others, since harm probably needs it again.
 #pragma once
 
 #include "../search/split_mix.hpp"
@@ -32,18 +33,19 @@ public:
     // Choose a node from which to walk, or return NO_STATE.
     u32 choose(SplitMix64& random);
     // Keep what is new in a walk from the node `start`, which is NO_STATE for an initial state.
-    void add(u32 start, const Trail& walk, const std::vector<Suspicion>& suspicions, const std::vector<Sighting>& seen);
+    void add(u32 start, const Trail& walk, const Signs& signs, const std::vector<Sighting>& seen);
 
     // Any worker may call this; it changes nothing.
-    std::vector<Sighting> sightings(const Trail& walk, const std::vector<Suspicion>& suspicions) const;
+    std::vector<Sighting> sightings(const Trail& walk, const Signs& signs) const;
     Suspicion suspicion(u32 node) const { return node == NO_STATE ? NO_SIGN : nodes[node].suspicion; }
+    u32 actor(u32 node) const { return suspicion(node) == NO_SIGN ? NO_STATE : nodes[node].actor; }
     u32 level(u32 node) const { return node == NO_STATE ? 1 : nodes[node].level; }
     void copy(u32 node, Trail& to) const { to.add(kept.ordinals[node], kept.state(node)); }
     void prepend_ancestors(u32 node, Trail& walk) const;
 
 private:
     struct Node {
-        u32 parent, level;
+        u32 parent, level, actor;
         Suspicion suspicion;
     };
     struct Cell {

@@ -55,18 +55,35 @@ static bool leaves_original(const Trail& walk, u32 i, Signs& signs) {
     return true;
 }
 
-Signs signs_in(const Trail& walk, u64 level, Suspicion at_start) {
-    Signs signs{std::vector<Suspicion>(walk.size(), at_start)};
+// Return the place of the first model value whose entry in a function changes in the step to state i, or NO_STATE.
+static u32 actor_of(const Trail& walk, u32 i) {
+    for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
+        if (!walk.changes(i, variable)) continue;
+        const u32 start = SPECIFICATION.starts[variable];
+        const V before = value_of_component(variable, walk.state(i - 1) + start);
+        const V after = value_of_component(variable, walk.state(i) + start);
+        if (!is_kind(before, FUNCTION) || !is_kind(after, FUNCTION)) continue;
+        const Object* old = object_of(before);
+        const Object* now = object_of(after);
+        for (u32 k = 0; old->domain == now->domain && k < old->size; k++) {
+            const V key = old->domain->keys[k];
+            if (tag_of(key) == MODEL && !is_alike(old->items()[k], now->items()[k])) return place_of(key);
+        }
+    }
+    return NO_STATE;
+}
+
+Signs signs_in(const Trail& walk, u64 level, Suspicion at_start, u32 actor) {
+    Signs signs{actor, std::vector<Suspicion>(walk.size(), at_start)};
     if (walk.has_failed() || !(members_of(Role::ORIGINAL).exist || members_of(Role::LEMMA).exist)) return signs;
 
-    static const bool off = std::getenv("K_OFF");
-    if (off) return signs;  // KNOB
     Suspicion suspicion = at_start;
     for (u32 i = level == 1 ? 0 : 1; i < walk.size(); i++) {
         level_of_state = level + i - 1;
         if (suspicion < AFTER_NEW_STEP && leaves_original(walk, i, signs)) suspicion = AFTER_NEW_STEP;
         if (suspicion < AFTER_BROKEN_LEMMA && breaks_lemma(i == 0 ? nullptr : walk.state(i - 1), walk.state(i)))
             suspicion = AFTER_BROKEN_LEMMA;
+        if (i > 0 && suspicion != NO_SIGN && signs.suspicions[i - 1] == NO_SIGN) signs.actor = actor_of(walk, i);
         signs.suspicions[i] = suspicion;
     }
     return signs;

@@ -22,13 +22,14 @@ const u8* skipped_unless(Role role, PredicateKind kind);
 
 // The signs in one walk.
 struct Signs {
+    u32 actor = NO_STATE;  // the place of the model value, such as a server, whose entries the first sign changed
     std::vector<Suspicion> suspicions = {};  // for each state
     u32 new_step = NO_STATE;                 // the index of the state that its first new step leads to
     const char* failure = nullptr;           // the error, if the original could not be evaluated
 };
 
 // Examine a walk, whose first state is at `level`. That state is examined only if it is an initial state.
-Signs signs_in(const Trail& walk, u64 level, Suspicion at_start);
+Signs signs_in(const Trail& walk, u64 level, Suspicion at_start, u32 actor);
 
 // The signs in all walks of a process, for its answer.
 class SignSummary {
