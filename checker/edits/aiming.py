@@ -8,7 +8,6 @@ Work is measured in *units*. A unit is one listed hunt, since a suite gives each
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable
 from math import ceil
 from pathlib import Path
@@ -31,11 +30,11 @@ from .proofs import NOT_PROVED, Outcome, larger_constants, run_quick_proofs
 
 BRIEF_SHARE = 0.1
 """The share of its steps that a hunt takes if no edit affects it. The further hunts get the rest."""
-FURTHER_UNITS = float(os.environ.get("K_FURTHER", 0.2))
+FURTHER_UNITS = 0.2
 """The additional work of the further hunts, for each listed hunt."""
-HARM_UNITS = float(os.environ.get("K_HARM", 3))
+HARM_UNITS = 3
 """The same after a lemma has failed. The check fails then anyway, so it may take longer."""
-PROOF_UNITS = float(os.environ.get("K_PROOF", 4))
+PROOF_UNITS = 4
 """The work of the hunt with the constants of a failed proof."""
 UNKNOWN_ORIGINAL = "the original is unknown, since this folder was not copied from the installed release"
 NO_VALUE = "the original cannot be evaluated"
