@@ -3,7 +3,7 @@
 The listed hunts come first. One that is just as in the original, which passes it, takes few steps. The others watch for
 signs of harm. *Further* hunts then repeat the most promising ones with other seeds.
 
-Work is measured in *units*. A unit is one listed hunt, since a suite gives each about the same time.
+Work is measured in *units*. A unit is one listed hunt, up to UNIT_STEPS, since these take about the same time.
 """
 
 from __future__ import annotations
@@ -28,13 +28,16 @@ from .differences import copied_protocol, differences, stems_from
 from .original import ORIGINAL, NotComparable, in_original, with_original
 from .proofs import NOT_PROVED, Outcome, larger_constants, run_quick_proofs
 
+UNIT_STEPS = 1_000_000
+CAPPED_PROTOCOLS = frozenset({"paxos", "multipaxos", "zab", "epaxos"})
+"""Their compared hunts end after one unit, which pays for the comparison. Their lemmas fail soon after a wrong step."""
 BRIEF_SHARE = 0.1
 """The share of its steps that a hunt takes if no edit affects it. The further hunts get the rest."""
 FURTHER_UNITS = 0.2
 """The additional work of the further hunts, for each listed hunt."""
 HARM_UNITS = 3
 """The same after a lemma has failed. The check fails then anyway, so it may take longer."""
-PROOF_UNITS = 4
+PROOF_UNITS = 2
 """The work of the hunt with the constants of a failed proof."""
 UNKNOWN_ORIGINAL = "the original is unknown, since this folder was not copied from the installed release"
 NO_VALUE = "the original cannot be evaluated"
@@ -48,6 +51,7 @@ class Visit(Struct):
 
     scope: str
     is_brief: bool = False
+    is_capped: bool = False
     is_further: bool = False
     reads_edit: bool = False
     obstacle: str | None = None
@@ -97,10 +101,11 @@ class CopyCheck:
             visit = replace(visit, reads_edit=True)
             aim = Aim(frozenset({ORIGINAL}), lemmas)
             try:
-                result = walk(with_original(problem, original, modules), steps, aim)
+                is_capped = checks_lemmas and self._may_cap(configuration, problem)
+                result = walk(with_original(problem, original, modules), UNIT_STEPS if is_capped else steps, aim)
                 # An error without a behaviour may be the original's. If it is the copy's, it occurs again below.
                 if result.error is None or result.counterexample is not None:
-                    return result, replace(visit, signs=aim.signs)
+                    return result, replace(visit, is_capped=is_capped, signs=aim.signs)
                 visit = replace(visit, obstacle=f"{NO_VALUE}: {result.error.message}")
             except NotComparable as reason:
                 visit = replace(visit, obstacle=str(reason))
@@ -118,8 +123,16 @@ class CopyCheck:
             return None
         return in_original(target, specs_folder() / self._protocol)
 
+    def _may_cap(self, configuration: Configuration, problem: Problem) -> bool:
+        """Test whether a long hunt may end early. An edited model or property can fail without any new step."""
+        if self._protocol not in CAPPED_PROTOCOLS or configuration.steps <= UNIT_STEPS:
+            return False
+        formulas = {formula.name for formula in (*problem.invariants, *problem.action_properties)}
+        has_other_edit = any(file.startswith("MC") or formulas & {*names} for file, names in self._differences.items())
+        return not has_other_edit and self._is_as_bundled(configuration, problem)
+
     def _is_as_bundled(self, configuration: Configuration, problem: Problem) -> bool:
-        """Test whether the original lists this hunt of unedited modules, with the same configuration and options."""
+        """Test whether the original lists this hunt, with the same configuration and options."""
         if self._protocol is None or self._has_own_seed or configuration.seed_offset:
             return False
         hunt = configuration.hunt
@@ -160,9 +173,11 @@ class CopyCheck:
         else:
             units = HARM_UNITS * len(self._model.hunts)
         del hunts[max(1, int(units)) :]  # each must be loaded again, which does not pay for less than a unit
-        further = [(hunt, round(hunt.steps * units / len(hunts))) for hunt in hunts]
+        further = [(hunt, round(min(hunt.steps, UNIT_STEPS) * units / len(hunts))) for hunt in hunts]
         if checks_lemmas:
-            further = [(hunt, round(hunt.steps * PROOF_UNITS)) for hunt in self._hunts_of_proofs(model)] + further
+            further = [
+                (hunt, min(hunt.steps, UNIT_STEPS) * PROOF_UNITS) for hunt in self._hunts_of_proofs(model)
+            ] + further
         return further
 
     def _hunts_of_proofs(self, model: Problem) -> list[CatalogHunt]:
@@ -190,6 +205,7 @@ class CopyCheck:
             new_step=self._shortest_new_step(load),
             not_compared=tuple(dict.fromkeys(filter(None, reasons))),
             brief_hunts=tuple(visit.scope for visit in visits if visit.is_brief),
+            capped_hunts=tuple(visit.scope for visit in visits if visit.is_capped),
             further_hunts=tuple(visit.scope for visit in visits if visit.is_further),
             proofs={outcome.proof.name.rpartition("/")[2]: outcome.answer for outcome in self._proofs},
         )

@@ -109,6 +109,19 @@ def test_any_other_change_keeps_the_steps(compiler, change, options, brief_hunts
 
 
 @pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("change", "capped_hunts"),
+    [(ONE_MORE, ["Top = 4"]), (("Tank.tla", "level < 8", "level < 7"), []), (("MCTank.tla", "> 0", ">= 1"), [])],
+    ids=["rule", "property", "model"],
+)
+def test_only_an_edited_rule_caps_a_long_hunt(compiler, monkeypatch, change, capped_hunts):
+    monkeypatch.setattr(aiming, "CAPPED_PROTOCOLS", {"tank"})
+    monkeypatch.setattr(aiming, "UNIT_STEPS", 1_000)
+    edit(*change)
+    assert check()[1]["comparison"]["capped_hunts"] == capped_hunts
+
+
+@pytest.mark.pinned
 def test_a_new_step_is_shown_and_is_no_finding(compiler):
     edit(*ONE_MORE)
     output, report = check("--strict", "--workers", "1")
