@@ -29,14 +29,13 @@ from .original import ORIGINAL, NotComparable, in_original, with_original
 from .proofs import NOT_PROVED, Outcome, larger_constants, run_quick_proofs
 
 UNIT_STEPS = 1_000_000
-CAPPED_PROTOCOLS = frozenset({"paxos", "multipaxos", "zab", "epaxos"})
-"""Their compared hunts end after one unit, which pays for the comparison. Their lemmas fail soon after a wrong step."""
 BRIEF_SHARE = 0.1
 """The share of its steps that a hunt takes if no edit affects it. The further hunts get the rest."""
-FURTHER_UNITS = 0.2
-"""The additional work of the further hunts, for each listed hunt."""
+FURTHER_UNITS = {"raft": 2, "pbft": 1}
+"""The additional work of the further hunts. The checks of the other protocols have no time to spare: their compared
+hunts take half their steps, which pays for the comparison and the proofs."""
 HARM_UNITS = 3
-"""The same after a lemma has failed. The check fails then anyway, so it may take longer."""
+"""The work of the further hunts after a lemma has failed, for each listed hunt. The check fails then anyway."""
 PROOF_UNITS = 2
 """The work of the hunt with the constants of a failed proof."""
 UNKNOWN_ORIGINAL = "the original is unknown, since this folder was not copied from the installed release"
@@ -51,7 +50,7 @@ class Visit(Struct):
 
     scope: str
     is_brief: bool = False
-    is_capped: bool = False
+    is_halved: bool = False
     is_further: bool = False
     reads_edit: bool = False
     obstacle: str | None = None
@@ -101,11 +100,11 @@ class CopyCheck:
             visit = replace(visit, reads_edit=True)
             aim = Aim(frozenset({ORIGINAL}), lemmas)
             try:
-                is_capped = checks_lemmas and self._may_cap(configuration, problem)
-                result = walk(with_original(problem, original, modules), UNIT_STEPS if is_capped else steps, aim)
+                is_halved = checks_lemmas and self._may_halve(configuration, problem)
+                result = walk(with_original(problem, original, modules), ceil(steps / 2) if is_halved else steps, aim)
                 # An error without a behaviour may be the original's. If it is the copy's, it occurs again below.
                 if result.error is None or result.counterexample is not None:
-                    return result, replace(visit, is_capped=is_capped, signs=aim.signs)
+                    return result, replace(visit, is_halved=is_halved, signs=aim.signs)
                 visit = replace(visit, obstacle=f"{NO_VALUE}: {result.error.message}")
             except NotComparable as reason:
                 visit = replace(visit, obstacle=str(reason))
@@ -123,9 +122,9 @@ class CopyCheck:
             return None
         return in_original(target, specs_folder() / self._protocol)
 
-    def _may_cap(self, configuration: Configuration, problem: Problem) -> bool:
-        """Test whether a long hunt may end early. An edited model or property can fail without any new step."""
-        if self._protocol not in CAPPED_PROTOCOLS or configuration.steps <= UNIT_STEPS:
+    def _may_halve(self, configuration: Configuration, problem: Problem) -> bool:
+        """Test whether a hunt may take half its steps. An edited model or property can fail without any new step."""
+        if self._protocol in FURTHER_UNITS:
             return False
         formulas = {formula.name for formula in (*problem.invariants, *problem.action_properties)}
         has_other_edit = any(file.startswith("MC") or formulas & {*names} for file, names in self._differences.items())
@@ -169,10 +168,10 @@ class CopyCheck:
 
         if checks_lemmas:
             saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._visits)
-            units = FURTHER_UNITS * len(self._model.hunts) + saved
+            units = FURTHER_UNITS.get(self._protocol or "", 0) + saved
         else:
             units = HARM_UNITS * len(self._model.hunts)
-        del hunts[max(1, int(units)) :]  # each must be loaded again, which does not pay for less than a unit
+        del hunts[round(units) :]  # each must be loaded again, which does not pay for much less than a unit
         further = [(hunt, round(min(hunt.steps, UNIT_STEPS) * units / len(hunts))) for hunt in hunts]
         if checks_lemmas:
             further = [
@@ -205,7 +204,7 @@ class CopyCheck:
             new_step=self._shortest_new_step(load),
             not_compared=tuple(dict.fromkeys(filter(None, reasons))),
             brief_hunts=tuple(visit.scope for visit in visits if visit.is_brief),
-            capped_hunts=tuple(visit.scope for visit in visits if visit.is_capped),
+            halved_hunts=tuple(visit.scope for visit in visits if visit.is_halved),
             further_hunts=tuple(visit.scope for visit in visits if visit.is_further),
             proofs={outcome.proof.name.rpartition("/")[2]: outcome.answer for outcome in self._proofs},
         )

@@ -110,15 +110,13 @@ def test_any_other_change_keeps_the_steps(compiler, change, options, brief_hunts
 
 @pytest.mark.pinned
 @pytest.mark.parametrize(
-    ("change", "capped_hunts"),
+    ("change", "halved_hunts"),
     [(ONE_MORE, ["Top = 4"]), (("Tank.tla", "level < 8", "level < 7"), []), (("MCTank.tla", "> 0", ">= 1"), [])],
     ids=["rule", "property", "model"],
 )
-def test_only_an_edited_rule_caps_a_long_hunt(compiler, monkeypatch, change, capped_hunts):
-    monkeypatch.setattr(aiming, "CAPPED_PROTOCOLS", {"tank"})
-    monkeypatch.setattr(aiming, "UNIT_STEPS", 1_000)
+def test_only_an_edited_rule_halves_a_hunt(compiler, change, halved_hunts):
     edit(*change)
-    assert check()[1]["comparison"]["capped_hunts"] == capped_hunts
+    assert check()[1]["comparison"]["halved_hunts"] == halved_hunts
 
 
 @pytest.mark.pinned
