@@ -32,8 +32,7 @@ UNIT_STEPS = 1_000_000
 BRIEF_SHARE = 0.1
 """The share of its steps that a hunt takes if no edit affects it. The further hunts get the rest."""
 FURTHER_UNITS = {"raft": 2, "pbft": 1}
-"""The additional work of the further hunts. The checks of the other protocols have no time to spare: their compared
-hunts take half their steps, which pays for the comparison and the proofs."""
+"""The additional work of the further hunts. The checks of the other protocols have no time to spare."""
 HARM_UNITS = 3
 """The work of the further hunts after a lemma has failed, for each listed hunt. The check fails then anyway."""
 PROOF_UNITS = 2
@@ -50,7 +49,6 @@ class Visit(Struct):
 
     scope: str
     is_brief: bool = False
-    is_halved: bool = False
     is_further: bool = False
     reads_edit: bool = False
     obstacle: str | None = None
@@ -100,11 +98,10 @@ class CopyCheck:
             visit = replace(visit, reads_edit=True)
             aim = Aim(frozenset({ORIGINAL}), lemmas)
             try:
-                is_halved = checks_lemmas and self._may_halve(configuration, problem)
-                result = walk(with_original(problem, original, modules), ceil(steps / 2) if is_halved else steps, aim)
+                result = walk(with_original(problem, original, modules), steps, aim)
                 # An error without a behaviour may be the original's. If it is the copy's, it occurs again below.
                 if result.error is None or result.counterexample is not None:
-                    return result, replace(visit, is_halved=is_halved, signs=aim.signs)
+                    return result, replace(visit, signs=aim.signs)
                 visit = replace(visit, obstacle=f"{NO_VALUE}: {result.error.message}")
             except NotComparable as reason:
                 visit = replace(visit, obstacle=str(reason))
@@ -121,14 +118,6 @@ class CopyCheck:
         if self._protocol is None or not any(path.name in self._differences for path in _own_files(module)):
             return None
         return in_original(target, specs_folder() / self._protocol)
-
-    def _may_halve(self, configuration: Configuration, problem: Problem) -> bool:
-        """Test whether a hunt may take half its steps. An edited model or property can fail without any new step."""
-        if self._protocol in FURTHER_UNITS:
-            return False
-        formulas = {formula.name for formula in (*problem.invariants, *problem.action_properties)}
-        has_other_edit = any(file.startswith("MC") or formulas & {*names} for file, names in self._differences.items())
-        return not has_other_edit and self._is_as_bundled(configuration, problem)
 
     def _is_as_bundled(self, configuration: Configuration, problem: Problem) -> bool:
         """Test whether the original lists this hunt, with the same configuration and options."""
@@ -204,7 +193,6 @@ class CopyCheck:
             new_step=self._shortest_new_step(load),
             not_compared=tuple(dict.fromkeys(filter(None, reasons))),
             brief_hunts=tuple(visit.scope for visit in visits if visit.is_brief),
-            halved_hunts=tuple(visit.scope for visit in visits if visit.is_halved),
             further_hunts=tuple(visit.scope for visit in visits if visit.is_further),
             proofs={outcome.proof.name.rpartition("/")[2]: outcome.answer for outcome in self._proofs},
         )

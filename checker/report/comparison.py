@@ -22,8 +22,6 @@ def comparison_lines(comparison: Comparison) -> Iterator[str]:
     efforts = []
     if comparison.brief_hunts:
         efforts.append(f"{quantity(len(comparison.brief_hunts), 'unchanged hunt')} took a tenth of the usual steps")
-    if comparison.halved_hunts:
-        efforts.append(f"{quantity(len(comparison.halved_hunts), 'compared hunt')} took half the usual steps")
     if comparison.further_hunts:
         efforts.append(f"{quantity(len(comparison.further_hunts), 'further hunt')} sampled the edited modules")
     if efforts:

@@ -323,8 +323,6 @@ class Comparison(Struct, eq=True):
     """The reasons why some or all steps were not compared."""
     brief_hunts: tuple[str, ...] = ()
     """The scopes of the hunts that took few steps, since no edit affects them."""
-    halved_hunts: tuple[str, ...] = ()
-    """The scopes of the hunts that took half their steps, to pay for the comparison."""
     further_hunts: tuple[str, ...] = ()
     """The scopes of the hunts that were added for the edits."""
     proofs: dict[str, str] = field(default_factory=dict)

@@ -109,17 +109,6 @@ def test_any_other_change_keeps_the_steps(compiler, change, options, brief_hunts
 
 
 @pytest.mark.pinned
-@pytest.mark.parametrize(
-    ("change", "halved_hunts"),
-    [(ONE_MORE, ["Top = 4"]), (("Tank.tla", "level < 8", "level < 7"), []), (("MCTank.tla", "> 0", ">= 1"), [])],
-    ids=["rule", "property", "model"],
-)
-def test_only_an_edited_rule_halves_a_hunt(compiler, change, halved_hunts):
-    edit(*change)
-    assert check()[1]["comparison"]["halved_hunts"] == halved_hunts
-
-
-@pytest.mark.pinned
 def test_a_new_step_is_shown_and_is_no_finding(compiler):
     edit(*ONE_MORE)
     output, report = check("--strict", "--workers", "1")
