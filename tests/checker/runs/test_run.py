@@ -240,7 +240,7 @@ def test_a_run_that_ends_by_an_exception_does_not_pass(tmp_path, formula, verdic
 
 
 def test_the_verdict_outlasts_interrupts_of_its_explanation(tmp_path, monkeypatch):
-    def interrupt(*_arguments):
+    def interrupt(*_arguments, **_options):
         raise KeyboardInterrupt
 
     monkeypatch.setattr(run, "with_display_states", interrupt)
