@@ -48,7 +48,7 @@ def builds(monkeypatch, compiler):
     return started
 
 
-@pytest.mark.pinned("refuted-symmetry")
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "translation_count"),
     [
