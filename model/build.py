@@ -19,6 +19,7 @@ from .problem import NamedExpr, Possible, Problem
 from .properties import add_invariant, add_property, add_specification
 from .semantics import ir
 from .semantics.ir import Level
+from .semantics.levels import Levels
 from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
 from .semantics.resolved import ResolvedModule
 from .source import Source
@@ -53,7 +54,7 @@ def build_problem(
     check_acyclic(problem, config)
     placeholders = [] if cinit is None else add_placeholders(problem)
     check_all_assigned(problem, config)
-    problem.levels = module.levels.after({**problem.constants, **problem.overrides})
+    problem.levels = Levels({**problem.constants, **problem.overrides})
     check_constant_levels(problem, config)
 
     _set_behaviour(problem, config)

@@ -53,21 +53,6 @@ class Levels:
         self._tracked: set[Parameter] = set()
         self._limits: dict[Parameter, Level] = {}
 
-    def after(self, replacements: Mapping[ir.Constant | ir.Definition, object]) -> Levels:
-        """Return the levels under a configuration. If it only gives constants their values, they are known already."""
-        levels = Levels(replacements)
-        if all(self._is_constant(name) and self._is_constant(value) for name, value in replacements.items()):
-            levels._cache = dict(self._cache)
-            levels._tracked = set(self._tracked)
-        return levels
-
-    def _is_constant(self, meaning: object) -> bool:
-        """Test whether a constant, a definition or a value is known to have constant level, and takes no arguments."""
-        if isinstance(meaning, ir.Definition):
-            body = self._cache[meaning].body if meaning in self._cache else None
-            return not meaning.params and body is not None and body.level == CONSTANT and body.is_plain
-        return not isinstance(meaning, ir.Constant) or meaning.arity == 0
-
     def check(self, definition: ir.Definition) -> None:
         """Check a definition, and set `definition.level` to its level for constant arguments."""
         self.operator(definition)

@@ -10,6 +10,7 @@ from comitia.checker.liveness.translation import Translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
+from comitia.model import build
 from comitia.model.semantics import applications, enabled, substitute
 from comitia.model.semantics.levels import Levels
 from comitia.model.verifier import InvalidIr
@@ -41,9 +42,9 @@ BUGS = {
         "`p` is not bound",
     ),
     "levels ignore replacements": (
-        Levels,
-        "after",
-        lambda self, replacements: Levels({}),
+        build,
+        "Levels",
+        lambda replacements: Levels({}),
         "FairByConfig",
         "an expression of TEMPORAL level is taken for STATE",
     ),
