@@ -67,14 +67,23 @@ def make_folder(folder: Path) -> None:
         sync_folder(path.parent)
 
     # The other names may be volatile too, if a killed process or the user has just created them.
-    path = folder.resolve()
-    for _ in missing:
-        path = path.parent
-    while not os.path.ismount(path):
-        path = path.parent
+    for path in _ancestors(folder)[len(missing) :]:
         if os.access(path, os.W_OK):
             with suppress(PermissionError):  # A member may have no right to read the folders above its own.
                 sync_folder(path)
+
+
+def _ancestors(folder: Path) -> list[Path]:
+    """List the folders above `folder` in its file system, the nearest first."""
+    try:
+        path = folder.resolve()
+    except FileNotFoundError:  # The working folder is gone, so a relative path shows all that is known.
+        return list(folder.parents)
+    ancestors: list[Path] = []
+    while not os.path.ismount(path):
+        path = path.parent
+        ancestors.append(path)
+    return ancestors
 
 
 def replace(path: Path, parts: Iterable[bytes]) -> int:
