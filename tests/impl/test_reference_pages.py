@@ -31,11 +31,11 @@ def test_the_table_of_rafts_config_has_each_field_with_its_defaults():
 
 
 def guarantees_in(source: str) -> set[str]:
-    """Return the names that `source` passes to `Finding`, directly or through a variable `oracle`."""
+    """Return the names that `source` passes to `Finding` or `over_budget`, directly or through a variable `oracle`."""
     names = set()
     for node in ast.walk(ast.parse(source)):
         match node:
-            case ast.Call(func=ast.Name("Finding"), args=[ast.Constant(name), *_]):
+            case ast.Call(func=ast.Name("Finding" | "over_budget"), args=[ast.Constant(name), *_]):
                 names.add(name)
             case ast.Call(func=ast.Name("Finding")):
                 assert ast.unparse(node.args[0]) == "oracle"

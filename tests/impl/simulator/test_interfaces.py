@@ -29,8 +29,13 @@ QUERIES = {
     "polkas",
     "can_elect",
     "can_commit",
+    "can_serve",
+    "has_any_quorum",
+    "take_steps",
 }
-"""Public methods that change nothing. Any other one counts as an input."""
+"""Public methods that change nothing in the protocol's state. Any other one counts as an input."""
+INPUTS_OF_SERVICES = {"stop_proposing"}
+"""Only a service stops cleanly, so the tests of the services give these."""
 
 
 def core_of(protocol):
@@ -39,7 +44,8 @@ def core_of(protocol):
 
 def public_methods(protocol):
     methods = inspect.getmembers(core_of(protocol), inspect.isfunction)
-    return {name: method for name, method in methods if not name.startswith("_") and name not in QUERIES}
+    others = QUERIES | INPUTS_OF_SERVICES
+    return {name: method for name, method in methods if not name.startswith("_") and name not in others}
 
 
 def simulations(protocol, intercept):
