@@ -39,10 +39,15 @@ def findings(tmp_path, release, seeds, *options):
     return {int(seed): outcome["finding"] for seed, outcome in outcomes.items()}
 
 
-@pytest.mark.pinned("0.6.0")
+@pytest.mark.pinned("0.6.0", "0.7.0")
 @pytest.mark.parametrize(
     ("release", "seeds"),
-    [("0.4.0", [*REGRESSIONS, 13, 29, 41, 53]), ("0.5.0", [7, 10, 28, DOUBLED_ROWS]), ("0.6.0", [2, 7])],
+    [
+        ("0.4.0", [*REGRESSIONS, 13, 29, 41, 53]),
+        ("0.5.0", [7, 10, 28, DOUBLED_ROWS]),
+        ("0.6.0", [2, 7]),
+        ("0.7.0", [2, 7]),
+    ],
     ids=list(RELEASES),
 )
 def test_an_upgraded_cluster_serves_what_its_release_has_served(tmp_path, release, seeds):
