@@ -39,6 +39,8 @@ class AnalysedProblem(ABC):
         self.variable_count = len(problem.module.variables)
         self.entry_operators: dict[tuple[ir.Definition, int], ir.Definition] = {}
         """The operators that `codegen.single_entry` has derived from definitions, by their number of new parameters."""
+        self.local_recursions: dict[ir.Definition, ir.Let | None] = {}
+        """The bodies that `codegen.fixed_parameters` has derived from recursive definitions."""
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
         """Maps each variable of an instantiated module to an extra state variable that represents it inside ENABLED.
 

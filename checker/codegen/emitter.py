@@ -40,7 +40,8 @@ from .context import (
     ThunkParameter,
 )
 from .coverage import Point
-from .inlining import is_enabled_action, is_read_in_other_state, may_enable_action, should_inline
+from .fixed_parameters import body_with_local_recursion
+from .inlining import is_enabled_action, is_read_in_other_state, may_enable_action, needs_expression, should_inline
 from .optimisations import Optimisations
 from .tree import Expr, Name, Role, call, has_role, join, prim, with_role
 from .unbuilt_functions import ConstructorSearch, has_cheap_path
@@ -180,14 +181,28 @@ class BaseEmitter(ABC, Generic[T]):
         return resolved if isinstance(resolved, ir.Definition) else None
 
     def enter_call(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
-        """Return the body of a call and its context, or None if the operator is recursive or not defined in TLA+."""
-        callee = self.find_callee(node, context)
+        """Return the body of a call and its context, or None if the operator is recursive or not defined in TLA+.
+
+        A recursive operator is entered too if it needs the expression of an argument, and can be given that form.
+        """
+        callee = self._with_local_recursion(node, context) or self.find_callee(node, context)
         if isinstance(callee, InlineOperator):
             env = {**callee.context.env, **self.arguments(callee.params, node.args, context)}
             return callee.body, context.primed_if(callee.context.primed).entering(node, env)
         if callee is None or callee.is_recursive or native_of(callee) is not None:
             return None
         return callee.body, context.entering(node, self.arguments(callee.params, node.args, context))
+
+    def _with_local_recursion(self, node: ir.Call, context: Context) -> InlineOperator | None:
+        """Return an inline form of the recursive operator that `node` calls, if a value cannot replace an argument."""
+        recursive = self.recursive_operator(node, context)
+        if recursive is None:
+            return None
+        definition, outer = recursive
+        if not needs_expression(self, definition, node.args, context):
+            return None
+        body = body_with_local_recursion(self.program, definition)
+        return InlineOperator(definition.params, body, outer) if body else None
 
     def expand_name(self, node: ir.LocalRef | ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
         """Return the unevaluated argument or the body that a name or a call stands for, or None if it has none."""
@@ -870,7 +885,7 @@ class BaseEmitter(ABC, Generic[T]):
         arg = args[index]
         self.require_value(definition, index, arg, context)
         if definition.params[index].arity:
-            if may_enable_action(self, definition, arg, args, context):
+            if may_enable_action(self, definition, index, args, context):
                 raise UnsupportedError(
                     "an operator that applies ENABLED to an action cannot be passed to a recursive one",
                     arg.span,
@@ -916,7 +931,8 @@ class BaseEmitter(ABC, Generic[T]):
         """Raise UnsupportedError if an argument of a recursive operator cannot be passed as a value."""
         param = definition.params[index]
         if is_enabled_action(self, definition, param, arg, context):
-            construct = "ENABLED" if param in self.analysis.body(definition).enabled else r"`\cdot`"
+            facts = self.analysis.body(definition)
+            construct = r"`\cdot`" if param in facts.own - facts.enabled else "ENABLED"
             raise UnsupportedError(
                 f"an action cannot be passed to a recursive operator that uses it under {construct}, as `{param.name}`",
                 arg.span,

@@ -9,10 +9,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
+from ..analysis.reachable import nodes_of
 from ..analysis.strings import Traits
-from .context import (
-    Context,
-)
+from .context import Binding, Context
 
 if TYPE_CHECKING:
     from .emitter import BaseEmitter
@@ -53,6 +52,18 @@ def should_inline(
     return any(is_enabled_action(binder, definition, param, arg, context) for param, arg in pairs)
 
 
+def needs_expression(
+    binder: BaseEmitter, definition: ir.Definition, args: Sequence[ir.Argument], context: Context
+) -> bool:
+    """Test whether `definition` evaluates one of `args` in another step, where the argument's value may differ."""
+    return any(
+        is_enabled_action(binder, definition, param, args[index], context)
+        or is_read_in_other_state(binder, definition, param, args[index], context)
+        or (param.arity and may_enable_action(binder, definition, index, args, context))
+        for index, param in enumerate(definition.params)
+    )
+
+
 def is_enabled_action(
     binder: BaseEmitter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
 ) -> bool:
@@ -61,7 +72,34 @@ def is_enabled_action(
     Such an argument cannot be passed as a value.
     """
     facts = binder.analysis.body(definition)
-    return (param in facts.enabled or param in facts.own) and _is_action(binder, [arg], context)
+    if param in facts.enabled or param in facts.own:
+        return _is_action(binder, [arg], context)
+    return _may_reach_enabled(binder, definition, param, context) and _is_action(binder, [arg], context)
+
+
+def _may_reach_enabled(binder: BaseEmitter, definition: ir.Definition, param: ir.Local, context: Context) -> bool:
+    """Test whether a recursive operator may hand `param` to an operator argument that puts it under ENABLED.
+
+    The facts of the body do not show that, as in `Apply(LAMBDA B : ENABLED B, A)`. The operator may also be an argument
+    of an enclosing definition.
+    """
+    if not definition.is_recursive or param not in binder.analysis.facts(definition.body).free:
+        return False
+    facts = binder.analysis.body(definition)
+    operators = [context.env.get(name) for name in facts.free if isinstance(name, ir.Local) and name.arity]
+    if facts.enabled:
+        nodes = nodes_of(binder.program, definition.body)
+        operators += [binder.argument(node, context) for node in nodes if isinstance(node, ir.Lambda | ir.OperatorRef)]
+    return any(operator and _enables_parameter(binder, operator) for operator in operators)
+
+
+def _enables_parameter(binder: BaseEmitter, binding: Binding) -> bool:
+    """Test whether an operator uses one of its parameters under ENABLED."""
+    operator = binder.operator(binding)
+    if operator is None:
+        return False
+    params, body, _ = operator
+    return not binder.analysis.facts(body).enabled.isdisjoint(params)
 
 
 def is_read_in_other_state(
@@ -75,14 +113,12 @@ def is_read_in_other_state(
 
 
 def may_enable_action(
-    binder: BaseEmitter, definition: ir.Definition, arg: ir.Argument, args: Sequence[ir.Argument], context: Context
+    binder: BaseEmitter, definition: ir.Definition, index: int, args: Sequence[ir.Argument], context: Context
 ) -> bool:
-    """Test whether the operator `arg` uses a parameter under ENABLED, and `definition` may apply it to an action."""
-    operator = binder.operator(binder.argument(arg, context))
-    if operator is None:
+    """Test whether the operator at `index` has a parameter under ENABLED, and `definition` may give it an action."""
+    if not _enables_parameter(binder, binder.argument(args[index], context)):
         return False
-    params, body, _ = operator
-    if binder.analysis.facts(body).enabled.isdisjoint(params):
+    if definition.params[index] not in binder.analysis.facts(definition.body).free:
         return False
     return binder.analysis.body(definition).primed or _is_action(binder, args, context)
 

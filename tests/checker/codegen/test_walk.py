@@ -62,6 +62,15 @@ Ping(k) == IF k = 0 THEN x' = 3 ELSE Pong(k - 1)
 Pong(k) == IF k = 0 THEN y' = 3 ELSE x' = k \/ Ping(k - 1)
 Echo(k) == IF k = 0 THEN y' = x' ELSE Echo(k - 1)
 Grow(k) == IF k = 0 THEN TRUE ELSE Grow(k - 1) /\ (IF k = 1 THEN x' = 3 ELSE y' = 1)
+RECURSIVE Early(_, _), Late(_, _), Chained(_, _), Later(_, _), Able(_, _), Test(_, _, _), Probe(_, _), Seek(_, _)
+Early(v, k) == IF k = 0 THEN (x' = v + 1 /\ Keep) \cdot (Inc(x) /\ Keep) ELSE Early(v, k - 1)
+Late(v, k) == IF k = 0 THEN (x' = 3 /\ Keep) \cdot (x' = v /\ y' = 1) ELSE Late(v, k - 1)
+Chained(A, k) == IF k = 0 THEN A \cdot A ELSE Chained(A, k - 1)
+Later(v, k) == IF k = 0 THEN (ENABLED (x' = v /\ x' > 1))' ELSE Later(v, k - 1)
+Able(k, A) == IF k = 0 THEN ENABLED A ELSE Able(k - 1, A)
+Test(Op(_), A, k) == IF k = 0 THEN Op(A) ELSE Test(Op, A, k - 1)
+Probe(Op(_), k) == IF k = 0 THEN Op(x' = 3) ELSE Probe(Op, k - 1)
+Seek(Op(_), k) == IF k = 4 \/ Op(k) THEN (k % 3) + x' ELSE Seek(Op, k + 1)
 """
 # Each action has the successors of x = 1 /\ y = 2, as the digits of x' and y'.
 ACTIONS = expectations(r"""
@@ -179,6 +188,22 @@ x' = 3 /\ Keep /\ ((Inc(x) /\ Keep) \cdot (Inc(x) /\ Keep /\ ENABLED (x' = 1 /\ 
 ((Inc(x) /\ Keep) \cdot (Inc(x) /\ Inc(y))) \cdot (x' = x /\ Inc(y)) ==> 31
 LET v == x + 0 IN v > 0 /\ ((x' = 3 /\ y' = v) \cdot (x' = y /\ y' = v)) /\ x' = v ==> 13
 x' \in 1..3 /\ y' \in 1..3 /\ ((Inc(x) /\ y' \in 1..2) \cdot (Inc(x) /\ Keep)) ==> 31 32
+\* A recursive operator reads an argument in another step.
+Early(x, y) ==> 32
+Late(x, y) \/ Late(y, x) ==> 31 21
+Chained(Inc(x) /\ Keep, x) \/ Chained(Inc(y) /\ x' = y, y) ==> 32 31
+x' \in 1..3 /\ Keep /\ Later(x, y) ==> 22 32
+x' \in 1..3 /\ Keep /\ Later(y, x) /\ ~Later(4 - x, 1) ==> 32
+x' = 1 /\ Keep /\ Able(y, x' = 3) /\ ~Able(x, x' = 1 /\ x' = 3) ==> 12
+x' = 1 /\ Keep /\ Test(Can, x' = 3, y) /\ <<Test(LAMBDA B : ENABLED B, x' = 3, x)>> = <<TRUE>> ==> 12
+x' = 1 /\ Keep /\ Probe(Can, y) /\ Probe(Can, x) = TRUE ==> 12
+LET RECURSIVE R(_, _) R(A, k) == IF k = 0 THEN Apply(Can, A) ELSE R(A, k - 1) IN x' = 1 /\ Keep /\ R(x' = 3, y) = TRUE
+  ==> 12
+LET Do(Op(_)) == LET RECURSIVE R(_, _) R(A, k) == IF k = 0 THEN Op(A) ELSE R(A, k - 1) IN R(x' = 3, y)
+  IN x' = 1 /\ Keep /\ Do(Can) /\ Do(Can) = TRUE ==> 12
+x' = 1 /\ y' = Seek(LAMBDA k : ENABLED (x' = k /\ x' > x), 1) ==> 13
+LET RECURSIVE R(_, _) R(v, k) == IF k = 0 THEN (ENABLED (x' = v /\ x' > 2))' ELSE R(v, k - 1)
+  IN x' \in 1..3 /\ Keep /\ R(x, y) ==> 32
 """)
 FAILING = expectations(r"""
 y' = x' /\ x' = 1 ==> error
@@ -196,7 +221,9 @@ x' = "a" /\ UNCHANGED vars /\ FALSE ==> error
 """)
 # A test for a step returns from its helper functions at the first one, so these forms are tried under ENABLED too.
 TESTED = FAILING | {
-    action: text for action, text in ACTIONS.items() if re.search(r"\\A|cdot|Chain|Down|Each|ENABLED|CASE|~", action)
+    action: text
+    for action, text in ACTIONS.items()
+    if re.search(r"\\A|cdot|Chain|Down|Each|ENABLED|CASE|~|Late", action)
 }
 EXPECTED = ACTIONS | {f"ENABLED {action}": text for action, text in TESTED.items()}
 
@@ -226,7 +253,7 @@ def test_successors_of_actions(cases, reference, run, thresholds, monkeypatch, r
 STATES = list(product((1, 2, 3), repeat=2))
 STEPS = list(product(STATES, repeat=2))
 # As in TLC, the first action of a composition cannot change a variable that already has its next value.
-UNCOMPOSED = [action for action in ACTIONS if "cdot" not in action]
+UNCOMPOSED = [action for action in ACTIONS if not re.search(r"cdot|Early|Late\(|Chained", action)]
 # Each way to combine two actions has a test of the step from s to t, given the steps a and b of the two.
 COMBINATIONS = {
     r"$A /\ $B": lambda a, b, s, t: (s, t) in a & b,
@@ -325,15 +352,16 @@ Next == x = 1 /\ x' = 2 /\ {call.replace("$", argument)}"""
         ("Then(x, 1)", True),
         ("Then(2, 1)", False),
         ("x' = 2 /\\ Apply(LAMBDA B : ENABLED B, x' = 3, 1) = TRUE", True),
+        ("x' = 2 /\\ Apply(LAMBDA B : ENABLED B, x' = 3, 1)", True),
         ("x' = 2 /\\ Apply(LAMBDA k : ENABLED (x' = k), 3, 1) = TRUE", False),
     ],
 )
-def test_a_recursive_operator_reads_no_argument_in_the_wrong_state(tmp_path, formula, is_refused):
+def test_a_changing_argument_is_not_read_in_the_wrong_state(tmp_path, formula, is_refused):
     module = rf"""EXTENDS Integers
 VARIABLE x
 RECURSIVE Then(_, _), Apply(_, _, _)
-Then(p, k) == IF k = 0 THEN (x' = 5) \cdot (x' = p) ELSE Then(p, k - 1)
-Apply(Op(_), A, k) == IF k = 0 THEN Op(A) ELSE Apply(Op, A, k - 1)
+Then(p, k) == IF k = 0 THEN (x' = 5) \cdot (x' = p) ELSE Then(p + 0, k - 1)
+Apply(Op(_), A, k) == IF k = 0 THEN Op(A) ELSE Apply(Op, IF k = 1 THEN A ELSE 0, k - 1)
 Init == x = 1
 Next == x = 1 /\ {formula}"""
     result = check(tmp_path, module)
