@@ -129,9 +129,15 @@ def abridged(answer: Answer) -> Answer:
     for fact in (*causes[:most], *premises[:MAX_FACTS]):
         if fact.context != context:
             bound.clear()
-        bindings = [binding for binding in fact.bindings if bound.get(binding.name) != binding.text]
+        # A binding that is among the fact's values is repeated only if an earlier heading gives another value.
+        needed = [
+            binding
+            for binding in fact.bindings
+            if binding not in fact.values or bound.get(binding.name, binding.text) != binding.text
+        ]
+        bindings = [binding for binding in needed if bound.get(binding.name) != binding.text]
         if bindings and answer.lists_actions:
-            bindings = list(fact.bindings)  # Each choice of arguments must be readable by itself.
+            bindings = needed  # Each choice of arguments must be readable by itself.
         is_new_scope = fact.context != context or bindings
         shown.append(replace(fact, context=fact.context if is_new_scope else "", bindings=bindings))
         context = fact.context
@@ -207,7 +213,10 @@ def _mapping_lead(explanation: Explanation) -> list[str]:
     """Say what a step changes in the variables of the refined specification, or what they are at the start."""
     if not explanation.mapping or explanation.state is None:
         return []
-    phrases = [phrase for variable in explanation.mapping for phrase in _mapped_phrases(variable)]
+    short_names = [variable.name.rpartition("!")[2] for variable in explanation.mapping]
+    phrases: list[str] = []
+    for name, variable in zip(short_names, explanation.mapping, strict=True):
+        phrases += _mapped_phrases(name if short_names.count(name) == 1 else variable.name, variable)
     if len(phrases) > MAX_CHANGES:
         phrases[MAX_CHANGES:] = [f"+{len(phrases) - MAX_CHANGES} more"]
     if not phrases:
@@ -216,8 +225,7 @@ def _mapping_lead(explanation: Explanation) -> list[str]:
     return [f"{subject} maps to: {'; '.join(phrases)}"]
 
 
-def _mapped_phrases(variable: MappedVariable) -> Iterator[str]:
-    _, _, name = variable.name.rpartition("!")
+def _mapped_phrases(name: str, variable: MappedVariable) -> Iterator[str]:
     if variable.before is None:
         yield f"{name} = {shortened_at_word(variable.after.text, MAX_CHANGED_VALUE)}"
     else:

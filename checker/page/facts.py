@@ -175,7 +175,7 @@ def _fact(reason: Reason, scope: FactScope) -> Fact:
         values,
         note=reason.note,
         context=scope.context,
-        bindings=[_named_value(binding) for binding in scope.bound.values() if _named_value(binding) not in values],
+        bindings=[_named_value(binding) for binding in scope.bound.values()],
         paths=[*paths_in(_fill_indices(reason.text, scope.visible)), *scope.paths],
         place=reason.span.short_place,
         state=_state_text(reason, scope.state),

@@ -265,3 +265,24 @@ def test_a_step_behind_a_guard_of_next_is_titled_by_its_action(report, tmp_path)
 def test_an_evaluation_error_comes_before_the_steps(report):
     lines = report("VARIABLE x\nInit == x = 1\nNext == x' = (1 \\div x) - 1")
     assert lines[0].startswith("M.tla:5:") and lines[-1].endswith("interpreted")
+
+
+def test_a_guard_stands_under_the_process_for_which_it_is_false(report):
+    body = r"""VARIABLES idle, lock
+Init == idle = {2} /\ lock = {1}
+Acquire(p) == p \in idle /\ lock = {} /\ lock' = {p} /\ idle' = idle \ {p}
+Next == \E p \in 1..2 : Acquire(p)"""
+    lines = report(body)
+    guard = next(index for index, line in enumerate(lines) if line.startswith(r"FALSE p \in idle"))
+    assert [line for line in lines[:guard] if line.startswith("Acquire")][-1] == "Acquire, for p = 1"
+
+
+def test_two_instances_keep_their_prefixes(report):
+    body = r"""VARIABLES a, b
+A == INSTANCE C WITH n <- a
+B == INSTANCE C WITH n <- b
+Init == a = 0 /\ b = 0
+Next == a' = 1 /\ b' = 2
+Both == [][A!Next /\ B!Next]_<<a, b>>"""
+    lines = report(body, "PROPERTY Both", C="VARIABLE n\nNext == n' = n + 1")
+    assert sorted(lines[1].removeprefix("step 2 maps to: ").split("; ")) == ["A!n = 1 (was 0)", "B!n = 2 (was 0)"]
