@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from ...model.diagnostics import SpecError
 from .logs.json_places import Path
+from .logs.nesting import with_root_updated
 from .mapping import Mapping
 from .result import Verdict
 from .trace import Event, Trace
@@ -137,6 +138,8 @@ def _value_changes(trace: Trace, mapping: Mapping) -> Iterator[_Change]:
         for parts, path, value in _leaves_of(event, mapping):
             other = _other_value(value, seen.get(path, []))
             tables = {part: _with_element(getattr(event, part), path, other) for part in parts}
+            if mapping.log is not None and mapping.log.root is not None:
+                tables["fields"] = with_root_updated(tables["fields"], mapping.log.root)
             field = str(path[0]) + "".join(f"[{step}]" for step in path[1:])
             build_events = partial(_replaced, trace.events, index, **tables)
             yield _Change(index, VALUE, build_events, field, f"{json.dumps(value)} -> {json.dumps(other)}")
@@ -165,7 +168,9 @@ def _named_values(event: Event, mapping: Mapping) -> Iterator[tuple[tuple[str, .
     """Yield the fields, arguments and observations of an event, as (attributes, name, value)."""
     log = mapping.log
     if log is not None and log.format != "trace":
-        reserved = (*log.event, log.node, log.time, log.clock, log.message)
+        # The fields of the root are lifted, and are altered there.
+        roots = () if log.root is None else (log.root, log.root.partition(".")[0])
+        reserved = (*log.event, log.node, log.time, log.clock, log.message, *roots)
         for name, value in event.fields.items():
             if name not in reserved and mapping.place(name) is not None:
                 yield ("fields",), name, value

@@ -33,6 +33,14 @@ def lifted(fields: dict[str, Any], log: Log) -> dict[str, Any] | None:
     return merged
 
 
+def with_root_updated(fields: dict[str, Any], root: str) -> dict[str, Any]:
+    """Return the fields of a line, after copying the values that were lifted back into its root."""
+    inner = fields.get(root)
+    if type(inner) is not dict:
+        return fields
+    return fields | {root: {key: value if key == root else fields.get(key, value) for key, value in inner.items()}}
+
+
 def own_keys(fields: dict[str, Any]) -> list[str]:
     """Return the keys of a line without the logger's, which are no misspellings of the program's."""
     logger_keys = fields.get(LOGGER_KEYS)

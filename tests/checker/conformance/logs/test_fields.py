@@ -4,6 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
 from comitia.checker.conformance.batch import Judge
 
 from ..support import TESTDATA
@@ -219,3 +221,16 @@ def test_the_hint_for_a_partial_match_gives_a_pattern_that_works():
     lines = ['{"msg": "starting on 80"}', GRANTED]
     assert 'as with "*starting on *"' in lock('ignore = ["starting on *"]', *lines).text
     assert lock('ignore = ["*starting on *"]', *lines).exit_code == 0
+
+
+@pytest.mark.parametrize("field", ["token", "m.token"])
+def test_a_root_does_not_change_the_mutation_score(field):
+    def score(result):
+        assert result.exit_code == 0, result.text
+        arguments = ["validate", "a.log", "--spec", str(LOCK), "--mapping", "m.toml", "--mutations", "50"]
+        return CliRunner().invoke(main, arguments).stdout.partition("mutat")[2]
+
+    lines = (GRANTED, WROTE % "")
+    flat = score(lock("", *lines))
+    nested = [f'{{"m": {line}}}' for line in lines]
+    assert flat and score(lock('root = "m"', *nested, wrote=f'args = {{ c = "$node", t = "{field}" }}')) == flat
