@@ -168,16 +168,23 @@ def _find_runs(judge: Judge, arguments: Iterable[str], origin: str) -> list[Path
 
 def _require(item: pytest.Item, judge: Judge, judgement: Judgement, *more: str) -> None:
     """Raise DoesNotConform with the report and the lines `more`, or else record what the run exercised and warn."""
+    from ...model.warning_kinds import WarningKind, kind_of
+
     if judgement.exit_code:
         raise DoesNotConform("\n".join([judgement.text, *more]))
     title = judge.target if judge.mapping is None else f"{judge.target} with {judge.mapping}"
     title = title.replace(f"{item.config.rootpath}{os.sep}", "")
     item.stash.setdefault(RECORDS, []).append((title, judgement.exercised.data()))
+    # Real skew and unrelated folders cause these warnings too, so `-W error` must not fail the test.
+    advisories = [judgement.remark] if judgement.remark else []
     for text in (*judgement.unread, *judgement.waived):
-        warnings.warn(f"{judgement.name}: {text}", stacklevel=1)
-    if judgement.remark:
-        with warnings.catch_warnings(action="always"):  # Real skew causes it too, so `-W error` must not fail the test.
-            warnings.warn(judgement.remark, stacklevel=1)
+        if kind_of(text) is WarningKind.RUN_WITHOUT_LOG:
+            advisories.append(f"{judgement.name}: {text}")
+        else:
+            warnings.warn(f"{judgement.name}: {text}", stacklevel=1)
+    with warnings.catch_warnings(action="always"):
+        for advisory in advisories:
+            warnings.warn(advisory, stacklevel=1)
 
 
 class _Totals:

@@ -1,8 +1,8 @@
 """Finds the folders of runs that have left no log, as when their servers died at the start.
 
 Runs are found through their logs, so such a folder shows only by its likeness to the runs beside it. The folders
-within a run are never considered, and neither are hidden ones. An empty folder of another name may be a run or
-not, so it gets only a warning.
+within a run are never considered, and neither are hidden ones. Another folder that is empty, or has the output of a
+process, may be a run or not. So it gets only a warning.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ MAX_NAMED = 5
 class MissingRun:
     folder: Path
     is_alike: bool
-    """True if its name or its files are like those of a run. Otherwise the folder is only empty."""
+    """True if its name or its files are like those of a run. Otherwise it is empty, or has a process's output."""
 
 
 def runs_without_log(
@@ -57,22 +57,21 @@ def _subfolders(parent: Path) -> set[Path]:
 def _missing_beside(
     others: Sequence[Path], candidates: Iterable[Path], strays: Sequence[Path], log: Log | None
 ) -> Iterator[MissingRun]:
-    """Yield the candidates that are empty, or like the `others`, which hold logs."""
+    """Yield the candidates that are like the `others`, which hold logs, or that may be runs too."""
     name_forms = {NUMBER.sub("0", other.name) for other in others}
     for candidate in candidates:
         files = [file.relative_to(candidate) for file in strays if candidate in file.parents]
         if log is not None and _is_excluded(candidate, files, others[0], log):
             continue
         is_alike = NUMBER.sub("0", candidate.name) in name_forms or _has_files_of_run(files, others)
-        if is_alike or not files:
+        if is_alike or not files or any(OUTPUT.search(file.name) for file in files):
             yield MissingRun(candidate, is_alike)
 
 
 def _has_files_of_run(files: Collection[Path], others: Sequence[Path]) -> bool:
-    """Test for the output of a process, or for a file that one of the `others` has too."""
-    if any(OUTPUT.search(file.name) for file in files):
-        return True
-    return any(os.path.lexists(other / file) for file in files for other in others)
+    """Test for a file that one of the `others` has too. Any folder may have a README."""
+    own_files = (file for file in files if file.stem.upper() != "README")
+    return any(os.path.lexists(other / file) for file in own_files for other in others)
 
 
 def _is_excluded(folder: Path, files: Collection[Path], other: Path, log: Log) -> bool:
@@ -86,8 +85,8 @@ def missing_runs_account(missing: Sequence[MissingRun], log: Log | None) -> Acco
     alike = [run.folder for run in missing if run.is_alike]
     for folder in alike:
         account.expect("files", str(folder), _notice(alike, log))
-    if empty := [run.folder for run in missing if not run.is_alike]:
-        account.remarks.append(_notice(empty, log))
+    if doubtful := [run.folder for run in missing if not run.is_alike]:
+        account.remarks.append(_notice(doubtful, log))
     return account
 
 

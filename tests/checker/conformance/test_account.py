@@ -348,11 +348,11 @@ def make_paths(names: str) -> None:
         ("seed-1", "seed-2/", "seed-2"),
         ("seed-1", "seed-2/core", "seed-2"),
         ("3f9a", "b07c/core", "b07c"),
-        ("test_3_nodes", "test_crash/a.stderr", "test_crash"),
-        ("vote", "restart/a.stderr", "restart"),
+        ("test_3_nodes", "test_3_nodes/a.stderr test_crash/a.stderr", "test_crash"),
+        ("traces", "traces/README.md results/README.md", None),
         ("vote", "vote/a/settings restart/a/settings", "restart"),
         ("small/1", "small/2/", "small/2"),
-        ("small/1", "large/1/a.stderr", "large"),
+        ("small/1", "small/1/a.stderr large/1/a.stderr", "large"),
         ("seed-1", "seed-1/data/ seed-1/a/wal .git/ .seed-2/ reports/junit.xml specs/Door.tla", None),
         ("logs", "__pycache__/ reports/junit.xml specs/Door.tla data/a/wal", None),
         (".", "1/ data/a.stderr", None),
@@ -379,6 +379,17 @@ def test_an_empty_folder_of_another_name_gets_only_a_warning(check: Check, good:
     assert judgement.exit_code == 0
     assert [f"there is no log in {Path('run', empty)};" in warning for warning in judgement.warnings] == [True]
     assert not check(logs, f'{LOGS}ignore_files = ["{empty}/**"]').warnings
+
+
+@pytest.mark.pinned
+def test_a_folder_that_alone_has_output_gets_only_a_warning(pytester: pytest.Pytester, check: Check) -> None:
+    make_paths("node1/stdout.txt")
+    judgement = check({"logs/x.log": A + LATE}, LOGS)
+    message = f"there is no log in {Path('run/node1')};"
+    assert judgement.exit_code == 0 and message in judgement.warnings[0]
+
+    result = pytester.runpytest("--comitia-traces", "run", "--comitia-spec", "Door.tla", "-W", "error::UserWarning")
+    assert result.ret == 0 and message in result.stdout.str()
 
 
 @pytest.mark.pinned
