@@ -23,7 +23,7 @@ from enum import Enum
 from ..common.printing import describe_core
 from ..common.reads import Reads, ReadStep
 from ..common.transfers import Hold, waits_for
-from ..quorum import distinct_peers, index_held_by_quorum, is_majority, majority
+from ..quorum import distinct_peers, index_held_by_majority, index_held_by_quorum, is_majority, majority
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from .history import DurableState, History
 from .messages import (
@@ -560,6 +560,9 @@ class ZabCore:
 
     def _held_by_quorum(self, acked: list[int]) -> int:
         """Return the last index that a quorum holds, counting the leader's own history."""
+        if len(acked) != len(self._followers):
+            # An override has changed the list, so its entries no longer stand for known servers.
+            return index_held_by_majority([self.history.last, *acked])
         held = dict(zip(self._followers, acked, strict=True))
         held[self.node_id] = self.history.last
         return index_held_by_quorum(self._all_servers, held, self._is_commit_quorum)

@@ -261,3 +261,14 @@ def test_a_late_acknowledgement_does_not_end_a_transfer() -> None:
     (part,) = leader.handle([Receipt(Received("c", "a", 1, 2, False, 1))]).send
     assert part.offset == 2
     assert leader.handle([Receipt(Ack("c", "a", 1, 0, 0))]).send == ()
+
+
+@pytest.mark.pinned
+def test_an_override_may_change_the_length_of_the_acknowledgements() -> None:
+    class NeedsOneMore(ZabCore):
+        def _held_by_quorum(self, acked):
+            return super()._held_by_quorum([*acked, 0, 0])
+
+    cluster = comitia.Cluster("zab", "abcde", core=NeedsOneMore)
+    cluster.execute(b"x")
+    assert cluster.validate()
