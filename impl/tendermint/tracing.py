@@ -9,7 +9,8 @@ input may cause several steps. Most are inferred from what the replica has signe
     Decide          it has decided, and is at the next height
     Transfer        it has loaded another replica's snapshot, and is at the height after it
 
-A proposal or vote is a step when it is signed. A core may send it later or again, and may forward those of others.
+A proposal or vote is a step when it is signed. A core may send it later or again while its position still holds it, and
+may forward those of others. An older one cannot be told from a new signature, so it counts as a step.
 
 A trace identifies a value by a prefix of its digest.
 """
@@ -108,12 +109,12 @@ def _new_steps(node: str, before: Position, effects: Effects) -> list[_Step]:
 
 
 def _is_new(message: object, node: str, before: Position) -> TypeGuard[_Step]:
-    """Return True for an own proposal or vote that `before` would hold if it had been signed earlier."""
+    """Return True for an own proposal or vote that `before` does not hold."""
     match message:
-        case Proposal(Signed(sender, content)):
-            return sender == node and content.place >= (before.height, before.round) and message != before.proposal
-        case Signed(sender, Prevote() | Precommit() as vote):
-            return sender == node and vote.place >= (before.height, before.round - 1) and message not in before.votes
+        case Proposal(Signed(sender)):
+            return sender == node and message != before.proposal
+        case Signed(sender, Prevote() | Precommit()):
+            return sender == node and message not in before.votes
     return False
 
 

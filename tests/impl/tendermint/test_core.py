@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+import comitia
 import pytest
 from comitia.impl.common.encoding import digest_of
 from comitia.impl.signing import Votes, make_votes
@@ -245,3 +246,23 @@ def test_votes_of_rounds_to_come_are_bounded() -> None:
 def test_bad_settings_are_refused(settings: dict[str, Any]) -> None:
     with pytest.raises(ValueError, match=r"\S+ \S+"):
         replace(QUICK, **settings)
+
+
+@pytest.mark.pinned
+def test_a_second_precommit_for_an_earlier_height_is_traced() -> None:
+    class Echoes(TendermintCore):
+        def _on_vote(self, vote):
+            content = vote.content
+            if isinstance(content, Prevote) and content.height < self.position.height:
+                self._publish(self.authentication.sign(Precommit(content.height, content.round, content.digest)))
+            return super()._on_vote(vote)
+
+    cluster = comitia.Cluster("tendermint", "abcd", core=Echoes)
+    cluster.mark_faulty("d")
+    cluster.crash("d")
+    cluster.execute(b"x")
+    cluster.execute(b"y")
+    assert cluster.validate()
+    cluster.send("d", "abc", cluster.sign("d", Prevote(1, 0, digest_of(b"other"))))
+    cluster.deliver()
+    assert "SendPrecommit" in cluster.validate().report.splitlines()[0]
