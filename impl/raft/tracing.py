@@ -108,6 +108,15 @@ _EXTENDED_FIELDS: dict[type, dict[str, str]] = {
 }
 LEGACY_VARIABLES = (*_VARIABLES, "lastIndex", "snapshot", "preVotes", "stable")
 """The variables that were observed before 0.4.0, by which RaftExtended.trace.toml recognises their traces."""
+_ACTIONS = frozenset({
+    "Admit", "AdvanceCommitIndex", "AskPreVotes", "AskRead", "AskToJoin", "BecomeLeader", "BeginRound",
+    "ChangeMembership", "ClientRequest", "Compact", "ConfirmReads", "HandleAppendRequest", "HandleAppendResponse",
+    "HandleHeartbeatRequest", "HandleHeartbeatResponse", "HandleJoinRequest", "HandleJoinResponse",
+    "HandlePreVoteRequest", "HandlePreVoteResponse", "HandleSnapshotPart", "HandleSnapshotRequest",
+    "HandleSnapshotResponse", "HandleTimeoutNow", "HandleVoteRequest", "HandleVoteResponse", "ReadByLease", "Resign",
+    "SendAppendEntries", "SendSnapshot", "SendTimeoutNow", "SkipAdmission", "Timeout",
+})  # fmt: skip
+"""The actions that `RaftCore` reports."""
 _ANNOUNCE_LEADER = AppendRequest, HeartbeatRequest, SnapshotRequest
 _EXTENDED_VARIABLES = (*LEGACY_VARIABLES, "baseMembers", "admitted", "wipes")
 
@@ -162,7 +171,10 @@ class Tracer:
 
     def observe(self, action: str, arguments: Mapping[str, Argument]) -> None:
         """Record a step. This is the core's observer."""
-        self._add_optional_steps(action, arguments)
+        if action in _ACTIONS:
+            self._add_optional_steps(action, arguments)
+        else:
+            self._remember_state()  # An action of a subclass may make any change.
         args: dict[str, Value] = {}
         for name, value in arguments.items():
             if isinstance(value, SnapshotRequest):

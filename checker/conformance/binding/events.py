@@ -16,6 +16,7 @@ from ....model.values import Value
 from ....model.warning_kinds import old_warning
 from ..account import Account
 from ..mapping import Budget
+from ..protocols.older_copy import missing_steps, without_steps
 from ..protocols.unlogged import optional_events
 from ..trace import Event, Trace
 from ..unused_keys import unused_for_traces
@@ -95,14 +96,15 @@ class Binder:
         for event in self.trace.events:
             if event.message_id is not None:
                 self.messages.check(event)
-        bound = self._bind_all(self.trace.events)
+        missing = missing_steps(self.subject.module)
+        bound = self._bind_all(without_steps(self.trace.events, missing) if missing else self.trace.events)
         self._event_count += len(bound)
-        unlogged = optional_events(self.subject.mapping)
-        for event in bound:
+        unlogged = missing.union(optional_events(self.subject.mapping))
+        for original, event in zip(self.trace.events, bound, strict=True):
             if event.before or event.after or event.is_determined:
                 continue
-            # The line of an unlogged step has other events, which check it.
-            if unlogged.isdisjoint(event.event.actions or ()):
+            # Other events check a step that is unlogged, or that the module lacks.
+            if unlogged.isdisjoint(original.actions or ()):
                 tally = self._checking_nothing if event.checks_nothing else self._observing_nothing
                 tally.add(event.event)
         return bound

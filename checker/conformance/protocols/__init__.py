@@ -10,6 +10,7 @@ For reading logs:
   watcher.py          writes the states of a user's Raft nodes
   pbft_lines.py       checks the lines of PBFT
   copied_mapping.py   updates users' copies of an old mapping of Raft
+  older_copy.py       leaves out the optional steps that an older copy of Raft lacks
 
 For explaining a refusal:
 

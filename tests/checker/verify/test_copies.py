@@ -18,6 +18,7 @@ from comitia.impl.raft import RaftCore
 from ...impl.runtime.sites import unpack_release
 
 RELEASE_0_6_0 = "14a0514b"
+RELEASE_0_7_0 = "0b33529c"
 
 
 @pytest.fixture(autouse=True)
@@ -164,3 +165,74 @@ def test_a_copy_has_no_unlisted_file_and_a_short_readme_with_its_proofs(protocol
     collection = Collection()
     collection.add("mine")
     assert collection.unlisted == []
+
+
+REWIND = r"""Rewind(i, j) ==
+  /\\ role[i] = "Leader"
+  /\\ nextIndex' = [nextIndex EXCEPT ![i][j] = matchIndex[i][j] + 1]
+  /\\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted, matchIndex, messages, elected,
+                 committed, diskVars, snapshot, preVotes, readVars, memberVars>>
+Next ==
+  \\/ \\E i, j \\in Server : Rewind(i, j)
+"""
+
+
+class Rewinds(RaftCore):
+    """Sends the unacknowledged entries again after each heartbeat."""
+
+    is_reported = True
+
+    def _send_heartbeats(self):
+        for peer in self._flows:
+            if self.next_index[peer] > self.match_index[peer] + 1:
+                self.next_index[peer] = self.match_index[peer] + 1
+                if self.is_reported:
+                    self._act("Rewind", j=peer)
+        super()._send_heartbeats()
+
+
+class RewindsSilently(Rewinds):
+    is_reported = False
+
+
+def run_with_a_lost_follower(folder, core):
+    cluster = comitia.Cluster(folder, "abc", core=core, config={"max_inflight_messages": 8})
+    cluster.elect("a")
+    cluster.execute(b"w")
+    cluster.partition("c")
+    cluster.execute(b"x")
+    cluster.run(8)
+    return cluster
+
+
+def copy_of_0_7_0(tmp_path):
+    unpack_release(RELEASE_0_7_0, tmp_path / "release")
+    return Path("release/comitia/specs/raft")
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("is_old", [False, True])
+def test_an_action_of_a_subclass_gets_no_optional_step(tmp_path, is_old):
+    folder = copy_of_0_7_0(tmp_path) if is_old else copy()
+    edit(folder / "RaftExtended.tla", r"(?m)^Next ==\n", REWIND)
+    cluster = run_with_a_lost_follower(folder, Rewinds)
+    cluster.write_trace("run.ndjson")
+    trace = Path("run.ndjson").read_text()
+    assert '"Rewind"' in trace and "MoveNextIndex" not in trace
+    assert cluster.validate()
+
+
+@pytest.mark.pinned
+def test_a_copy_without_optional_steps_judges_the_change_itself(tmp_path):
+    assert run_with_a_lost_follower(copy(), RewindsSilently).validate()
+
+    folder = copy_of_0_7_0(tmp_path)
+    result = run_with_a_lost_follower(folder, RewindsSilently).validate()
+    assert "does not conform" in result.report and "nextIndex" in result.report
+
+    module = folder / "RaftExtended.tla"
+    edit(module, r"LET prev == nextIndex\[i\]\[j\] - 1\n     IN  ", r"\\E prev \\in 0..Len(log[i]) :\n         ")
+    any_row = r"\\E row \\in [Server -> 1..4] : row[i] = 1 /\\ nextIndex' = [nextIndex EXCEPT ![i] = row]"
+    edit(module, r"UNCHANGED nextIndex(?=\n.*n > 0)", f"({any_row})")
+    result = run_with_a_lost_follower(folder, RewindsSilently).validate()
+    assert result and not result.warnings, result.report

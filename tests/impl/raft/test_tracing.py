@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from comitia.impl.raft import Effects, RaftCore, VoteResponse
+import inspect
+import re
+
+from comitia.impl.raft import Effects, RaftCore, VoteResponse, tracing
 from comitia.impl.raft.inputs import Input, Proposal, Receipt, Tick, give
 from comitia.impl.raft.tracing import crash_event, derive_events, make_header, restart_event
 from comitia.impl.trace import Event
@@ -142,3 +145,7 @@ def test_a_crash_observes_the_role_alone_and_a_restart_what_came_back() -> None:
         "commitIndex[n1]": 0,
         "votesGranted[n1]": frozenset(),
     }
+
+
+def test_the_tracer_knows_each_action_of_the_core() -> None:
+    assert set(re.findall(r'_act\(\s*"(\w+)"', inspect.getsource(RaftCore))) == tracing._ACTIONS
