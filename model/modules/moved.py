@@ -9,6 +9,7 @@ changes its meaning.
 - Up to 0.6.0, each module stated its own quorums. They have moved to Raft and PBFTReplicas. An older copy of just one
   of those two gains the definitions with which the bundled modules mean what they meant in 0.6.0.
 - Up to 0.7.0, Paxos, MultiPaxos and Zab had one kind of quorum. An older copy of one of them gains the two kinds too.
+- Up to 0.7.0, RaftExtended had no `ReadIndexes`. An older copy gains it in the same way.
 """
 
 from __future__ import annotations
@@ -31,12 +32,13 @@ WARNING = old_warning(
 )
 QUORUM_PREDICATES = {"SufficeToElect": "(Q_) == IsQuorum(Q_)", "SufficeToCommit": "(Q_) == IsQuorum(Q_)"}
 QUORUM_SETS = {"ElectionQuorums": " == Quorum", "CommitQuorums": " == Quorum"}
-QUORUM_DEFINITIONS = {
+LATER_DEFINITIONS = {
     "Raft.tla": {
         "ElectionQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
         "CommitQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
         **QUORUM_PREDICATES,
     },
+    "RaftExtended.tla": {"ReadIndexes": "(i_) == 0..Len(log[i_])"},
     "Paxos.tla": QUORUM_SETS,
     "MultiPaxos.tla": QUORUM_SETS,
     "Zab.tla": QUORUM_PREDICATES,
@@ -82,7 +84,7 @@ def _second_text(path: Path, failed: Path | None) -> str | None:
     """Return the text that replaces a module after an error in the file `failed`, or None to keep the module."""
     if path.name == OLD_HOME and is_file(path.with_name(NEW_HOME)):
         return FORWARDING_MODULE
-    definitions = QUORUM_DEFINITIONS.get(path.name)
+    definitions = LATER_DEFINITIONS.get(path.name)
     if definitions is None or failed is None or not is_file(path):
         return None
     hides_a_module = failed.parent != path.parent and is_file(failed.with_name(path.name))

@@ -949,10 +949,8 @@ Offices == {office.term : office \in elected}
 Indexes == 1..Len(committed)
 Joiners == Server  \* Those that may start empty. A model can name fewer.
 
-ReadIndexes(i) == 0..Len(log[i])
-
-\* Models replace ReadIndexes by this. A read that waits longer sees more.
-EarlyReadIndexes(i) == IF role[i] = "Leader" THEN 0..IndexToRead(i) ELSE {}
+\* A read that waits longer only sees more, so Next leaves it out.
+ReadIndexes(i) == IF role[i] = "Leader" THEN 0..IndexToRead(i) ELSE {}
 
 Win(i)        == MayWin(i) /\ BecomeLeader(i)
 StartEmpty(i) == IsNew(i) /\ Wipe(i)
@@ -1003,8 +1001,9 @@ Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Optional steps. The bundled core takes none of them, but a changed one    *)
-(* may. They are not in Next, so no model or proof of this module has them.  *)
-(* RaftPipelined.tla proves their like safe for a fixed membership.          *)
+(* may. They are not in Next, so no model of this module has them. The proof *)
+(* covers later reads. RaftPipelined.tla proves steps like the other two     *)
+(* safe for a fixed membership.                                              *)
 (*                                                                           *)
 (* A leader may continue at any entry that j has not acknowledged. That only *)
 (* chooses what it sends, and j checks the entry before.                     *)
@@ -1034,6 +1033,9 @@ Withdraw(i) ==
 OptionalNext ==
   \/ \E i, j \in Server : \E k \in 1..(Len(log[i]) + 1) : MoveNextIndex(i, j, k)
   \/ \E i \in Server : Withdraw(i)
+  \/ \E i \in Server : \E n \in 0..Len(log[i]) :
+        \/ AskRead(i, n) /\ n > IndexToRead(i)
+        \/ ReadByLease(i, n) /\ n > IndexToRead(i)
 
 (*****************************************************************************)
 (* The releases up to 0.5.0 took two more steps, which their traces contain. *)

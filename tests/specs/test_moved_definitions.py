@@ -3,6 +3,7 @@
 import re
 import shutil
 
+import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
@@ -64,3 +65,23 @@ def test_a_lone_module_without_quorum_definitions_serves_the_bundled_ones(tmp_pa
         if path.stem != base:
             shutil.copyfile(path, tmp_path / path.name)
     assert re.search("Quorum(Rule|Size|s)|Suffice", CliRunner().invoke(main, arguments).stderr)
+
+
+@pytest.mark.pinned
+def test_a_lone_module_without_read_indexes_serves_the_bundled_ones(tmp_path):
+    bundled = specs_folder() / "raft"
+    text = (bundled / "RaftExtended.tla").read_text()
+    (tmp_path / "RaftExtended.tla").write_text(text.replace("ReadIndexes", "Own"))
+    (tmp_path / "Mine.tla").write_text("---- MODULE Mine ----\nEXTENDS MCRaftExchanges\n====\n")
+    result = CliRunner().invoke(main, ["parse", str(tmp_path / "Mine.tla"), f"--library={bundled}"])
+    assert result.exit_code == 0, result.output
+
+
+@pytest.mark.pinned
+def test_a_model_of_0_7_0_with_raft_reads_keeps_its_counts(tmp_path):
+    bundled = specs_folder() / "raft"
+    config = tmp_path / "Mine.cfg"
+    config.write_text(re.sub(".*ReadIndexes.*", "", (bundled / "MCRaftExtended.cfg").read_text()))
+    constants = {"Server": "{s1}", "Value": "{v1}", "MaxRounds": 1}
+    result = comitia.check(bundled / "MCRaftExtended.tla", config=config, constants=constants, engine="interpreted")
+    assert (result.verdict, result.generated, result.distinct) == ("pass", 500, 54)
