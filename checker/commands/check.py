@@ -179,8 +179,7 @@ def _run(model: NamedModel, request: Request, page: _Page | None, *, prints_text
 
     If the model is not found, the name returned is what the user typed.
     """
-    progress = ProgressLine(sys.stderr)
-    progress.announces_pass = prints_text  # a script may read both streams as JSON
+    progress = ProgressLine(sys.stderr, text_report=sys.stdout if prints_text else None)
     name = model.text
     try:
         target = model.to_check().find(

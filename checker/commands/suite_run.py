@@ -52,8 +52,7 @@ class SuiteRun:
             raise InputError("every selected test has the field `skip`", hint=hint)
         if options.records:
             _require_recordable(selected.values())
-        if not self.is_quiet:
-            click.echo(f"running {quantity(len(selected), 'test')}", err=True)
+        self._print(f"running {quantity(len(selected), 'test')}")
 
         for index, case in enumerate(cases):
             self.results.append((_initial_outcome(case, is_selected=index in indices), {}))

@@ -5,6 +5,8 @@ Outside a terminal, a long search prints a separate line now and then.
 
 from __future__ import annotations
 
+import io
+import os
 import time
 from typing import TextIO
 
@@ -36,11 +38,14 @@ class StatusLine:
             self._is_shown = True
             print(ERASE_LINE + text[: shutil.get_terminal_size().columns - 1], end="", file=self._stream, flush=True)
         elif now - self._updated >= LOG_SECONDS:
-            print(LOG_LABEL + text, file=self._stream, flush=True)
+            self._log(text)
         else:
             return False
         self._updated = now
         return True
+
+    def _log(self, text: str) -> None:
+        print(LOG_LABEL + text, file=self._stream, flush=True)
 
     def clear(self) -> None:
         """Erase the line, if it is shown."""
@@ -50,14 +55,30 @@ class StatusLine:
 
 
 class ProgressLine(StatusLine):
-    """An Observer that keeps the latest statistics, and shows them on `stream`."""
+    """An Observer that keeps the latest statistics, and shows them on `stream`.
+
+    It also announces interim results. A script may treat any output on `stream` as a failure, or parse it together with
+    a JSON report. So an announcement waits for the first progress line, unless `stream` is a terminal or the same file
+    as `text_report`.
+    """
 
     last: Stats | None = None
-    announces_pass = True
     _generated = 0
     """The number of states that had been generated when the line was last shown."""
     _stage = ""
     _prefix = ""
+
+    def __init__(self, stream: TextIO, *, text_report: TextIO | None = None) -> None:
+        super().__init__(stream)
+        is_with_report = text_report is not None and _is_same_file(stream, text_report)
+        self._held = None if self._is_terminal or is_with_report else io.StringIO()
+        """The announcements that wait, or None if they are printed at once."""
+
+    def _log(self, text: str) -> None:
+        if self._held is not None:
+            self._stream.write(self._held.getvalue())
+            self._held = None
+        super()._log(text)
 
     def stage(self, name: str) -> None:
         self._stage = name
@@ -68,13 +89,11 @@ class ProgressLine(StatusLine):
 
     def search_passed(self, scope: str | None, stats: Stats) -> None:
         """Print a line that stays, since the hunts may take much longer than the search."""
-        if not self.announces_pass:
-            return
         self.clear()
         extent = "; ".join(filter(None, [scope, quantity(stats.distinct, "state")]))
         label = "" if self._is_terminal else LOG_LABEL
         for line in fitted(f"{label}the complete search passed: {extent}", self._stream):
-            print(line.plain, file=self._stream, flush=True)
+            print(line.plain, file=self._held or self._stream, flush=True)
 
     def sampling(self, size: str, stats: Stats) -> None:
         """Show how far a hunt is. It may have begun before its turn, so its rate is unknown."""
@@ -111,7 +130,7 @@ class ProgressLine(StatusLine):
         from .terminal import print_failed_lemma
 
         self.clear()
-        print_failed_lemma(self._stream, result)
+        print_failed_lemma(self._held or self._stream, result)
         self._stream.flush()
 
     def compiling(self, files: int) -> None:
@@ -143,6 +162,15 @@ def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
         extent = quantity(stats.behaviours, "behaviour")
     text = f"{stats.generated:,} generated, {extent}, depth {stats.depth}, {rate:,.0f} states/s, {clock}"
     return text if stats.usage is None else f"{text}; {usage_text(stats.usage)}"
+
+
+def _is_same_file(first: TextIO, second: TextIO) -> bool:
+    try:
+        first_status, second_status = os.fstat(first.fileno()), os.fstat(second.fileno())
+    except OSError:  # A stream in memory has no descriptor.
+        return False
+    # Windows gives all pipes the number 0.
+    return first_status.st_ino != 0 and os.path.samestat(first_status, second_status)
 
 
 def _clock_text(elapsed_seconds: float) -> str:

@@ -1,6 +1,7 @@
 """Tests the hunts that follow the complete search of a suite's model."""
 
 import json
+import math
 import signal
 import tomllib
 from pathlib import Path
@@ -17,6 +18,7 @@ from comitia.checker.compiled.toolchain.compilers import CompilerMissing
 from comitia.checker.control import forks
 from comitia.checker.control.forks import Finished, run_one
 from comitia.checker.control.interface import Interrupted
+from comitia.checker.report import progress
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.targets import loading
 from comitia.checker.targets.catalog import find_target
@@ -74,14 +76,16 @@ def test_a_pass_says_what_was_searched_and_what_was_sampled(compiler):
         "  only sampled: 4 nodes, no ties",
     ]
     assert " 27 distinct" in result.stdout
-    assert "progress: the complete search passed: 3 nodes, no ties; 27 states" in result.stderr.splitlines()
 
 
 @pytest.mark.pinned
-def test_a_pass_as_json_is_not_announced(compiler):
-    result = run("check", "vote", "--json", "-")
-    assert json.loads(result.stdout)["verdict"] == "pass"
-    assert "the complete search passed" not in result.stderr
+@pytest.mark.parametrize("options", [(), ("--json", "-")])
+def test_a_pass_is_announced_only_with_a_progress_line(compiler, monkeypatch, options):
+    monkeypatch.setattr(progress, "LOG_SECONDS", math.inf)
+    assert "the complete search passed" not in run("check", "vote", *options).stderr
+    monkeypatch.setattr(progress, "LOG_SECONDS", 0)
+    lines = run("check", "vote", *options).stderr.splitlines()
+    assert "progress: the complete search passed: 3 nodes, no ties; 27 states" in lines
 
 
 @pytest.mark.parametrize("workers", [1, 2])
@@ -98,10 +102,10 @@ def test_an_observer_hears_of_the_pass_and_then_of_each_hunt(compiler, workers):
 
 
 def test_a_forked_hunt_shares_its_size():
-    progress = hunts_ahead.SharedProgress()
-    assert progress.size() == ""
-    run_one(lambda: progress.sampling("5 nodes", Stats(behaviours=0)))
-    assert (progress.size(), progress.has_begun) == ("5 nodes", False)
+    shared = hunts_ahead.SharedProgress()
+    assert shared.size() == ""
+    run_one(lambda: shared.sampling("5 nodes", Stats(behaviours=0)))
+    assert (shared.size(), shared.has_begun) == ("5 nodes", False)
 
 
 def test_a_hunt_gives_the_verdict_and_the_search_gives_the_counts(compiler):

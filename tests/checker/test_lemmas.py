@@ -1,6 +1,8 @@
 """A check goes on after a lemma has failed, and says whether it has found harm."""
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import comitia
@@ -40,6 +42,18 @@ def test_a_harmless_failure_is_named_as_that_of_a_lemma():
     assert (report["violated"], report["has_harm"], report["gap"]) == (["Margin"], False, None)
     assert report["checked"]["invariants"] == ["NoSpill"]
     assert run("replay", "./m", "a.json").exit_code == 12
+
+
+def output_of(*options, stderr):
+    command = [sys.executable, "-m", "comitia", "check", "./m", "--expect", "violation", *options]
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=stderr, text=True, check=True)
+
+
+@pytest.mark.pinned
+def test_a_short_check_announces_a_lemma_only_beside_its_text_report():
+    assert output_of(stderr=subprocess.PIPE).stderr == ""
+    assert json.loads(output_of("--json", "-", stderr=subprocess.STDOUT).stdout)["violated"] == "Margin"
+    assert output_of(stderr=subprocess.STDOUT).stdout.startswith("the lemma Margin is violated\n")
 
 
 @pytest.mark.parametrize("options", ["", "--continue --no-deadlock", "--simulate", "--checkpoint saved", "--coverage"])

@@ -168,7 +168,8 @@ def test_an_error_in_the_original_is_reported_and_is_no_finding(compiler):
 
 
 @pytest.mark.pinned
-def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compiler):
+def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compiler, monkeypatch):
+    monkeypatch.setattr("comitia.checker.report.progress._is_same_file", lambda *streams: True)
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 4")
     output, report = check(exit_code=12)
     assert output.startswith("progress: the complete search passed: 8 states the lemma Margin is violated with Top = 4")

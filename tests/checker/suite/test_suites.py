@@ -158,13 +158,19 @@ def test_a_run_of_nothing_fails() -> None:
     assert "there is no file mine/C.cfg" in run_suite(MODEL).stderr
 
 
+@pytest.mark.pinned
+def test_a_passing_suite_writes_nothing_to_standard_error() -> None:
+    result = run_suite(MODEL)
+    assert (result.exit_code, result.stderr) == (0, "")
+    assert result.stdout.startswith("running 1 test\n")
+
+
 def test_reports_account_for_every_test() -> None:
     Path("mine/Other.cfg").write_text(CONFIG)
     text = MODEL + "generated = 900000\n" + MODEL.replace('"m"', '"n"') + "invariant = 'NotTwo'"
     result = run_suite(text, "--quick", "--junit", "report.xml", "--github")
     assert result.stdout.endswith("no entry uses them: mine/Other.cfg\n1 failed, 1 not selected\n")
-    count, annotation = result.stderr.splitlines()
-    assert count == "running 1 test"
+    (annotation,) = result.stderr.splitlines()
     assert annotation.startswith("::error file=mine/models.toml,line=5,title=model mine/n%3A invariant NotTwo")
     assert [case[0].tag for case in ElementTree.parse("report.xml").iter("testcase")] == ["skipped", "failure"]
 
