@@ -54,6 +54,9 @@ class Audit:
         self.loop = violation.counterexample.loop
         self.states = [session.start_at(step.state.values()).state for step in violation.counterexample.steps]
         self.lets, self.foreign = _places(session)
+        definitions = session.problem.module.definitions
+        self.own_files = {one.span.source.name for name, one in definitions.items() if one.span and "!" not in name}
+        """The files of the modules that the root extends. An instance may give the constants other values."""
 
     def run(self) -> list[str]:
         found = self.violation.explanation
@@ -104,6 +107,8 @@ class Audit:
 
     def _evaluate(self, text: str, span: Span, names: Names, index: int) -> Value:
         if any(_contains(one, span) for one in self.foreign) or INSTANCED.search(span.source.name):
+            raise Skipped
+        if span.source.name not in self.own_files:
             raise Skipped
         for let in self.lets:
             earlier = [one for one in let.definitions if one.span and not _contains(one.body.span, span)]
