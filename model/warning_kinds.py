@@ -57,6 +57,8 @@ class WarningKind(Enum):
     """An entry of a `.rules.toml` does not fit its module."""
     FAILED_PROOF = "failed_proof", "0.8.0"
     """A proof that reads an edited module of a protocol's copy no longer holds."""
+    NEWER_NAME = "newer_name", "0.8.0"
+    """A user's module defines a name that a bundled protocol has gained."""
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
     """A VIEW or SYMMETRY hides a counterexample from the complete search."""

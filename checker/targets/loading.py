@@ -7,7 +7,7 @@ from ...model.config import ModelConfig, read_config, read_constants
 from ...model.diagnostics import SemanticError, SpecError, UnknownName
 from ...model.files import is_file, read_source
 from ...model.gc_pause import gc_paused
-from ...model.modules import moved
+from ...model.modules import moved, newer_names
 from ...model.modules.loader import load_module
 from ...model.problem import Problem
 from ...model.semantics import ir
@@ -71,6 +71,8 @@ def load_problem(target: Target, modules: LoadedModules | None = None) -> Proble
         problem.bundled_entry = describe_entry(entry)
     if any(source.text == moved.FORWARDING_MODULE for source in module.sources):
         warn(moved.WARNING)  # not one of the result's warnings, which would fail a strict suite of that release
+    for notice in newer_names.renaming_warnings(module.sources):
+        warn(notice)
     if target.notice is not None:
         problem.warnings.append(target.notice)
     if "Termination" in module.definitions and problem.next is not None:

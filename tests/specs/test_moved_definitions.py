@@ -85,3 +85,28 @@ def test_a_model_of_0_7_0_with_raft_reads_keeps_its_counts(tmp_path):
     constants = {"Server": "{s1}", "Value": "{v1}", "MaxRounds": 1}
     result = comitia.check(bundled / "MCRaftExtended.tla", config=config, constants=constants, engine="interpreted")
     assert (result.verdict, result.generated, result.distinct) == ("pass", 500, 54)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("definitions", "exit_code"),
+    [
+        ("ElectionQuorums == {{}}\nCommitQuorumRule == 1", 0),
+        ("ElectionQuorums == {{}}\nCommitQuorumRule == Unknown", 150),
+        ("ElectionQuorums == {{}}\nQuorum == 1", 150),
+    ],
+)
+def test_a_module_keeps_a_name_that_a_protocol_has_gained(tmp_path, definitions, exit_code):
+    def check_paxos(body, invariant):
+        (tmp_path / "Mine.tla").write_text(f"---- MODULE Mine ----\nEXTENDS MCPaxos\n{body}\n====\n")
+        (tmp_path / "Mine.cfg").write_text((bundled / "MCPaxos.cfg").read_text() + invariant)
+        options = [f"--library={bundled}", "--engine=interpreted", "--max-states=200", "--expect=no-violation"]
+        return CliRunner().invoke(main, ["check", str(tmp_path / "Mine.tla"), *options])
+
+    bundled = specs_folder() / "paxos"
+    result = check_paxos(f"{definitions}\nIsOwn == {{}} \\in ElectionQuorums", "\nINVARIANT IsOwn")
+    assert result.exit_code == exit_code, result.output
+    if exit_code == 0:
+        assert "`ElectionQuorums` is also defined" in result.stderr and "`CommitQuorumRule`" in result.stderr
+        counts = re.compile(r"\d+ states generated, \d+ distinct")
+        assert counts.search(result.stdout)[0] == counts.search(check_paxos("", "").stdout)[0]
