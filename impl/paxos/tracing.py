@@ -1,7 +1,7 @@
 """Derives trace events by comparing a core's state before and after an input.
 
 Events are named after the actions of specs/paxos/Paxos.tla. One input may produce several, in this order: Promise,
-Propose, Accept, Learn. A vote in a ballot below the new promise comes first. Learn is not an acceptor's step: it
+Propose, Accept, Learn. A vote in a ballot below a new own one comes first. Learn is not an acceptor's step: it
 asserts that the learnt value is the one that the specification has chosen.
 
 The events of a `PaxosLog` also name their slot (specs/paxos/PaxosLog.tla), and use short names for values, which may be
@@ -35,7 +35,9 @@ def derive_events(node: str, before: Snapshot, after: Snapshot) -> list[Event]:
     """Return the events that took `node` from one state to the other."""
     events: list[Event] = []
     voted = after.accepted != before.accepted
-    if voted and before.promised <= after.accepted.ballot < after.promised:
+    # The states do not show whether the vote came first. For an own ballot, Propose is refused if that matters.
+    has_taken_over = before.ballot < after.ballot == after.promised
+    if voted and has_taken_over and before.promised <= after.accepted.ballot < after.promised:
         between = replace(before, promised=after.accepted.ballot, accepted=after.accepted)
         return [*derive_events(node, before, between), *derive_events(node, between, after)]
 

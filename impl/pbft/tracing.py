@@ -416,6 +416,8 @@ def _precedes(vote: _Vote, change: ViewChange | NewView, sent: list[object]) -> 
     place = vote.view, vote.sequence, vote.digest
     if any((report.view, report.sequence, report.digest) == place for report in change.prepared):
         return True
+    if isinstance(vote, Commit) and vote.sequence > change.stable.sequence:
+        return False  # The VIEW-CHANGE would report it, however late it is sent.
     return vote not in sent or change not in sent or sent.index(vote) < sent.index(change)
 
 

@@ -9,7 +9,9 @@ from comitia.checker.verify import hunt
 from comitia.impl.epaxos import EPaxosCore
 from comitia.impl.multipaxos import MultiPaxosCore
 from comitia.impl.paxos import Accept, PaxosCore, PaxosLog
+from comitia.impl.paxos.messages import Prepare, Vote
 from comitia.impl.paxos.tracing import derive_events
+from comitia.impl.pbft import PbftCore
 from comitia.impl.protocols import find_protocol
 from comitia.impl.replication import Proposal, Read, Receipt, Tick, can_serve
 from comitia.impl.simulator import OracleViolation
@@ -167,6 +169,45 @@ def test_a_vote_is_traced_before_the_ballot_that_follows_it():
     before = core.snapshot()
     core.step(Accept("a", "b", 1, b"x", 0))
     assert [event.action for event in derive_events("b", before, core.snapshot())] == ["Accept", "Promise"]
+
+
+@pytest.mark.pinned
+def test_a_vote_is_not_traced_before_a_promise_to_another_server():
+    class BreaksPromise(PaxosCore):
+        def _on_prepare(self, request):
+            super()._on_prepare(request)
+            self._accept(Vote(1, b"x"))
+
+    core = BreaksPromise("b", "ac", lambda: 1)
+    before = core.snapshot()
+    core.step(Prepare("c", "b", 3, 0))
+    (event,) = derive_events("b", before, core.snapshot())
+    # No single Accept in ballot 1 leads to this promise.
+    assert (event.action, event.observations["promised[b]"]) == ("Accept", 3)
+
+
+@pytest.mark.pinned
+def test_a_commit_that_a_view_change_omits_is_traced_after_it():
+    class CommitsLate(PbftCore):
+        is_draining = False
+
+        def _try_to_prepare(self, slot):
+            if self.replica_id != "d" or self.is_draining:
+                super()._try_to_prepare(slot)
+
+        def _own_view_change(self):
+            message = super()._own_view_change()
+            self.is_draining = True
+            for slot in self.log:
+                self._try_to_prepare(slot)
+            return message
+
+    cluster = comitia.Cluster("pbft", "abcd", core=CommitsLate)
+    cluster.submit(b"x")
+    cluster.deliver()
+    cluster.cores["d"].abandon_view()
+    cluster.tick(["d"])
+    assert "SendCommit by d" in cluster.validate().report.splitlines()[0]
 
 
 @pytest.mark.parametrize("factor", [40, 400])
