@@ -20,10 +20,12 @@ from pathlib import Path
 
 from ...model.diagnostics import SpecError
 from ...model.modules.loader import load_module
+from ...model.modules.newer_names import renaming_warnings
 from ...model.semantics.ir import Level
 from ...model.semantics.resolved import ResolvedModule
 from ...model.values.order import ORDER_LOCK
 from ...model.warning_kinds import old_warning, warning_tuple
+from ..control import notices
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..targets.java_classes import refuse_java_classes
@@ -370,6 +372,8 @@ def load_validator(
     rules = None if mapping_path is None else read_mapping(mapping_path)
     bundled = sorted({path.parent for path in SPECS.glob(f"*/*{SUFFIX}")})
     loaded = load_module(module, [*library, *bundled])
+    for notice in renaming_warnings(loaded.sources):
+        notices.warn(notice)
     refuse_java_classes(loaded, library)
     if rules is not None and mapping is not None and default is not None and module.is_relative_to(SPECS):
         rules = _updated_copy(rules, read_mapping(default), loaded)

@@ -117,6 +117,8 @@ _ACTIONS = frozenset({
     "SendAppendEntries", "SendSnapshot", "SendTimeoutNow", "SkipAdmission", "Timeout",
 })  # fmt: skip
 """The actions that `RaftCore` reports."""
+_LATER_READS = {"AskRead": "AskLaterRead", "ReadByLease": "ReadLaterByLease"}
+"""The optional step that replaces an action if the read waits longer than it must."""
 _ANNOUNCE_LEADER = AppendRequest, HeartbeatRequest, SnapshotRequest
 _EXTENDED_VARIABLES = (*LEGACY_VARIABLES, "baseMembers", "admitted", "wipes")
 
@@ -175,6 +177,8 @@ class Tracer:
             self._add_optional_steps(action, arguments)
         else:
             self._remember_state()  # An action of a subclass may make any change.
+        if action in _LATER_READS and self._is_later_read(arguments["n"]):
+            action = _LATER_READS[action]
         args: dict[str, Value] = {}
         for name, value in arguments.items():
             if isinstance(value, SnapshotRequest):
@@ -194,6 +198,10 @@ class Tracer:
         if isinstance(request, AppendRequest):
             carried = range(request.prev_log_index + 1, request.last_new_index + 1)
         self._add(action, args, carried)
+
+    def _is_later_read(self, index: Argument) -> bool:
+        """Return True if a read waits for a later index than it would in the bundled core."""
+        return isinstance(index, int) and index > RaftCore._index_to_read(self._core)
 
     def _remember_state(self) -> None:
         """Keep the variables that an optional step changes, as they have been reported."""

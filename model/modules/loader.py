@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from ..diagnostics import SemanticError
 from ..semantics.resolve import resolve
 from ..semantics.resolved import ResolvedModule
-from .closure import load_closure
+from ..source import Source
+from .closure import Closure, load_closure
 from .interning import strings_of
 from .library import Library, home_of
 from .moved import with_moved_definitions
+from .newer_names import clashing_names, renaming
 from .symbol_tables import SymbolTables
 
 
@@ -33,9 +36,22 @@ def load_module(
 
 def _load(path: Path, library: Sequence[Path], prefers_algorithm: bool, extends: Sequence[str]) -> ResolvedModule:
     closure = load_closure(path, Library(path, library), prefers_algorithm=prefers_algorithm, extends=extends)
-    module = resolve(closure.root, closure.modules, home_of, closure.bundled_names())
+    sources = [parsed.span.source for parsed in closure.modules.values()]
+    try:
+        module = resolve(closure.root, closure.modules, home_of, closure.bundled_names())
+    except SemanticError as error:
+        if not (names := clashing_names([error.message], sources)):
+            raise
+    else:
+        if not (names := clashing_names(module.warnings, sources)):
+            return _completed(module, closure, sources)
+    with renaming(names, sources):
+        return _load(path, library, prefers_algorithm, extends)
+
+
+def _completed(module: ResolvedModule, closure: Closure, sources: list[Source]) -> ResolvedModule:
     module.module_names = closure.names
-    module.sources = [parsed.span.source for parsed in closure.modules.values()]
+    module.sources = sources
     module.strings = strings_of(closure)
 
     tables = SymbolTables(closure)

@@ -9,8 +9,6 @@ changes its meaning.
 - Up to 0.6.0, each module stated its own quorums. They have moved to Raft and PBFTReplicas. An older copy of just one
   of those two gains the definitions with which the bundled modules mean what they meant in 0.6.0.
 - Up to 0.7.0, Paxos, MultiPaxos and Zab had one kind of quorum. An older copy of one of them gains the two kinds too.
-- Up to 0.7.0, RaftExtended had no `ReadIndexes`. An older copy gains it in the same way.
-- A user's module may define a name that a bundled one has gained; see `newer_names`.
 """
 
 from __future__ import annotations
@@ -23,7 +21,6 @@ from typing import TypeVar
 from ..diagnostics import ConfigError, SemanticError, SpecError
 from ..files import UNSAVED, is_file, read_source
 from ..warning_kinds import old_warning
-from .newer_names import renamed_texts
 
 OLD_HOME = "RaftGeneral.tla"
 NEW_HOME = "RaftPipelined.tla"
@@ -40,7 +37,6 @@ LATER_DEFINITIONS = {
         "CommitQuorumRule": "(voters_, Q_, isMajority_) == isMajority_",
         **QUORUM_PREDICATES,
     },
-    "RaftExtended.tla": {"ReadIndexes": "(i_) == 0..Len(log[i_])"},
     "Paxos.tla": QUORUM_SETS,
     "MultiPaxos.tla": QUORUM_SETS,
     "Zab.tla": QUORUM_PREDICATES,
@@ -70,7 +66,6 @@ def with_moved_definitions(load: Callable[[], T]) -> T:
             raise
         failed = error.span.source.path
         texts = {path: text for path in list(paths) if (text := _second_text(path, failed))}
-        texts |= renamed_texts(error, list(paths))
         # The second try must not hide a mistake in a module that it replaces.
         if not texts or failed in texts:
             raise

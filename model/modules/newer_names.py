@@ -6,11 +6,11 @@ The bundled modules are then read with another name for their own definition, so
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from ..diagnostics import SpecError
-from ..files import is_file, read_source
+from ..files import UNSAVED
 from ..source import Source
 from ..warning_kinds import Notice, WarningKind
 
@@ -19,34 +19,63 @@ RULES = ("ElectionQuorumRule", "CommitQuorumRule")
 GAINED = {
     "MultiPaxos.tla": (*RULES, "ElectionQuorums", "CommitQuorums"),
     "Paxos.tla": (*RULES, "ElectionQuorums", "CommitQuorums"),
-    "RaftExtended.tla": ("MoveNextIndex", "Withdraw", "OptionalNext", "ReadIndexes"),
-    "RaftExtendedProof.tla": ("AnyReadIndexes",),
+    "RaftExtended.tla": ("MoveNextIndex", "Withdraw", "AskLaterRead", "ReadLaterByLease", "OptionalNext"),
     "Zab.tla": (*RULES, "SatisfiesQuorumRule", "SufficeToElect", "SufficeToCommit"),
 }
+CLASH = re.compile(r"`(\w+)` (?:is already defined|is declared or defined more than once|comes from two extended)")
 SUFFIX = "_bundled"
 
 
-def renamed_texts(error: SpecError, paths: Collection[Path]) -> dict[Path, str]:
-    """If `error` is the clash of such a name, return the texts that replace the bundled files among `paths`."""
-    bundled = {path for path in paths if path.resolve().is_relative_to(PROTOCOLS_FOLDER)}
-    gained = {name for path in bundled for name in GAINED.get(path.name, ())}
-    if not any(error.message == f"`{name}` is already defined" for name in gained):
-        return {}
+def clashing_names(messages: Iterable[str], sources: Iterable[Source]) -> set[str]:
+    """Return the gained names that these errors or warnings report as defined twice."""
+    names = {name for message in messages for name in CLASH.findall(message)}
+    if not names:
+        return names
+    return names.intersection(name for path in _bundled_texts(sources) for name in GAINED.get(path.name, ()))
 
-    texts = {path: read_source(path).text for path in paths if is_file(path)}
-    own_words = {word for path, text in texts.items() if path not in bundled for word in re.findall(r"\w+", text)}
-    clashing = "|".join(sorted(gained & own_words))
-    if not clashing:
-        return {}
-    return {path: re.sub(rf"\b({clashing})\b", rf"\1{SUFFIX}", texts[path]) for path in bundled & texts.keys()}
+
+@contextmanager
+def renaming(names: Collection[str], sources: Iterable[Source]) -> Iterator[None]:
+    """Within the block, read the bundled modules among `sources` with other names in place of `names`."""
+    texts = {path: _renamed(text, names) for path, text in _bundled_texts(sources).items()}
+    unsaved_text = UNSAVED.get()
+    token = UNSAVED.set(lambda path: texts.get(path) or unsaved_text(path))
+    try:
+        yield
+    finally:
+        UNSAVED.reset(token)
+
+
+def with_same_names(file: Source, sources: Iterable[Source]) -> Source:
+    """Return a file that quotes a module, with the names by which that module was read."""
+    if file.path is None or not _is_bundled(file.path):
+        return file
+    names = _replaced_names(sources)
+    return Source(file.name, _renamed(file.text, names), file.path) if names else file
 
 
 def renaming_warnings(sources: Iterable[Source]) -> list[Notice]:
     """Return a warning for each name that was replaced, since the user may have meant to override it."""
-    texts = (source.text for source in sources if source.path and source.path.name in GAINED)
-    names = sorted({name for text in texts for name in re.findall(rf"(?m)^(\w+){SUFFIX}\b", text)})
     advice = "which keeps its own definition; rename yours, or edit a copy of the protocol to change that one"
     return [
         Notice(WarningKind.NEWER_NAME, f"`{name}` is also defined by the bundled protocol, {advice}", name)
-        for name in names
+        for name in _replaced_names(sources)
     ]
+
+
+def _replaced_names(sources: Iterable[Source]) -> list[str]:
+    owners = (source for source in sources if source.path and source.path.name in GAINED)
+    texts = _bundled_texts(owners).values()
+    return sorted({name for text in texts for name in re.findall(rf"(?m)^(\w+){SUFFIX}\b", text)})
+
+
+def _renamed(text: str, names: Collection[str]) -> str:
+    return re.sub(r"\w+", lambda word: word[0] + SUFFIX if word[0] in names else word[0], text)
+
+
+def _bundled_texts(sources: Iterable[Source]) -> dict[Path, str]:
+    return {source.path: source.text for source in sources if source.path and _is_bundled(source.path)}
+
+
+def _is_bundled(path: Path) -> bool:
+    return path.resolve().is_relative_to(PROTOCOLS_FOLDER)

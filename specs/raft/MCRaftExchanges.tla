@@ -89,7 +89,7 @@ Begin(i) ==
      /\ i = s1
      /\ \/ round[i] < MaxRounds /\ BeginRound(i)
         \/ /\ round[i] < MaxRounds /\ reads[i] = {}
-           /\ \E n \in ReadIndexes(i) : AskRead(i, n)
+           /\ \E n \in 0..Len(log[i]) : AskRead(i, n)
         \/ \E r \in 1..round[i] : ConfirmReads(i, r)
 
 Handle(i, m) ==

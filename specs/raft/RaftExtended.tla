@@ -588,8 +588,7 @@ HandleSnapshotRequest(i, j, term, n) ==
 (*                                                                           *)
 (* A read must see everything that is committed when it arrives. The         *)
 (* leader's commit index covers that once an entry of its own term is        *)
-(* committed. Until then the read waits for the first entry of the term. It  *)
-(* may wait for a later entry than it must.                                  *)
+(* committed. Until then the read waits for the first entry of the term.     *)
 (*****************************************************************************)
 IndexToRead(i) ==
   LET own == {k \in (commitIndex[i] + 1)..Len(log[i]) :
@@ -601,7 +600,7 @@ IndexToRead(i) ==
 
 AskRead(i, n) ==
   /\ role[i] = "Leader"
-  /\ n >= IndexToRead(i)
+  /\ n = IndexToRead(i)
   /\ reads' = [reads EXCEPT ![i] = @ \cup
                  {[round |-> round[i] + 1, index |-> n,
                    floor |-> Len(committed)]}]
@@ -693,7 +692,7 @@ ConfirmReads(i, r) ==
 (*****************************************************************************)
 ReadByLease(i, n) ==
   /\ role[i] = "Leader"
-  /\ n >= IndexToRead(i)
+  /\ n = IndexToRead(i)
   /\ \A office \in elected : office.term <= currentTerm[i]
   /\ reads' = [reads EXCEPT ![i] = {read \in @ : read.round > 0} \cup
                  {[round |-> 0, index |-> n, floor |-> Len(committed)]}]
@@ -949,9 +948,6 @@ Offices == {office.term : office \in elected}
 Indexes == 1..Len(committed)
 Joiners == Server  \* Those that may start empty. A model can name fewer.
 
-\* A read that waits longer only sees more, so Next leaves it out.
-ReadIndexes(i) == IF role[i] = "Leader" THEN 0..IndexToRead(i) ELSE {}
-
 Win(i)        == MayWin(i) /\ BecomeLeader(i)
 StartEmpty(i) == IsNew(i) /\ Wipe(i)
 
@@ -978,12 +974,12 @@ Next ==
   \/ \E i \in Server, m \in messages : HandleSnapshotResponse(i, m)
   \/ \E i, j \in Server, term \in Offices, n \in Indexes :
         HandleSnapshotRequest(i, j, term, n)
-  \/ \E i \in Server : \E n \in ReadIndexes(i) : AskRead(i, n)
+  \/ \E i \in Server : \E n \in 0..Len(log[i]) : AskRead(i, n)
   \/ \E i \in Server : BeginRound(i)
   \/ \E i \in Server, m \in messages : HandleHeartbeatRequest(i, m)
   \/ \E i \in Server, m \in messages : HandleHeartbeatResponse(i, m)
   \/ \E i \in Server : \E r \in 1..round[i] : ConfirmReads(i, r)
-  \/ \E i \in Server : \E n \in ReadIndexes(i) : ReadByLease(i, n)
+  \/ \E i \in Server : \E n \in 0..Len(log[i]) : ReadByLease(i, n)
   \/ \E i \in {j \in Server : role[j] = "Leader"}, c \in Membership :
         ChangeMembership(i, c)
   \/ \E i \in Joiners : StartEmpty(i)
@@ -1001,9 +997,9 @@ Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Optional steps. The bundled core takes none of them, but a changed one    *)
-(* may. They are not in Next, so no model of this module has them. The proof *)
-(* covers later reads. RaftPipelined.tla proves steps like the other two     *)
-(* safe for a fixed membership.                                              *)
+(* may. They are not in Next, so no model or proof of this module has them.  *)
+(* RaftPipelined.tla proves steps like the first two safe for a fixed        *)
+(* membership.                                                               *)
 (*                                                                           *)
 (* A leader may continue at any entry that j has not acknowledged. That only *)
 (* chooses what it sends, and j checks the entry before.                     *)
@@ -1030,12 +1026,32 @@ Withdraw(i) ==
                  matchIndex, messages, elected, committed, diskVars, snapshot,
                  readVars, memberVars>>
 
+(*****************************************************************************)
+(* A read may wait for a later entry than it must. It then only sees more.   *)
+(*****************************************************************************)
+AskLaterRead(i, n) ==
+  /\ role[i] = "Leader"
+  /\ n >= IndexToRead(i)
+  /\ reads' = [reads EXCEPT ![i] = @ \cup
+                 {[round |-> round[i] + 1, index |-> n,
+                   floor |-> Len(committed)]}]
+  /\ UNCHANGED <<coreVars, diskVars, snapshot, preVotes, round, answered,
+                 memberVars>>
+
+ReadLaterByLease(i, n) ==
+  /\ role[i] = "Leader"
+  /\ n >= IndexToRead(i)
+  /\ \A office \in elected : office.term <= currentTerm[i]
+  /\ reads' = [reads EXCEPT ![i] = {read \in @ : read.round > 0} \cup
+                 {[round |-> 0, index |-> n, floor |-> Len(committed)]}]
+  /\ UNCHANGED <<coreVars, diskVars, snapshot, preVotes, round, answered,
+                 memberVars>>
+
 OptionalNext ==
   \/ \E i, j \in Server : \E k \in 1..(Len(log[i]) + 1) : MoveNextIndex(i, j, k)
   \/ \E i \in Server : Withdraw(i)
-  \/ \E i \in Server : \E n \in 0..Len(log[i]) :
-        \/ AskRead(i, n) /\ n > IndexToRead(i)
-        \/ ReadByLease(i, n) /\ n > IndexToRead(i)
+  \/ \E i \in Server : \E n \in 0..Len(log[i]) : AskLaterRead(i, n)
+  \/ \E i \in Server : \E n \in 0..Len(log[i]) : ReadLaterByLease(i, n)
 
 (*****************************************************************************)
 (* The releases up to 0.5.0 took two more steps, which their traces contain. *)

@@ -30,9 +30,6 @@ ASSUME /\ Order \in Seq(Server)
 AsksFirst == PreVotes = 1
 Everyone  == [voters |-> Server, outgoing |-> {}, learners |-> {}]
 SomeOrder == CHOOSE l \in [1..Cardinality(Server) -> Server] : {l[k] : k \in DOMAIN l} = Server
-
-\* The claim also covers the reads that wait longer than they must.
-AnyReadIndexes(i) == 0..Len(log[i])
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* The claim. It is about all behaviours of RaftExtended's Spec.             *)

@@ -68,22 +68,10 @@ def test_a_lone_module_without_quorum_definitions_serves_the_bundled_ones(tmp_pa
 
 
 @pytest.mark.pinned
-def test_a_lone_module_without_read_indexes_serves_the_bundled_ones(tmp_path):
+def test_a_model_of_0_7_0_with_raft_reads_keeps_its_counts():
     bundled = specs_folder() / "raft"
-    text = (bundled / "RaftExtended.tla").read_text()
-    (tmp_path / "RaftExtended.tla").write_text(text.replace("ReadIndexes", "Own"))
-    (tmp_path / "Mine.tla").write_text("---- MODULE Mine ----\nEXTENDS MCRaftExchanges\n====\n")
-    result = CliRunner().invoke(main, ["parse", str(tmp_path / "Mine.tla"), f"--library={bundled}"])
-    assert result.exit_code == 0, result.output
-
-
-@pytest.mark.pinned
-def test_a_model_of_0_7_0_with_raft_reads_keeps_its_counts(tmp_path):
-    bundled = specs_folder() / "raft"
-    config = tmp_path / "Mine.cfg"
-    config.write_text(re.sub(".*ReadIndexes.*", "", (bundled / "MCRaftExtended.cfg").read_text()))
     constants = {"Server": "{s1}", "Value": "{v1}", "MaxRounds": 1}
-    result = comitia.check(bundled / "MCRaftExtended.tla", config=config, constants=constants, engine="interpreted")
+    result = comitia.check(bundled / "MCRaftExtended.tla", constants=constants, engine="interpreted")
     assert (result.verdict, result.generated, result.distinct) == ("pass", 500, 54)
 
 
@@ -92,6 +80,7 @@ def test_a_model_of_0_7_0_with_raft_reads_keeps_its_counts(tmp_path):
     ("definitions", "exit_code"),
     [
         ("ElectionQuorums == {{}}\nCommitQuorumRule == 1", 0),
+        ("INSTANCE Other\nCommitQuorumRule == 1", 0),
         ("ElectionQuorums == {{}}\nCommitQuorumRule == Unknown", 150),
         ("ElectionQuorums == {{}}\nQuorum == 1", 150),
     ],
@@ -104,9 +93,28 @@ def test_a_module_keeps_a_name_that_a_protocol_has_gained(tmp_path, definitions,
         return CliRunner().invoke(main, ["check", str(tmp_path / "Mine.tla"), *options])
 
     bundled = specs_folder() / "paxos"
+    (tmp_path / "Other.tla").write_text("---- MODULE Other ----\nElectionQuorums == {{}}\n====\n")
     result = check_paxos(f"{definitions}\nIsOwn == {{}} \\in ElectionQuorums", "\nINVARIANT IsOwn")
     assert result.exit_code == exit_code, result.output
     if exit_code == 0:
         assert "`ElectionQuorums` is also defined" in result.stderr and "`CommitQuorumRule`" in result.stderr
         counts = re.compile(r"\d+ states generated, \d+ distinct")
         assert counts.search(result.stdout)[0] == counts.search(check_paxos("", "").stdout)[0]
+
+
+@pytest.mark.pinned
+def test_a_gained_name_of_another_extended_module_serves_validation(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "Other.tla").write_text("---- MODULE Other ----\nElectionQuorums == {{}}\n====\n")
+    (tmp_path / "Mine.tla").write_text(
+        "---- MODULE Mine ----\nEXTENDS Paxos, Other\nASSUME {} \\in ElectionQuorums\n====\n"
+    )
+    bundled = specs_folder() / "paxos"
+    shutil.copyfile(bundled / "Paxos.trace.toml", "Mine.trace.toml")
+    (tmp_path / "run.ndjson").write_text(
+        '{"kind":"header","format":1,"spec":"Mine","constants":'
+        '{"Acceptor":{"#set":["a"]},"Value":{"#set":["x"]},"None":"None"}}\n'
+        '{"seq":1,"action":"Promise","args":{"a":"a","b":1}}\n'
+    )
+    result = CliRunner().invoke(main, ["validate", "run.ndjson", "--spec=Mine.tla", f"--library={bundled}"])
+    assert result.exit_code == 0 and "`ElectionQuorums` is also defined" in result.stderr, result.output

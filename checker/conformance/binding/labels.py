@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 from ....model.diagnostics import did_you_mean
 from ....model.files import is_file, read_source
+from ....model.modules.newer_names import with_same_names
 from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Source, Span
@@ -68,7 +69,8 @@ def read_labels(module: ResolvedModule, warn: Warn | None = None) -> Labels:
             continue
         bodies = _bodies_in(module, path)
         if bodies:  # A LOCAL INSTANCE has none.
-            labels.update(_labels_in_file(read_source(rules_file), bodies, module, warn))
+            rules = with_same_names(read_source(rules_file), module.sources)
+            labels.update(_labels_in_file(rules, bodies, module, warn))
     return labels
 
 

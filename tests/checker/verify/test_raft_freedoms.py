@@ -72,7 +72,7 @@ class Unanimous(RaftCore):
     ("core", "mix", "rule"),
     [
         (ResendsAcknowledged, "calm", "NextIndexInRange"),
-        (ReadsBeyondLog, "service", "AskRead"),
+        (ReadsBeyondLog, "service", "AskLaterRead"),
         (Unanimous, "lossy", "CommitQuorumRule"),
     ],
 )
