@@ -139,7 +139,11 @@ FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const
 FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state,
                      const V* next_state) {
     // The key has each word that is read from both states.
-    auto key = [=](u32 i) { return (i % 2 == 0 ? state : next_state)[reads[i / 2 + 1]]; };
+    auto key = [=](u32 i) {
+        // With -fsanitize=undefined, g++ 12 miscompiles a subscript of a conditional expression.
+        const V* words = i % 2 == 0 ? state : next_state;
+        return words[reads[i / 2 + 1]];
+    };
     auto evaluate = [=] { return test(state, next_state); };
     return with_size(reads[0], [&](u32 size) { return cached_test(memo, 2 * size, key, evaluate); });
 }
