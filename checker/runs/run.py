@@ -53,7 +53,7 @@ from ..control.interface import (
     Options,
     Simulation,
 )
-from ..control.notices import listening
+from ..control.notices import listening, warn
 from ..interpreted.failures import false_assumption
 from ..interpreted.generate.namespace import SharedConstants
 from ..interpreted.open_model import OpenModel
@@ -89,6 +89,10 @@ if TYPE_CHECKING:
 
 RESUMED_WITH_TRUST = old_warning(
     "the checkpoint was made with the whole SYMMETRY; for a reliable verdict, check without --resume"
+)
+RESTARTED_WITHOUT_CHECKPOINTS = Notice(
+    WarningKind.DROPPED_AFTER_LONGER_TEST,
+    "the search starts again with less symmetry, and saves no checkpoints; to get them, correct the SYMMETRY",
 )
 MOST_GENERAL_STEPS = 1_000_000
 """A longer simulation may gain more from specialised code than compiling that costs."""
@@ -148,6 +152,8 @@ class Engine:
                 return result
             # Search again without that part of the SYMMETRY. The user's checkpoint belongs to the first search.
             refutations.append(run.refuted)
+            if options.checkpointing is not None:
+                warn(RESTARTED_WITHOUT_CHECKPOINTS)
             options = replace(options, checkpointing=None)
 
     def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult:

@@ -215,3 +215,9 @@ def test_a_harmless_asymmetry_fails_no_suite_of_0_7_0(tmp_path, version, exit_co
     (tmp_path / "models.toml").write_text(f"warnings_version = {version}\n{entry}")
     result = run("test", str(tmp_path), "--strict", "--engine=interpreted")
     assert result.exit_code == exit_code, result.output
+
+
+def test_a_search_that_starts_again_says_that_it_saves_no_checkpoints(tmp_path):
+    command = ["check", str(write(tmp_path, NAMED)), "--engine=interpreted"]
+    assert "saves no checkpoints" in run(*command, f"--checkpoint={tmp_path / 'saved'}").stderr
+    assert "checkpoints" not in run(*command).stderr
