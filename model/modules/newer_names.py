@@ -26,12 +26,14 @@ CLASH = re.compile(r"`(\w+)` (?:is already defined|is declared or defined more t
 SUFFIX = "_bundled"
 
 
-def clashing_names(messages: Iterable[str], sources: Iterable[Source]) -> set[str]:
+def clashing_names(messages: Iterable[str], sources: Collection[Source]) -> set[str]:
     """Return the gained names that these errors or warnings report as defined twice."""
     names = {name for message in messages for name in CLASH.findall(message)}
     if not names:
         return names
-    return names.intersection(name for path in _bundled_texts(sources) for name in GAINED.get(path.name, ()))
+    gained = {name for path in _bundled_texts(sources) for name in GAINED.get(path.name, ())}
+    # A name that still clashes after its replacement is defined twice by the user.
+    return (names & gained).difference(_replaced_names(sources))
 
 
 @contextmanager

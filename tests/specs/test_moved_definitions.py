@@ -118,3 +118,12 @@ def test_a_gained_name_of_another_extended_module_serves_validation(tmp_path, mo
     )
     result = CliRunner().invoke(main, ["validate", "run.ndjson", "--spec=Mine.tla", f"--library={bundled}"])
     assert result.exit_code == 0 and "`ElectionQuorums` is also defined" in result.stderr, result.output
+
+
+@pytest.mark.pinned
+def test_a_gained_name_that_a_user_defines_twice_is_an_error(tmp_path):
+    (tmp_path / "Mine.tla").write_text(
+        "---- MODULE Mine ----\nEXTENDS Paxos\nCommitQuorums == 1\nCommitQuorums(a) == 2\n====\n"
+    )
+    result = CliRunner().invoke(main, ["parse", str(tmp_path / "Mine.tla"), f"--library={specs_folder() / 'paxos'}"])
+    assert result.exit_code == 150 and "Mine.tla:4:1" in result.output, result.output
