@@ -10,7 +10,8 @@ Start with `walk`. Three objects cooperate to generate a function, and each gene
 - The emitter (`emitter.BaseEmitter`, with the types of `bindings`) translates expressions, by the
   table in `nodes`. It decides when an argument or a LET definition is evaluated, and `inlining` decides which calls are
   inlined. `single_entry` rewrites `f[a]` for `unbuilt_functions`, and `membership` tests `x \\in S` without building S.
-  `fixed_parameters` rewrites a recursive operator so that it can be inlined.
+  `fixed_parameters` rewrites a recursive operator so that it can be inlined. `enabled_names` finds the arguments that
+  need this.
 - The writer (`writer.BaseWriter`) collects the statements. `tree` defines them, and `scopes` checks their variables.
 
 A `context.Context` accompanies each expression, and says what its names stand for. `coverage` has the counters that the

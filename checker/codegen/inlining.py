@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
-from ..analysis.reachable import nodes_of
 from ..analysis.strings import Traits
-from .context import Binding, Context
+from .context import Context
+from .enabled_names import names_under_enabled
 
 if TYPE_CHECKING:
     from .emitter import BaseEmitter
@@ -74,32 +74,12 @@ def is_enabled_action(
     facts = binder.analysis.body(definition)
     if param in facts.enabled or param in facts.own:
         return _is_action(binder, [arg], context)
-    return _may_reach_enabled(binder, definition, param, context) and _is_action(binder, [arg], context)
-
-
-def _may_reach_enabled(binder: BaseEmitter, definition: ir.Definition, param: ir.Local, context: Context) -> bool:
-    """Test whether a recursive operator may hand `param` to an operator argument that puts it under ENABLED.
-
-    The facts of the body do not show that, as in `Apply(LAMBDA B : ENABLED B, A)`. The operator may also be an argument
-    of an enclosing definition.
-    """
-    if not definition.is_recursive or param not in binder.analysis.facts(definition.body).free:
-        return False
-    facts = binder.analysis.body(definition)
-    operators = [context.env.get(name) for name in facts.free if isinstance(name, ir.Local) and name.arity]
-    if facts.enabled:
-        nodes = nodes_of(binder.program, definition.body)
-        operators += [binder.argument(node, context) for node in nodes if isinstance(node, ir.Lambda | ir.OperatorRef)]
-    return any(operator and _enables_parameter(binder, operator) for operator in operators)
-
-
-def _enables_parameter(binder: BaseEmitter, binding: Binding) -> bool:
-    """Test whether an operator uses one of its parameters under ENABLED."""
-    operator = binder.operator(binding)
-    if operator is None:
-        return False
-    params, body, _ = operator
-    return not binder.analysis.facts(body).enabled.isdisjoint(params)
+    # The operator may also hand the argument to another operator, as in `Apply(LAMBDA B : ENABLED B, A)`.
+    return (
+        definition.is_recursive
+        and _is_action(binder, [arg], context)
+        and param in names_under_enabled(binder, definition.body, context.env)
+    )
 
 
 def is_read_in_other_state(
@@ -116,11 +96,18 @@ def may_enable_action(
     binder: BaseEmitter, definition: ir.Definition, index: int, args: Sequence[ir.Argument], context: Context
 ) -> bool:
     """Test whether the operator at `index` has a parameter under ENABLED, and `definition` may give it an action."""
-    if not _enables_parameter(binder, binder.argument(args[index], context)):
+    is_primed = binder.analysis.body(definition).primed
+    if not is_primed and not _is_action(binder, args, context):
         return False
-    if definition.params[index] not in binder.analysis.facts(definition.body).free:
+    bindings = binder.arguments(definition.params, args, context)
+    operator = binder.operator(bindings[definition.params[index]])
+    if operator is None or definition.params[index] not in binder.analysis.facts(definition.body).free:
         return False
-    return binder.analysis.body(definition).primed or _is_action(binder, args, context)
+    names = names_under_enabled(binder, definition.body, {**context.env, **bindings})
+    if names.isdisjoint(operator[0]):
+        return False
+    enabled = [arg for param, arg in zip(definition.params, args, strict=True) if param in names]
+    return is_primed or _is_action(binder, enabled, context)
 
 
 def _is_action(binder: BaseEmitter, args: Sequence[ir.Argument], context: Context) -> bool:

@@ -366,3 +366,38 @@ Init == x = 1
 Next == x = 1 /\ {formula}"""
     result = check(tmp_path, module)
     assert isinstance(result.error, UnsupportedError) if is_refused else result.stats.distinct == 2
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("formula", "is_refused"),
+    [
+        ("Count(Above, x', 3) = 3", False),
+        ("Wrapped(Above, x', 3) = 3", False),
+        ("Fold(LAMBDA k, sum : IF Above(k) THEN sum + 1 ELSE sum, x', 3) = 3", False),
+        ("Both(Above, LAMBDA sum : sum + 1, x', 3) = 3", False),
+        ("Fold(LAMBDA k, A : ENABLED A, x' = 3, 1)", True),
+        ("Fold(LAMBDA k, A : Use(Can, A), x' = 3, 1)", True),
+        ("Fold(LAMBDA k, A : Above(k + 2) /\\ Use(Can, A), x' = 3, 1)", True),
+        ("Through(Can)", True),
+        ("Swap(Can, x' = 3, FALSE, 1)", True),
+        ("Both(LAMBDA k : TRUE, Can, x' = 3, 1)", True),
+    ],
+)
+def test_only_an_argument_that_can_reach_enabled_is_refused(tmp_path, formula, is_refused):
+    module = rf"""EXTENDS Integers
+VARIABLE x
+Can(A) == ENABLED A
+Use(Op(_), A) == Op(A)
+Above(k) == ENABLED (x' = k /\ x' > 2)
+RECURSIVE Count(_, _, _), Wrapped(_, _, _), Fold(_, _, _), Both(_, _, _, _), Swap(_, _, _, _)
+Count(Op(_), sum, k) == IF k = 0 THEN sum ELSE Count(Op, IF Op(k) THEN sum + 1 ELSE sum, k - 1)
+Wrapped(Op(_), sum, k) == IF k = 0 THEN sum ELSE Wrapped(LAMBDA j : Op(j), IF Op(k) THEN sum + 1 ELSE sum, k - 1)
+Fold(Op(_, _), sum, k) == IF k = 0 THEN sum ELSE Fold(Op, Op(k, sum), k - 1)
+Both(P(_), Op(_), sum, k) == IF k = 0 THEN sum ELSE Both(P, Op, IF P(k) THEN Op(sum) ELSE sum, k - 1)
+Swap(Op(_), A, B, k) == IF k = 0 THEN Op(B) ELSE Swap(Op, B, A, k - 1)
+Through(Op(_)) == Fold(LAMBDA k, A : Op(A), x' = 3, 1)
+Init == x = 1
+Next == x = 1 /\ x' = 2 /\ ({formula}) = TRUE"""
+    result = check(tmp_path, module)
+    assert isinstance(result.error, UnsupportedError) if is_refused else result.stats.distinct == 2
