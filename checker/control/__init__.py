@@ -3,7 +3,7 @@
 - `interface`: the options, limits and observers that every engine takes.
 - `combinations`: which options exclude or need each other.
 - `interrupts`: turns signals and the time limit into a flag that a search polls, or into an exception.
-- `forks`, `background`: run whole checks, or optional work, in child processes.
+- `forks`: runs whole checks in child processes.
 - `workers`: counts the available processors.
 - `notices`: delivers warnings while a search is still running.
 

@@ -1,4 +1,4 @@
-"""Counts the processors, for `--workers auto` and for optional work."""
+"""Counts the processors that this process may use."""
 
 from __future__ import annotations
 
@@ -24,18 +24,6 @@ def processors(root: Path = Path("/")) -> int:
                 if quota > 0:
                     count = min(count, ceil(quota / period))
     return count
-
-
-def has_idle_processor(root: Path = Path("/")) -> bool:
-    """Test whether a further process could run at once. Only Linux says how many are running now."""
-    if processors(root) < 2:
-        return False
-    try:
-        # The fourth field is like `2/351`: the running threads, with the caller, and all threads.
-        running = int((root / "proc/loadavg").read_text().split()[3].partition("/")[0])
-    except OSError:
-        return True
-    return running < (os.cpu_count() or 1)
 
 
 def control_groups(controller: str, root: Path = Path("/")) -> Iterator[Path]:

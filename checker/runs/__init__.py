@@ -22,8 +22,7 @@ values into few bits, and keeps all states in memory. If a guess proves wrong, t
 
     interpreted --hand-over--> compiled --> unpacked, in order or on disk --> interpreted to the end
 
-The *hand-over* (`handover.py`) is the first of these steps. It happens once compiling seems to pay. With several
-workers, another process may have begun to compile before that (`early_build.py`).
+The *hand-over* (`handover.py`) is the first of these steps. It happens once compiling seems to pay.
 
 A new attempt takes no states from the last one. Starting again wastes little, and needs no conversion between the
 engines' representations. It is sound only if the last attempt leaves no trace, so `Run.begin_attempt` resets the

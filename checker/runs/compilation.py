@@ -98,10 +98,6 @@ class Compilation:
 
         return Checkpoints(run.checkpointing, run.problem, run.options, records_graph=run.records_graph)
 
-    def has_cache_key(self) -> bool:
-        """Hash the model, as `cached` requires. Return False if that is impossible."""
-        return self._cache is not None and self._cache.has_key
-
     def compile(self) -> Built:
         """Translate and build the model. Raise SpecError if either step fails."""
         if (built := self.cached()) is not None:

@@ -5,8 +5,7 @@ The modules that generate and run C++ are imported only when needed, because mos
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from ...model.cache_limit import holding
@@ -18,7 +17,6 @@ from ..control.interface import AUTO, COMPILED, HUNT, INTERPRETED, Limits, Optio
 from ..interpreted.failures import prepared_interpreter
 from ..results.check_result import CheckResult
 from .constants import Offloading
-from .early_build import EarlyBuild, is_promising
 from .handover import CompilerHandover
 from .history import LastHandover
 from .interpreted import InterpretedSearch
@@ -88,7 +86,6 @@ class Attempts(EngineSearch):
         self._patience_seconds = patience_seconds
         self._built = built
         self._offloading = Offloading(run.program)
-        self._early_build: EarlyBuild | None = None
 
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing
@@ -105,25 +102,6 @@ class Attempts(EngineSearch):
         if self._offloading.has_compiled and self._run.problem.next is None:
             self.name = COMPILED
         return violated
-
-    @contextmanager
-    def anticipating(self, limits: Limits) -> Iterator[None]:
-        """Start an early build in the first check of a model. Later checks know whether its search is long."""
-        run = self._run
-        has_spare_worker = self._first_plan.engine == AUTO and self._workers > 1
-        if not (has_spare_worker and run.program.optimisations.early_handover and run.options.counterexamples == 1):
-            yield
-            return
-        history = LastHandover(run, limits)
-        if not (history.is_first and is_promising(run)):
-            yield
-            return
-        history.record_short()  # a hand-over replaces this
-        self._early_build = EarlyBuild(run, self._first_plan)
-        try:
-            yield
-        finally:
-            self._early_build.stop()
 
     def explore(self, task: Limits | Simulation) -> CheckResult:
         """Make attempts until one returns a result. Raise the last failure if `next_plan` has no further plan."""
@@ -153,7 +131,7 @@ class Attempts(EngineSearch):
         run = self._run
         if plan.engine != AUTO or run.needs_interpreter or run.options.counterexamples > 1:
             return InterpretedSearch(run).explore(task)
-        handover = CompilerHandover(run, plan, self._patience_seconds, self._early_build)
+        handover = CompilerHandover(run, plan, self._patience_seconds)
         try:
             # Interpreting is wasted if the last check of this model was long, or if a constant set is huge.
             if was_long and run.problem.deadline is None and handover.compilation.is_quick():

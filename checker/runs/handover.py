@@ -3,7 +3,6 @@
 The interpreter polls a `CompilerHandover` between states. Once a forecast says that compiling pays, a poll translates
 the model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`, which
 abandons the interpreted search. No states are carried over: the compiled search soon finds them again.
-If an early build (`early_build.py`) is under way, the poll waits for that instead, and takes its result from the cache.
 
 The time of the switch depends on the machine's load. The result does not, because both engines have the same counts.
 """
@@ -33,7 +32,6 @@ if TYPE_CHECKING:
     from ..compiled.toolchain.compilers import Compiler
     from ..interpreted.simulation import RandomBehaviours
     from .compilation import Built, Compilation, Generated
-    from .early_build import EarlyBuild
 
 PAUSE_SECONDS = 3.0
 """The longest time that the interpreter pauses for the C++ compiler, beyond three times the expected compile time.
@@ -61,7 +59,7 @@ class CompilerHandover:
     If the model cannot be compiled, the run gets a warning and the interpreter continues.
     """
 
-    def __init__(self, run: Run, plan: Plan, patience_seconds: float, early_build: EarlyBuild | None) -> None:
+    def __init__(self, run: Run, plan: Plan, patience_seconds: float) -> None:
         self._run = run
         self._plan = plan
         self._is_early = run.program.optimisations.early_handover
@@ -76,10 +74,9 @@ class CompilerHandover:
         self._polled_at = inf
         """The time of the last poll between states. Before the search starts, it cannot be stalled."""
         self._pause_end = 0.0
-        self._early_build = early_build
         self._generated: Generated | None = None
-        self._builder: Thread | EarlyBuild | None = None
-        """Runs the compiler, from `_start` until `_finish`. A thread sets `_executable` or `_failure`."""
+        self._builder: Thread | None = None
+        """The thread that runs the compiler, from `_start` until `_finish`. It sets `_executable` or `_failure`."""
         self._compiler: Compiler | None = None
         self._executable: Path | None = None
         self._failure: Exception | None = None
@@ -146,7 +143,7 @@ class CompilerHandover:
     def compile_now(self) -> None:
         """Compile the model at once, before any interpreted search. Raise HandedOver if the build succeeds."""
         self._start()
-        while self._builder is not None:
+        if self._builder is not None:
             while self._builder.is_alive():  # an endless wait would miss a signal that another thread receives
                 self._builder.join(PAUSE_STEP_SECONDS)
                 if self._run.observer is not None and self._compiler is not None:
@@ -155,7 +152,7 @@ class CompilerHandover:
 
     def stop_compiler(self) -> None:
         """Stop a compiler that is still running, because its output is no longer needed."""
-        if isinstance(self._builder, Thread) and self._compiler is not None:
+        if self._builder is not None and self._compiler is not None:
             self._compiler.jobs.stop()
             self._builder.join()
 
@@ -177,27 +174,14 @@ class CompilerHandover:
         return not is_nearly_finished and time.monotonic() < self._pause_end
 
     def _start(self) -> None:
-        """Join the early build, or else start another. Raise HandedOver if the cache has the executable."""
-        self._forecast_at = inf
-        early_build, self._early_build = self._early_build, None
-        if early_build is not None and early_build.has_guessed_right:
-            self._builder = early_build
-            self._allow_pause()
-            with watched_by(None), deeper_stack():
-                self.compilation.has_cache_key()  # takes some time, which is free now
-            return
-        if early_build is not None:
-            early_build.stop()
-        self._start_compiler()
+        """Translate the model in this thread, and start the compiler in another.
 
-    def _allow_pause(self) -> None:
-        self._pause_end = time.monotonic() + 3 * self._compile_seconds + PAUSE_SECONDS
-
-    def _start_compiler(self) -> None:
-        """Translate the model in this thread, and start the compiler in another."""
+        Raise HandedOver at once if the cache has the executable.
+        """
         from ..compiled.interface import NotCompilable
         from ..compiled.toolchain import build, compilers, shared_parts
 
+        self._forecast_at = inf
         compilation = self.compilation
         try:
             compilation.require_restartable()
@@ -215,7 +199,7 @@ class CompilerHandover:
         self._generated = generated
         self._compiler = compiler
         if shared_parts.has_runtime(compiler):  # compiling the runtime as well takes too long to wait for
-            self._allow_pause()
+            self._pause_end = time.monotonic() + 3 * self._compile_seconds + PAUSE_SECONDS
 
         def compile_text() -> None:
             try:
@@ -231,10 +215,7 @@ class CompilerHandover:
         from ..compiled.toolchain import build
         from ..compiled.toolchain.jobs import CompilationFailed
 
-        builder, self._builder = self._builder, None
-        if not isinstance(builder, Thread):
-            self._start_compiler()  # this finds the result of the early build, or repeats it
-            return
+        self._builder = None
         if self._failure is None:
             assert self._generated is not None and self._executable is not None
             self._hand_over(self.compilation.built(self._generated, self._executable))

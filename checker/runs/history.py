@@ -48,19 +48,13 @@ class LastHandover:
         self._key = f"{lineage}".encode()
         stored = None if self._name is None else caching.load(self._name, self._key)
         self.generated = int(stored) if stored else None
-        """The recorded count. It is None if there was no hand-over, or if `record_short` has emptied the record."""
-        self.is_first = self._name is not None and stored is None
-        """True if the task could have a record, and has none yet."""
+        """The recorded count. It is None if there was no hand-over, or if `forget_if_short` has emptied the record."""
 
     def record(self, generated: int) -> None:
         if self._name:
             caching.store(self._name, self._key, str(generated).encode())
 
-    def record_short(self) -> None:
-        if self._name:
-            caching.store(self._name, self._key, b"")
-
     def forget_if_short(self, generated: int) -> None:
         """Let the interpreter begin next time, if it would have finished a search of so many states."""
-        if self.generated is not None and generated < self.generated:
-            self.record_short()
+        if self._name and self.generated is not None and generated < self.generated:
+            caching.store(self._name, self._key, b"")

@@ -114,10 +114,6 @@ class EngineSearch:
         """Return the first ASSUME that is FALSE, if any."""
         return false_assumption(self._run.program)
 
-    def anticipating(self, limits: Limits) -> AbstractContextManager[None]:
-        """Return the context of a search, from before its SYMMETRY is examined. The engine may work ahead in it."""
-        return nullcontext()
-
     def explore(self, task: Limits | Simulation) -> CheckResult:
         """Check all states within the limits, or random behaviours."""
         raise NotImplementedError
@@ -313,14 +309,12 @@ class Run(OpenModel):
             return violated
         if self.options.search == HUNT:
             self._prepare_hunt()
+        self.warn_about_configuration()
         if self.problem.init is None or self.problem.next is None:
-            self.warn_about_configuration()
             result = CheckResult(Verdict.PASS, Stats(), self.search.name, warnings=self._all_warnings())
             return with_postconditions(self.program, result)
 
-        with self.search.anticipating(limits):
-            self.warn_about_configuration()
-            result = replace(self.search.explore(limits), symmetry=self._symmetry_use())
+        result = replace(self.search.explore(limits), symmetry=self._symmetry_use())
         if result.verdict is not Verdict.PASS:
             return result
         if self._needs_unreduced_sample():
@@ -662,10 +656,6 @@ class Run(OpenModel):
                 description = None
         self.problem.changed_symmetry = description
         return decision
-
-    def assume_symmetry(self) -> None:
-        """Apply the declared SYMMETRY unexamined. Such a run may translate the model, but must not search it."""
-        self.symmetry = Decision(self._declared_group())
 
     def _declared_group(self) -> Group:
         """Return the group that SYMMETRY generates. It is trivial if there is none, or if TLC would ignore it."""

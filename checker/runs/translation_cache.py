@@ -74,10 +74,6 @@ class TranslationCache:
         with suppress(Opaque):
             return ObjectGraph((model, declared, temporal, options, program.optimisations), program.resolve)
 
-    @property
-    def has_key(self) -> bool:
-        return self._graph is not None
-
     def _key(self, graph: ObjectGraph) -> bytes:
         return digest_of(translator_version(), self._choices, graph.digest, repr(string_order())).encode()
 
@@ -111,7 +107,7 @@ class TranslationCache:
         """Store a translation that has just ended. `source` is the digest of its C++."""
         program = self._run.program
         graph = self._graph
-        if graph is None or has_effects(program):
+        if graph is None or any(has_effect(program, node) for node in nodes_of(program, *evaluated(program.problem))):
             return
         # `interface` is really the whole generator, so take only the attributes that a bare Interface has.
         attributes = {name: getattr(interface, name) for name in vars(Interface(Mode())) if name != "mode"}
@@ -119,10 +115,6 @@ class TranslationCache:
         with suppress(Opaque):
             data = graph.dumps((source, attributes, program.labels, list(program.action_labels), points))
             caching.store(self._name(graph), self._key(graph), data)
-
-
-def has_effects(program: Program) -> bool:
-    return any(has_effect(program, node) for node in nodes_of(program, *evaluated(program.problem)))
 
 
 def has_effect(program: Program, node: object) -> bool:

@@ -23,7 +23,7 @@ from comitia.checker.compiled.toolchain import compilers, shared_parts, translat
 from comitia.checker.compiled.toolchain.incremental import Linkage
 from comitia.checker.control.interface import Checkpointing, Options, Simulation
 from comitia.checker.results.check_result import CheckResult
-from comitia.checker.runs import compiled
+from comitia.checker.runs import compiled, translation_cache
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.handover import CompilerHandover
@@ -230,6 +230,25 @@ def test_an_unchanged_model_is_not_translated_and_keeps_its_warnings(project: Pr
 
     assert summarise(project.check()) == summarise(first)
     assert project.stages == []
+
+
+@pytest.mark.pinned
+def test_a_translation_by_other_code_is_not_used(project: Project) -> None:
+    """Release 0.8.0 has left wrong translations in users' caches."""
+    sources = project.folder / "translator"
+    sources.mkdir()
+    list_sources = translation_cache._sources
+    project.patch.setattr(translation_cache, "_sources", lambda _: list_sources(str(sources)))
+    project.patch.setattr(translation_cache, "translator_version", translation_cache.translator_version.__wrapped__)
+    (sources / "emitter.py").write_text("old")
+    project.check()
+    project.check()
+    assert project.stages == []
+
+    (sources / "emitter.py").unlink()
+    (sources / "emitter.py").write_text("newer")
+    project.check()
+    assert project.stages == ["translate"]
 
 
 def test_only_changed_functions_and_their_callers_are_compiled(project: Project) -> None:
