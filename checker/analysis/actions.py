@@ -110,7 +110,6 @@ class _ActionSplitter:
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
-        self.let_bound: set[ir.Definition] = set()
 
     def split(self, expr: ir.Expr) -> list[Branch]:
         by_name: dict[str | None, list[Branch]] = {}
@@ -135,7 +134,6 @@ class _ActionSplitter:
             case ir.Quantifier(is_forall=False):
                 return _wrap_in_binder(expr, self.split(expr.body))
             case ir.Let():
-                self.let_bound.update(expr.definitions)
                 return _wrap_in_binder(expr, self.split(expr.body))
             case ir.Call():
                 return self._split_call(expr)
@@ -151,13 +149,12 @@ class _ActionSplitter:
         definition = entered_definition(self.problem, call)
         if definition is None:
             return [Branch(call)]
-        is_local = definition in self.let_bound
-        if not _has_action_argument(self.problem, call) and not is_local:
+        if not _has_action_argument(self.problem, call) and not definition.is_let_bound:
             return _wrap_in_call(call, definition, self.split(definition.body))
 
         body = unfold(with_anonymous_operators(self.problem, call), definition)
         branches = self.split(body)
-        if is_local:  # a LET definition names no action
+        if definition.is_let_bound:  # a LET definition names no action
             return branches
         return [Branch(branch.expr, branch.action or definition) for branch in branches]
 
@@ -171,7 +168,6 @@ class _EventSplitter:
         """The definitions whose guards are never passed."""
         self.opened: set[str] = set()
         """The definitions whose guards are passed even if they call no action directly."""
-        self.let_bound: set[ir.Definition] = set()
 
     def split(self, expr: ir.Expr, *, past_guards: bool = False) -> list[Branch]:
         match expr:
@@ -180,7 +176,6 @@ class _EventSplitter:
             case ir.Quantifier(is_forall=False):
                 return _wrap_in_binder(expr, self.split(expr.body, past_guards=past_guards))
             case ir.Let():
-                self.let_bound.update(expr.definitions)
                 return _wrap_in_binder(expr, self.split(expr.body, past_guards=past_guards))
             case ir.Literal(value=False):
                 return []
@@ -198,7 +193,7 @@ class _EventSplitter:
             return [Branch(call)]
         may_pass_guards = definition.name not in self.whole
         has_action_argument = _has_action_argument(self.problem, call)
-        if has_action_argument or definition in self.let_bound:
+        if has_action_argument or definition.is_let_bound:
             branches = self.split(unfold(call, definition), past_guards=may_pass_guards and has_action_argument)
             return branches if _action_names(branches) else [Branch(call, definition)]
 

@@ -47,7 +47,7 @@ def entered(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
     element is not a plain variable.
     """
     target = definition_of(program, expr)
-    if target and not (target.params or target.is_recursive or program.analysis.is_let_bound(target)):
+    if target and not (target.params or target.is_recursive or target.is_let_bound):
         return target.body
     if isinstance(expr, ir.Unchanged) and variables_of(program, expr.expr) is None:
         inner = innermost(program, expr.expr)

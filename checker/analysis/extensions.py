@@ -43,9 +43,6 @@ def check_extensions(program: AnalysedProblem, *, caches_in_states: bool) -> Ite
     if not caches:
         return
 
-    for root in roots:
-        analysis.facts(root)  # the facts of a part depend on the LETs around it
-
     # In `C == TLCCache(e, key)`, the constant definition C keeps its first value here too, so the cache cannot matter.
     # Find the bodies of such definitions. A call is closed if its value is the same in every state and context.
     calls = (node for node in nodes if isinstance(node, ir.Call) and not node.args and analysis.is_closed(node))

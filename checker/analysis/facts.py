@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
+from itertools import islice
 from typing import Any, NamedTuple
 
 from ...model.diagnostics import UnsupportedError
@@ -63,8 +65,7 @@ class Analysis:
     `resolve` maps a definition or constant to its replacement in the configuration, if it has one. `parameterised`
     names the instantiated modules that have constants or variables.
 
-    The analysis learns that a definition belongs to a LET when it visits that LET. So ask for the facts of a whole
-    formula before those of its parts, and before calling `is_let_bound` or `uses`.
+    No answer depends on the order of the questions: only final results are cached.
     """
 
     def __init__(self, resolve: Callable[[object], object], parameterised: Collection[str] = ()) -> None:
@@ -72,12 +73,11 @@ class Analysis:
         self._resolve = resolve
         self._facts: dict[int, Facts] = {}
         self._bodies: dict[ir.Definition, Facts] = {}
-        self._active: dict[ir.Definition, bool] = {}
-        """The definitions whose facts are being computed, and whether each has been reached from its own body."""
+        self._active: set[ir.Definition] = set()
+        """The definitions whose facts are being computed."""
         self._nodes_alive: list[object] = []
         self._strict: dict[tuple[ir.Definition, int], bool] = {}
-        self._let_bound: set[ir.Definition] = set()
-        self._uses: dict[object, set[int]] = {}
+        self._uses: dict[ir.Node, Counter[object]] = {}
 
     def facts(self, node: ir.Node) -> Facts:
         facts = self._facts.get(id(node))
@@ -89,40 +89,59 @@ class Analysis:
     def body(self, definition: ir.Definition) -> Facts:
         """Return the `Facts` of a definition's body.
 
-        The definition's parameters are left out of `free`, and recursive calls add nothing to `size`.
+        The definition's parameters are left out of `free`, and a recursive call adds only one node to `size`.
         """
         facts = self._bodies.get(definition)
-        if facts is None:
-            try:
-                facts = self._bodies[definition] = self._fixed_point(definition)
-            except RecursionError:
-                self._facts.clear()  # results cached during the aborted analysis may be incomplete
-                self._bodies.clear()
-                self._active.clear()
-                raise UnsupportedError(TOO_DEEP, definition.span) from None
-        elif definition in self._active:
-            self._active[definition] = True
-        return facts
+        if facts is not None:
+            return facts
+        if definition in self._active:
+            self._solve_recursion(self._cycles_through(definition))
+            return self._bodies[definition]
+        self._active.add(definition)
+        try:
+            # If the body has reached itself, `_solve_recursion` has stored the result already.
+            return self._bodies.setdefault(definition, self._analyse_body(definition))
+        except RecursionError:
+            raise UnsupportedError(TOO_DEEP, definition.span) from None
+        finally:
+            self._active.remove(definition)
 
-    def _fixed_point(self, definition: ir.Definition) -> Facts:
-        """Compute the facts of a body as a fixed point, assuming at first that recursive calls read nothing."""
-        self._bodies[definition] = _NOTHING
-        self._active[definition] = False
-        # Dictionaries keep their order, so all entries beyond these sizes are added while this body is analysed.
-        facts_before = len(self._facts)
-        bodies_before = len(self._bodies)
-        result = self._analyse_body(definition)
-        while self._active[definition] and _effects(result) != _effects(self._bodies[definition]):
-            # This pass found reads or side effects that were not assumed for the recursive calls. Discard all results
-            # based on that assumption, and analyse the body again.
-            for key in list(self._facts)[facts_before:]:
-                del self._facts[key]
-            for other in list(self._bodies)[bodies_before:]:
-                del self._bodies[other]
-            self._bodies[definition] = _effects(result)
-            result = self._analyse_body(definition)
-        del self._active[definition]
-        return result
+    def _cycles_through(self, start: ir.Definition) -> list[ir.Definition]:
+        """Return the definitions that `start` reaches and that reach `start`: its strongly connected component."""
+        callers: dict[ir.Definition, list[ir.Definition]] = {start: []}
+        pending = [start]
+        while pending:
+            caller = pending.pop()
+            for name in self._names_in(caller.body):
+                callee = None if isinstance(name, ir.Local) else self._resolve(name)
+                if isinstance(callee, ir.Definition) and callee not in self._bodies:
+                    if callee not in callers:
+                        pending.append(callee)
+                    callers.setdefault(callee, []).append(caller)
+
+        members = [start]
+        for member in members:
+            members += [caller for caller in dict.fromkeys(callers[member]) if caller not in members]
+        return members
+
+    def _solve_recursion(self, members: list[ir.Definition]) -> None:
+        """Store the facts of definitions that call each other. They are the least fixed point."""
+        final_facts = self._facts
+        assumed = dict.fromkeys(members, _NOTHING)
+        try:
+            while True:
+                self._facts = {}  # the facts of nodes rest on the assumption, and must not outlive it
+                self._bodies |= assumed
+                found = {member: self._analyse_body(member) for member in members}
+                inherited = {member: facts._replace(size=1) for member, facts in found.items()}
+                if inherited == assumed:
+                    break
+                assumed = inherited
+        finally:
+            self._facts = final_facts
+            for member in members:
+                del self._bodies[member]
+        self._bodies |= found
 
     def _analyse_body(self, definition: ir.Definition) -> Facts:
         inner = self.facts(definition.body)
@@ -162,12 +181,26 @@ class Analysis:
                     pending.append(called.body)
         return False
 
-    def is_let_bound(self, definition: ir.Definition) -> bool:
-        return definition in self._let_bound
+    def uses(self, name: object, scope: ir.Node) -> int:
+        """Return how often the expression `scope` refers to a local name or a LET definition."""
+        return self._names_in(scope)[name]
 
-    def uses(self, name: object) -> int:
-        """Return how often the expressions analysed so far refer to a local name or a LET definition."""
-        return len(self._uses.get(name, ()))
+    def _names_in(self, root: ir.Node) -> Counter[object]:
+        """Count the references to each name in an expression, without entering the definitions that it calls."""
+        if root not in self._uses:
+            names = Counter[object]()
+            seen = {root}
+            pending = [root]
+            while pending:
+                node = pending.pop()
+                name = node.local if isinstance(node, ir.LocalRef) else _target(node)
+                if name is not None:
+                    names[name] += 1
+                children = [child for child in ir.children(node) if child not in seen]
+                seen.update(children)
+                pending += children
+            self._uses[root] = names
+        return self._uses[root]
 
     def _compute(self, node: ir.Node) -> Facts:
         match node:
@@ -177,12 +210,9 @@ class Analysis:
             case ir.FunctionApplication():
                 return _merge((self.facts(node.function), self.facts(node.arg)))
             case ir.LocalRef():
-                self._uses.setdefault(node.local, set()).add(id(node))
                 return Facts(free=frozenset({node.local}))
             case ir.VariableRef():
                 return Facts(reads=frozenset({node.variable.index}))
-            case ir.Let():
-                self._let_bound.update(node.definitions)
             case _:
                 pass
 
@@ -195,7 +225,6 @@ class Analysis:
         target = _target(node)
         if target is None:
             return facts
-        self._uses.setdefault(target, set()).add(id(node))
         return self._facts_of_call(facts, target, getattr(node, "args", ()))
 
     def _add_operator_facts(self, node: ir.Node, facts: Facts) -> Facts:
@@ -235,7 +264,7 @@ class Analysis:
         free = of_args.free
         shared = of_args.shared
         impure = body.impure
-        if resolved in self._let_bound:
+        if resolved.is_let_bound:
             free |= body.free | {resolved}
         elif not args and not resolved.params:
             shared |= {resolved}
@@ -279,8 +308,13 @@ class Analysis:
         key = (definition, index)
         is_strict = self._strict.get(key)
         if is_strict is None:
+            known_count = len(self._strict)
             self._strict[key] = False  # assume False while the answer is computed, in case the definition is recursive
             is_strict = self._strict[key] = self.is_strict(definition.body, definition.params[index])
+            if is_strict:  # the assumption was wrong, and a False that was found meanwhile may rest on it
+                for other in list(islice(reversed(self._strict), len(self._strict) - known_count)):
+                    if not self._strict[other]:
+                        del self._strict[other]
         return is_strict
 
     def is_strict(self, node: ir.Node, local: object) -> bool:
@@ -326,11 +360,6 @@ class Analysis:
             self.is_strict(arg, local) and self.is_strict_in_parameter(target, index)
             for index, arg in enumerate(node.args)
         )
-
-
-def _effects(facts: Facts) -> Facts:
-    """Return the part of a definition's `Facts` that a recursive call inherits: the variables read and side effects."""
-    return facts._replace(free=frozenset(), shared=frozenset(), size=1)
 
 
 def _merge(parts: Iterable[Facts]) -> Facts:

@@ -42,8 +42,6 @@ def unguarded(program: AnalysedProblem) -> dict[object, bool]:
     # a way with a weaker guard is found.
     weakest: dict[object, Guard] = {}
     pending: list[tuple[ir.Node | ir.Definition, Guard]] = [(root, Guard.NONE) for root in roots]
-    for root in roots:
-        program.analysis.facts(root)  # tells the analysis which definitions belong to a LET
 
     while pending:
         node, guard = pending.pop()

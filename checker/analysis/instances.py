@@ -46,7 +46,6 @@ class SplitNext:
     def __init__(self, program: AnalysedProblem, action: ir.Expr, evaluate: Evaluate) -> None:
         self._program = program
         self._evaluate = evaluate
-        program.analysis.facts(action)  # registers the LET definitions
         self.root = self._build_tree(action, frozenset())
         self.actions: list[Instance] = []
         self._is_stale = True
@@ -76,7 +75,7 @@ class SplitNext:
                 called = definition_of(self._program, node)
                 if called is None:
                     return Part(node)
-                if called.is_recursive or native_of(called) or self._program.analysis.is_let_bound(called):
+                if called.is_recursive or native_of(called) or called.is_let_bound:
                     return Part(node)
                 if called.is_instanced:
                     return Part(node, [Part(called.body)])

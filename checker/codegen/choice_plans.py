@@ -164,7 +164,7 @@ class Planner:
         for reached in nodes_of(self._emitter.program, *parts):
             if isinstance(reached, (ir.Enabled, ir.TemporalOperator, ir.ActionSubscript)):
                 return False
-            if isinstance(reached, ir.Definition) and reached.is_recursive and analysis.is_let_bound(reached):
+            if isinstance(reached, ir.Definition) and reached.is_recursive and reached.is_let_bound:
                 return False
         return True
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar
 
 from ...model.diagnostics import UnsupportedError
@@ -129,9 +130,6 @@ class BaseEmitter(ABC, Generic[T]):
 
     def bind_let(self, node: ir.Let, context: Context) -> Context:
         """Return the context of the body of a LET. Nothing is evaluated yet."""
-        # Analyse the LET now, and ignore the result. This registers its definitions as local names, so that the
-        # analysis reports later uses of them as free names.
-        self.analysis.facts(node)
         env = dict(context.env)
         inner = context.with_env(env)
         for definition in node.definitions:
@@ -141,16 +139,28 @@ class BaseEmitter(ABC, Generic[T]):
                 env[definition] = InlineOperator(definition.params, definition.body, inner)
             else:
                 env[definition] = Deferred(definition.body, inner)
+                self._scopes[definition] = node
         return inner
 
     def arguments(
-        self, params: Sequence[ir.Local], args: Sequence[ir.Argument], context: Context
+        self, callee: ir.Definition | InlineOperator, args: Sequence[ir.Argument], context: Context
     ) -> dict[object, Binding]:
         """Bind the parameters of an inlined body to their arguments."""
         env: dict[object, Binding] = {}
-        for param, arg in zip(params, args, strict=True):
+        for param, arg in zip(callee.params, args, strict=True):
             env[param] = self.argument(arg, context)
+            self._scopes[param] = callee.body
         return env
+
+    @cached_property
+    def _scopes(self) -> dict[object, ir.Node]:
+        """The expression that can use each LET definition or parameter which this emitter has bound."""
+        return {}
+
+    def is_used_again(self, lazy: LazyValue) -> bool:
+        """Test whether the name of a lazy value may occur more than once."""
+        scope = self._scopes.get(lazy.name)
+        return lazy.deferred is not None and (scope is None or self.analysis.uses(lazy.name, scope) >= 2)
 
     def argument(self, arg: ir.Argument, context: Context) -> Binding:
         """Return the binding for a parameter that receives `arg`."""
@@ -187,11 +197,11 @@ class BaseEmitter(ABC, Generic[T]):
         """
         callee = self._with_local_recursion(node, context) or self.find_callee(node, context)
         if isinstance(callee, InlineOperator):
-            env = {**callee.context.env, **self.arguments(callee.params, node.args, context)}
+            env = {**callee.context.env, **self.arguments(callee, node.args, context)}
             return callee.body, context.primed_if(callee.context.primed).entering(node, env)
         if callee is None or callee.is_recursive or native_of(callee) is not None:
             return None
-        return callee.body, context.entering(node, self.arguments(callee.params, node.args, context))
+        return callee.body, context.entering(node, self.arguments(callee, node.args, context))
 
     def _with_local_recursion(self, node: ir.Call, context: Context) -> InlineOperator | None:
         """Return an inline form of the recursive operator that `node` calls, if a value cannot replace an argument."""
@@ -636,7 +646,7 @@ class BaseEmitter(ABC, Generic[T]):
         once. In that case, an argument or definition that is referred to only once gets no thunk.
         """
         for lazy in self._lazy_values(nodes, context):
-            if not is_thunk or self.analysis.uses(lazy.name) >= 2:
+            if not is_thunk or self.is_used_again(lazy):
                 self._prepare_thunk(lazy)
 
     def _prepare_thunk(self, lazy: LazyValue) -> None:

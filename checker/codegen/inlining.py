@@ -99,7 +99,7 @@ def may_enable_action(
     is_primed = binder.analysis.body(definition).primed
     if not is_primed and not _is_action(binder, args, context):
         return False
-    bindings = binder.arguments(definition.params, args, context)
+    bindings = binder.arguments(definition, args, context)
     operator = binder.operator(bindings[definition.params[index]])
     if operator is None or definition.params[index] not in binder.analysis.facts(definition.body).free:
         return False

@@ -62,8 +62,6 @@ class Constants:
         self._folding = Folding(program)
         self._texts: dict[int, tuple[Value, str | None]] = {}
         """By the `id` of a value: the value, which keeps the id valid, and its text if it can be encoded."""
-        for expr in searched(program.problem):
-            program.analysis.facts(expr)  # tells the analysis which definitions belong to a LET
 
     def value(self, node: ir.Node) -> Value | None:
         return self._folding.value(node)

@@ -90,9 +90,8 @@ class Usage:
         """Fill in `changeable`. `paths` are the model's spellings of `self.path`."""
         assert problem.next is not None
         used = list(reached([problem.next], problem.resolve))
-        inner = _let_definitions(used)
         conjuncts = _conjuncts(used)
-        named = [node for node in used if isinstance(node, ir.Definition) and node not in inner]
+        named = [node for node in used if isinstance(node, ir.Definition) and not node.is_let_bound]
         named = [definition for definition in named if not is_shipped(definition)]
         for node in chain(mutable_nodes(problem.next, is_constant=False), *map(mutable_in, named)):
             if isinstance(node, ir.Literal) and formula_at(node.span).isidentifier():
@@ -140,9 +139,8 @@ def candidates_of(module: ResolvedModule) -> list[Mutant]:
 def _in_naming_order(own: list[ir.Definition], used: list[ir.Node | ir.Definition]) -> list[ir.Definition]:
     """Sort the top-level definitions, those of actions first. Of several with one site, the first names its mutants."""
     in_actions = set(reached(action.body for action in _actions(own)))
-    inner = _let_definitions(used)
     distinct = dict.fromkeys((*own, *used))
-    definitions = [node for node in distinct if isinstance(node, ir.Definition) and node not in inner]
+    definitions = [node for node in distinct if isinstance(node, ir.Definition) and not node.is_let_bound]
 
     def order(definition: ir.Definition) -> tuple[bool, int, int, str]:
         body = definition.body
@@ -162,11 +160,6 @@ def _digest(spans: Iterable[Span]) -> str:
     """Hash formulas, apart from their white space and comments."""
     text = "\n".join(LAYOUT.sub(r"\1", formula_at(span)) for span in spans)
     return sha256(text.encode()).hexdigest()[:6]
-
-
-def _let_definitions(nodes: Iterable[object]) -> set[ir.Definition]:
-    """Return the definitions of LETs. They are mutated as a part of the definition around them."""
-    return {definition for node in nodes if isinstance(node, ir.Let) for definition in node.definitions}
 
 
 def _conjuncts(nodes: Iterable[object]) -> set[ir.Node]:

@@ -161,7 +161,6 @@ def _is_compilable(program: Program, expr: ir.Expr) -> bool:
 
     Compiled code must not evaluate such a definition on the way, because its value and effects belong to all its uses.
     """
-    program.analysis.facts(expr)  # tells the analysis which definitions belong to a LET
     return not any(
         isinstance(node, ir.Call)
         and program.has_effects_once(node)

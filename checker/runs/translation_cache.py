@@ -99,8 +99,6 @@ class TranslationCache:
         if program.coverage is not None:
             indices = program.coverage.adopt(points)
             interface.points = {indices[index]: place for index, place in interface.points.items()}
-        for expr in evaluated(program.problem):
-            program.analysis.facts(expr)  # tells the analysis which definitions belong to a LET
         return interface, executable
 
     def store(self, interface: Interface, source: str) -> None:

@@ -111,7 +111,6 @@ class Flow:
         self.functions: dict[ir.Node, list[Sort]] = defaultdict(list)
         """The sorts of f in each `f[x]` and `DOMAIN f`."""
         for root in roots:
-            program.analysis.facts(root)  # the analysis must see a formula before its parts
             self._infer(root, {})
 
     def _infer(self, node: ir.Node, scope: Scope) -> Sort:

@@ -210,10 +210,7 @@ class Prover:
 
     @cached_property
     def _has_partial_operations(self) -> bool:
-        analysis = self._program.analysis
         formulas = formulas_of(self._program.problem)
-        for formula in formulas:
-            analysis.facts(formula)  # the analysis must see a formula before its parts
         nodes = (node for node in nodes_of(self._program, *formulas) if isinstance(node, ir.Node))
         return any(is_partial(node) or isinstance(node, ir.FunctionApplication) for node in nodes)
 

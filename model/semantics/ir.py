@@ -72,6 +72,11 @@ class Definition(Struct, frozen=False):
     """The number of leading parameters that belong to enclosing instances, like `p` of `I(p) == INSTANCE M`."""
     is_instanced: bool = False
     """True for the copy of a definition that an INSTANCE imports. The instanced module itself calls the original."""
+    is_let_bound = False
+    """True if a `Let` has this definition, which may then use the names around that LET.
+
+    This is not a field, because a copy belongs to no LET until one is built with it.
+    """
 
     def __repr__(self) -> str:
         return f"Definition({self.name}/{len(self.params)})"
@@ -248,6 +253,11 @@ class Case(Node):
 class Let(Node):
     definitions: tuple[Definition, ...]
     body: Expr
+
+    def __init__(self, span: Span, definitions: tuple[Definition, ...], body: Expr) -> None:
+        vars(self).update(span=span, definitions=definitions, body=body)
+        for definition in definitions:
+            definition.is_let_bound = True
 
 
 class Junction(Node):

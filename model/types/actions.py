@@ -296,7 +296,7 @@ def _expand_name(interpreter: Interpreter, node: ir.Argument, env: Env) -> tuple
     target = interpreter.resolve(node.target)
     if not isinstance(target, ir.Definition) or target.params or target.is_recursive:
         return None
-    scope = env if interpreter.is_let_bound(target) else env.scoped({})
+    scope = env if target.is_let_bound else env.scoped({})
     return target.body, scope
 
 

@@ -228,7 +228,7 @@ def leave(
     """
     if after is None:
         return None
-    is_same_scope = isinstance(node.target, ir.Definition) and interpreter.is_let_bound(node.target)
+    is_same_scope = isinstance(node.target, ir.Definition) and node.target.is_let_bound
     if is_same_scope:
         outer: Env | None = env.leaving(after)
     else:

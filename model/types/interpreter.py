@@ -150,7 +150,6 @@ class Interpreter:
         A type that was computed from such a result must not be cached.
         """
         self._nesting = 0
-        self._let_bound: set[ir.Definition] = set()
 
     def forget(self) -> None:
         """Clear the cached result types of calls, so that the next pass analyses every definition's body again."""
@@ -178,7 +177,7 @@ class Interpreter:
             return None
         if definition in self._constants:
             return self._constants[definition]
-        if definition in self._let_bound or definition in self._valueless:
+        if definition.is_let_bound or definition in self._valueless:
             return None
 
         # Mark the definition as not evaluable while its body is analysed, so that a self-reference cannot loop.
@@ -305,12 +304,8 @@ class Interpreter:
 
     # --- calls --------------------------------------------------------------------------------------------------------
 
-    def is_let_bound(self, definition: ir.Definition) -> bool:
-        return definition in self._let_bound
-
     def enter_let(self, node: ir.Let, env: Env) -> Env:
         """Return the environment of a LET's body. Parameterless definitions are bound lazily."""
-        self._let_bound.update(node.definitions)
         names = dict(env.locals)
         inner = env.scoped(names)
         for definition in node.definitions:
@@ -334,7 +329,7 @@ class Interpreter:
             for param, arg in zip(params, args, strict=True):
                 if not isinstance(arg, Closure):
                     self.records.add(self.records.locals, param, self.force(arg, env))
-        if definition is None or definition in self._let_bound:
+        if definition is None or definition.is_let_bound:
             return env.bind(names)
         return env.scoped(names)
 
@@ -376,7 +371,7 @@ class Interpreter:
         The key holds the types of the arguments, and of the state variables that the definition or an operator argument
         reads. Return None if the result depends on anything else.
         """
-        if definition in self._let_bound:
+        if definition.is_let_bound:
             return None
         reads = self._reads.of(definition)
         if reads.has_prime:

@@ -99,7 +99,7 @@ def _narrow_definition(interpreter: Interpreter, node: ir.Call, env: Env, change
     target = interpreter.resolve(node.target)
     paths = ir.VariableRef | ir.FunctionApplication | ir.Prime | ir.Call
     if isinstance(target, ir.Definition) and not target.params and isinstance(target.body, paths):
-        if interpreter.is_let_bound(target):
+        if target.is_let_bound:
             return env
         inner = narrow(interpreter, target.body, env.scoped({}), change)
         return None if inner is None else inner.scoped(env.locals)

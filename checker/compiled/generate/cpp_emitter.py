@@ -431,7 +431,7 @@ class CppEmitter(BaseEmitter[Cpp]):
             is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
             # Declare no thunk if the value is already cached, for example in a C++ local outside an enclosing loop. A
             # new thunk inside that loop would evaluate the value again in each iteration.
-            if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
+            if is_long and self.is_used_again(needed) and self.writer.find(needed.key) is None:
                 self._prepare_thunk(needed)
 
     # --- dispatch -----------------------------------------------------------------------------------------------------

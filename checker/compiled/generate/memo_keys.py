@@ -40,7 +40,7 @@ def has_complete_facts(unit: Unit, body: ir.Node) -> bool:
     if any(isinstance(node, ir.Enabled) for node in nodes):
         return False
     recursive = {node for node in nodes if isinstance(node, ir.Definition) and node.is_recursive}
-    if any(map(unit.program.analysis.is_let_bound, recursive)):
+    if any(definition.is_let_bound for definition in recursive):
         # `body` reaches a recursive LET operator. That is safe only if `body` itself contains the LET. A recursive
         # top-level operator could lead from `body` back to a LET that encloses it, and so make that LET appear to be
         # contained. So require that all recursive operators reached are defined by a LET in `nodes`.

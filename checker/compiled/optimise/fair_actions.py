@@ -206,7 +206,7 @@ class FairActions:
         """Return the called definition, if its meaning depends only on its arguments and the step."""
         program = self.unit.program
         target = program.resolve(call.target)
-        if not isinstance(target, ir.Definition) or target.is_recursive or program.analysis.is_let_bound(target):
+        if not isinstance(target, ir.Definition) or target.is_recursive or target.is_let_bound:
             return None
         return None if self.unit.native_of(target) is not None else target
 

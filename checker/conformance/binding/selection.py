@@ -71,7 +71,6 @@ def _compile_sets(program: Program, calls: list[Occurrence], at: int) -> list[Ca
     for call in calls:
         elements = call.ranges.get(call.inputs[at])
         other_inputs = (*call.inputs[:at], *call.inputs[at + 1 :])
-        program.analysis.facts(call.expr)  # This registers the LET definitions around the set.
         if elements is None or not _is_computable(program, elements, other_inputs):
             return None
         if not program.analysis.facts(elements).reads:

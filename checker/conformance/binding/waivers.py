@@ -48,7 +48,6 @@ class Waiver:
         self._labels = labels
         self._rules = rules
         self.guard_names: set[str] = set()
-        self._let_bound: set[ir.Definition] = set()
         self._copies: dict[ir.Definition, ir.Definition] = {}
 
     def __call__(self, expr: ir.Expr) -> ir.Expr:
@@ -68,7 +67,6 @@ class Waiver:
                     return ir.Literal(expr.span, True)
                 return _with_parts(expr, body=self(expr.body))
             case ir.Let():
-                self._let_bound.update(expr.definitions)
                 return _with_parts(expr, body=self(expr.body))
             case ir.If():
                 return _with_parts(expr, then=self(expr.then), otherwise=self(expr.otherwise))
@@ -87,7 +85,7 @@ class Waiver:
 
     def _rewrite_call(self, call: ir.Call, definition: ir.Definition) -> ir.Expr:
         """Return TRUE for a call of a waived rule, and otherwise a call of the definition without the waived rules."""
-        if definition in self._let_bound:
+        if definition.is_let_bound:
             if definition.is_recursive:
                 return call
             # A copy of the definition would lose the names in its scope, so the call is inlined.

@@ -41,7 +41,7 @@ class FormulaPath(NamedTuple):
 
     def module_calls(self) -> list[Called]:
         """Return the calls of the module's definitions, without those of a LET."""
-        return [call for call in self.scope.calls if not _is_let_bound(call)]
+        return [call for call in self.scope.calls if not call.entered.definition.is_let_bound]
 
     def caller_names(self) -> list[str]:
         return [call.entered.definition.name for call in self.module_calls()]
@@ -188,10 +188,6 @@ def empty_assignment(evaluator: Evaluator, path: FormulaPath) -> ir.Expr | None:
 def _instance(path: FormulaPath, bounds: Sequence[ir.Bound], body: ir.Expr, scope: Scope) -> FormulaPath:
     variables = (local for bound in bounds for local in bound.locals)
     return path._replace(expr=body, scope=scope, bound=(*path.bound, *variables))
-
-
-def _is_let_bound(call: Called) -> bool:
-    return any(call.entered.definition in let.definitions for let in call.scope.lets)
 
 
 def first_commented(calls: Iterable[Called]) -> Called | None:

@@ -26,7 +26,7 @@ OPAQUE = (ir.Prime, ir.Unchanged, ir.Enabled, ir.ActionSubscript, ir.TemporalOpe
 def unfolded(program: Program, node: ir.Node) -> ir.Expr | None:
     """Inline a call of a top-level definition. Return None for other nodes, and for recursive or native operators."""
     target = definition_of(program, node)
-    if not isinstance(node, ir.Call) or target is None or program.analysis.is_let_bound(target):
+    if not isinstance(node, ir.Call) or target is None or target.is_let_bound:
         return None
     return None if target.is_recursive or native_of(target) is not None else unfold(node, target)
 
@@ -116,7 +116,7 @@ class _Inputs:
             case ir.LocalRef():
                 return node.local not in self.inner
             case ir.Call(target=ir.Definition() as target, args=()):
-                return self.program.analysis.is_let_bound(target) and target not in self.inner
+                return target.is_let_bound and target not in self.inner
             case ir.Prime():
                 return self._is_input(node.expr)
             case ir.FunctionApplication(function=function, arg=arg):

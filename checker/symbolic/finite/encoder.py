@@ -97,8 +97,6 @@ class Encoder:
         return tuple(self.space.bounds_used)
 
     def _evaluate(self, compute: Callable[..., Any], expr: ir.Expr, scope: Scope) -> Outcome:
-        # Analysing the whole expression first tells the analysis which definitions are local to a LET.
-        self.program.analysis.facts(expr)
         self.space.span = expr.span
         try:
             return self.space.capture(compute, expr, scope)

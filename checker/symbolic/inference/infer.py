@@ -165,8 +165,6 @@ class _Inferrer:
         written = [claim.expr for claim in (*properties, *problem.action_properties)]
         self._formulas = [self._next, *conjuncts_of(problem, self._init), *written]
         """The formulas from which sorts and atoms are collected."""
-        for formula in (self._init, *self._formulas):
-            program.analysis.facts(formula)  # this tells the analysis which definitions are local to a LET
 
         # A constraint would narrow the types to what a search explores, but a step can lead beyond that.
         unconstrained = replace(problem, invariants=properties, constraints=[], action_constraints=[])

@@ -73,7 +73,7 @@ class WrittenAtoms:
         args = [self._try_print(arg, scope) for arg in call.args]
         # Calls whose arguments differ only in the names of parameters give the same atoms.
         key = (definition, canonical(listed("", (arg or Text("?") for arg in args), "")))
-        if key not in self._visited or self._program.analysis.is_let_bound(definition):
+        if key not in self._visited or definition.is_let_bound:
             self._visited.add(key)
             params = {param: arg for param, arg in zip(definition.params, args, strict=True) if arg}
             self._visit(definition.body, {**scope, **params}, is_formula=is_formula)
