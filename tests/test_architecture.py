@@ -206,7 +206,9 @@ def test_there_is_no_import_cycle():
 
 
 def test_imports_within_the_package_are_relative():
-    assert [module for module in MODULES if "comitia" in external_imports(module)] == []
+    """The paper cores are the exception, because a user's copy of such a file must import without an edit."""
+    absolute = {module for module in MODULES if "comitia" in external_imports(module)}
+    assert absolute == {f"{protocol}/paper" for protocol in PROTOCOLS} & MODULES.keys()
 
 
 def test_protocol_cores_are_pure():

@@ -6,9 +6,9 @@ Nor does it show which votes a Byzantine replica has received, so `quorums` coun
 
 A running *member* has a *core*, the protocol's logic from `impl/`, which returns effects but does no input or output.
 Its *adapter* (`impl/simulator/adapters.py`) carries them out on a disk in memory. Its *service* holds the user's state
-machine. `driver` has the base class of the drivers in `crash_tolerant` and `byzantine`, and `classes` adapts a class
-with `@command`. `ledger` turns calls into values for Tendermint and HotStuff. Clusters on real sockets are in
-`impl/runtime/`, and random faults in `impl/simulator/`.
+machine. `driver` has the base class of the drivers in `crash_tolerant`, `paper_raft` and `byzantine`.
+`classes` adapts a class with `@command`. `ledger` turns calls into values for Tendermint and HotStuff.
+Clusters on real sockets are in `impl/runtime/`, and random faults in `impl/simulator/`.
 """
 
 from .cluster import Cluster, NoProgress

@@ -20,6 +20,7 @@ from .byzantine import AgreementDriver, ByzantineDriver, PbftDriver
 from .crash_tolerant import CrashTolerantDriver, RaftDriver, ReplicationDriver
 from .driver import Driver, Setup
 from .network import Packet
+from .paper_raft import raft_driver
 from .service import Call, Commands, machine_of
 
 if TYPE_CHECKING:
@@ -59,14 +60,14 @@ class Cluster:
     `protocol` may be the folder of a copy that `comitia new --from` has written, which `validate` then uses.
 
     `names` is a list, or a string of one-letter names. `machine` creates a state machine as for a service; the default
-    is a list of the applied commands. `core` is a subclass of the protocol's core. `config` is the protocol's `Config`,
-    or a dict of the settings to change.
+    is a list of the applied commands. `core` is a subclass of the protocol's core, or its paper core or a copy of that.
+    `config` is the protocol's `Config`, or a dict of the settings to change.
 
     A message is lost on delivery unless the function `passes` accepts its `Packet`. You may replace that function.
     """
 
     _DRIVERS: ClassVar[Mapping[str, Callable[[Setup], Driver]]] = {
-        "raft": RaftDriver,
+        "raft": raft_driver,
         "replication": ReplicationDriver,
         "pbft": PbftDriver,
         "agreement": AgreementDriver,
@@ -503,6 +504,8 @@ class Cluster:
     # Arguments -------------------------------------------------------------------------------------------------------
 
     def _driver_for(self, operation: str, kind: type[SomeDriver]) -> SomeDriver:
+        if operation in self._driver.unsupported:
+            raise ValueError(f"`{operation}` needs the full core of {self.protocol}, and not that of the paper")
         if not isinstance(self._driver, kind):
             raise ValueError(f"`{operation}` is only for {kind.protocols}, not for {self.protocol}")
         return self._driver

@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any, Literal
 
 from ...impl import raft, replication
+from ...impl.common.paper_cores import MARKER, is_paper_core
 from ...impl.protocols import find_protocol
 from ...impl.replication import Proposal, Read, Receipt
 from ...impl.simulator.adapters import RaftAdapter, ReplicationAdapter
@@ -190,6 +191,8 @@ class RaftDriver(CrashTolerantDriver):
             core = self._make_core(name, (), *arguments, raft.Membership(frozenset()), self.random.getrandbits(63))
         else:
             core = self._make_core(name, self._peers(name), *arguments)
+        if is_paper_core(core):
+            raise TypeError(f'a function that returns a core of figure 2 needs the attribute `{MARKER} = "raft"` too')
 
         tracer = self.make_tracer(core, disk is not None)
         # `stop` has recorded the crash when it happened.

@@ -55,6 +55,8 @@ class Driver(ABC):
     timeout_ticks: int
     """The least time that a member waits for a leader."""
     has_elections = True
+    unsupported: tuple[str, ...] = ()
+    """The operations of `Cluster` that the protocol has, but its paper core lacks."""
 
     def __init__(self, setup: Setup) -> None:
         self.setup = setup

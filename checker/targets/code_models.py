@@ -3,6 +3,9 @@
 A *core* is the implementation of one node of a protocol. `checker/verify/cores/` builds a `System` of cores from each
 model. Small models are searched completely. *Wide* ones are too large for that, and get a *hunt*: random walks, each of
 which may end in a *suffix* that tests whether the cluster still makes progress.
+
+A *paper core* has only the algorithm of the protocol's paper. The table `[paper_core]` says what it gets instead: the
+small `models` that need no extension, its own `stages`, and its own `wide` model, if it has a hunt.
 """
 
 from __future__ import annotations
@@ -102,6 +105,19 @@ def stage_sizes(protocol: str) -> StageSizes:
     return StageSizes(**_files()[protocol]["stages"])
 
 
+def paper_stage_sizes(protocol: str) -> StageSizes:
+    return StageSizes(**_files()[protocol]["paper_core"]["stages"])
+
+
+def models_of(protocol: str, *, is_paper: bool = False) -> list[CodeModel]:
+    """Return the small models of a protocol's core, or those that its paper core can run."""
+    models = [model for model in code_models() if model.protocol == protocol]
+    if not is_paper:
+        return models
+    names = _files()[protocol]["paper_core"]["models"]
+    return [model for model in models if model.name.partition("/")[2] in names]
+
+
 @cache
 def _files() -> dict[str, dict[str, Any]]:
     paths = sorted(Path(specs.__path__[0]).glob("*/code.toml"))
@@ -119,14 +135,17 @@ def code_models() -> tuple[CodeModel, ...]:
 
 
 @cache
-def wide_models() -> tuple[CodeModel, ...]:
+def wide_models(*, is_paper: bool = False) -> tuple[CodeModel, ...]:
     """Return the variants of each protocol's table `wide`, among which a hunt takes turns.
 
     A variant's settings and requests are added to those of the table. A request at `*` may arrive at any correct node.
     """
     models: list[CodeModel] = []
     for protocol, tables in _files().items():
-        shared = {"is_live": True, **tables["wide"]}
+        wide = (tables.get("paper_core", {}) if is_paper else tables).get("wide")
+        if wide is None:
+            continue
+        shared = {"is_live": True, **wide}
         for variant in shared.pop("variants"):
             entry = shared | variant
             for key in ("settings", "requests"):

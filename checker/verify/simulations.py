@@ -32,6 +32,7 @@ from .recorded_runs import UnknownStep, validate_lines
 from .report import Report, refusal_text
 from .saved_runs import SIMULATION_FORMAT
 from .subclasses import Subclass
+from .targets import paper_core_error
 
 MAX_NOTE_CHARACTERS = 160
 
@@ -50,7 +51,7 @@ class Simulations(Report):
         self._folder = folder
         self._protocol = folder.protocol
         self._subclass = subclass
-        self._hidden_edits = hidden_edits(folder) if subclass else []
+        self._hidden_edits = hidden_edits(folder) if subclass and not subclass.is_paper else []
         self._validator_of = cache(self._load_validator)
         self._validated: tuple[validation.Result, Search] | None = None
         self.budgets: dict[str, str] = {}
@@ -76,8 +77,12 @@ class Simulations(Report):
 
     def follow(self, saved: dict[str, Any]) -> None:
         """Repeat a saved run. Raise SpecError if it is not one of this protocol."""
-        if saved["protocol"] != self._protocol or saved["mix"] not in SIMULATORS[self._protocol].scenario_names:
+        simulator = SIMULATORS[self._protocol]
+        if saved["protocol"] != self._protocol or saved["mix"] not in simulator.scenario_names:
             raise TraceError(f"the saved run is no simulation of {self._protocol}")
+        is_paper = self._subclass is not None and self._subclass.is_paper
+        if is_paper and not simulator.suits_paper_core(simulator.scenario(saved["mix"], saved["seed"])):
+            raise paper_core_error(self._folder, "the saved simulation")
         self.run([(saved["mix"], saved["seed"])], lambda stats: None)
         self._headline = self._headline or "the saved simulation violates nothing"
 
@@ -108,7 +113,8 @@ class Simulations(Report):
         simulator = SIMULATORS[self._protocol]
         subclass = self._subclass
         scenario = simulator.scenario(mix, seed)
-        if isinstance(scenario, RaftScenario) and subclass is not None and not self._hidden_edits:
+        is_full_subclass = subclass is not None and not subclass.is_paper
+        if isinstance(scenario, RaftScenario) and is_full_subclass and not self._hidden_edits:
             scenario = with_fields(scenario, is_extended=True)
         if subclass is None:
             options = {}

@@ -7,6 +7,9 @@ clock makes rare. Each stage has a fixed amount of work, so the verdict does not
 The complete searches leave out `raft/paper`, and the models that find no known bug beyond the first stage. A copy of a
 protocol gets those too, because its specification may be wrong. After a pass, `bounds`, `unreached` and `untaken`
 describe the model `small`.
+
+A paper core gets the models, mixes and hunt that need no extension. It has no test alone, which reads the private state
+of the full core.
 """
 
 from __future__ import annotations
@@ -14,6 +17,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
+from itertools import count, islice
 from shlex import quote
 from typing import NamedTuple
 
@@ -24,7 +28,7 @@ from ...model.structs import replace
 from ..control.interface import Limits
 from ..report.progress import ProgressLine
 from ..results.check_result import Stats, Verdict
-from ..targets.code_models import ALONE, CodeModel, code_models, stage_sizes
+from ..targets.code_models import ALONE, CodeModel, models_of, paper_stage_sizes, stage_sizes, wide_models
 from ..targets.protocol_folders import ProtocolFolder
 from .alone.harness import Unsupported
 from .alone.stage import Alone
@@ -62,8 +66,9 @@ class Stages(Report):
         self._protocol = folder.protocol
         self._subclass = subclass
         self._progress = progress
-        self._sizes = stage_sizes(folder.protocol)
-        models = [model for model in code_models() if model.protocol == folder.protocol]
+        self._is_paper = subclass is not None and subclass.is_paper
+        self._sizes = (paper_stage_sizes if self._is_paper else stage_sizes)(folder.protocol)
+        models = models_of(folder.protocol, is_paper=self._is_paper)
         self._models = sorted(models, key=lambda model: model.distinct)
         self._default_search: Verification | None = None
         self._tests_alone = self._sizes.alone_runs > 0
@@ -116,12 +121,19 @@ class Stages(Report):
                 yield self._folder.model_name(model.name), partial(self._search, model)
         simulator = SIMULATORS[self._protocol]
         sizes = self._sizes
-        mixes = list(simulator.scenarios)
+        mixes = [mix for mix in simulator.scenarios if self._suits(mix, 0)]
         title = f"{len(mixes)} mixes of faults" + (" and attacks" if simulator.attacks else "")
         yield title, partial(self._simulate, [(mix, seed) for seed in range(sizes.seeds_per_mix) for mix in mixes])
-        seeds = *sizes.further_seeds, *range(sizes.random_seeds)
+        suitable_seeds = (seed for seed in count() if self._suits(RANDOM, seed))
+        seeds = *sizes.further_seeds, *islice(suitable_seeds, sizes.random_seeds)
         yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in seeds])
-        yield f"hunt in {self._folder.name}/wide", self._hunt
+        if any(model.protocol == self._protocol for model in wide_models(is_paper=self._is_paper)):
+            yield f"hunt in {self._folder.name}/wide", self._hunt
+
+    def _suits(self, mix: str, seed: int) -> bool:
+        """Return True unless the core is a paper core, and the simulated run needs an extension."""
+        simulator = SIMULATORS[self._protocol]
+        return not self._is_paper or simulator.suits_paper_core(simulator.scenario(mix, seed))
 
     def _is_replaced(self, model: CodeModel) -> bool:
         """Return True if the test of one core alone stands in for a model.

@@ -1,4 +1,4 @@
-"""Finds and checks the subclass of a core that `--core` names."""
+"""Finds and checks the class that `--core` names: a subclass of a core, or a copy of a paper core."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from pathlib import Path
 from types import CodeType
 from typing import Any
 
+from ...impl.common.paper_cores import MARKER, is_paper_core
 from ...impl.epaxos import EPaxosCore
 from ...impl.hotstuff import BasicHotStuffCore, HotStuffCore
 from ...impl.multipaxos import MultiPaxosCore
@@ -33,6 +34,8 @@ BASES: dict[str, tuple[type, ...]] = {
     "tendermint": (TendermintCore,),
     "hotstuff": (HotStuffCore,),
 }
+PAPER_CORES = {"raft": "PaperRaft"}
+"""The name of the class in `impl/PROTOCOL/paper.py`, for the protocols that have one."""
 REPORTERS: dict[type, str] = {
     RaftCore: 'self._act("Action", ...)',
     MultiPaxosCore: "self.steps.append(...)",
@@ -52,10 +55,10 @@ class Subclass:
     def __init__(self, protocol: str, core: type | str, *, needs_models: bool = True) -> None:
         self.core = _named_class(core) if isinstance(core, str) else core
         self.name = self.core.__name__
-        base = next((base for base in BASES[protocol] if issubclass(self.core, base)), None)
+        self.is_paper = is_paper_core(self.core)
+        base = _base_of(self.core, protocol)
         if base is None:
-            names = " or ".join(f"comitia.impl.{protocol}.{base.__name__}" for base in BASES[protocol])
-            raise InputError(f"{self.name} is no core of {protocol}", expected=f"a subclass of {names}")
+            raise InputError(f"{self.name} is no core of {protocol}", expected=_expected_core(protocol))
         if needs_models and issubclass(self.core, BasicHotStuffCore):
             raise InputError("basic HotStuff has no models to verify", hint="use its simulator, with `make_core`")
 
@@ -70,6 +73,8 @@ class Subclass:
 
     @property
     def summary(self) -> str:
+        if self.is_paper:
+            return f"{self.name} is a core of the paper's algorithm, so no stage uses an extension"
         inherited = (name for name, _ in self._methods if hasattr(self._base, name))
         overridden = [name for name in inherited if getattr(self.core, name) is not getattr(self._base, name)]
         return f"{self.name} overrides {', '.join(dict.fromkeys(overridden)) or 'no method'}"
@@ -101,6 +106,22 @@ class Subclass:
             if similar := get_close_matches(name, dir(self._base), 1, MISSPELLING_SIMILARITY):
                 problem = f"`{name}` overrides no method of {self._base.__name__}, and is never called"
                 raise InputError(problem, function_span(method), hint=f"did you mean `{similar[0]}`?")
+
+
+def _base_of(core: type, protocol: str) -> type | None:
+    """Return the core that `core` is or extends, if that is one of `protocol`. A paper core's copy is its own base."""
+    if not is_paper_core(core):
+        return next((base for base in BASES[protocol] if issubclass(core, base)), None)
+    if protocol not in PAPER_CORES:
+        return None
+    return next((owner for owner in core.__mro__ if vars(owner).get(MARKER) == protocol), None)
+
+
+def _expected_core(protocol: str) -> str:
+    names = " or ".join(f"comitia.impl.{protocol}.{base.__name__}" for base in BASES[protocol])
+    if protocol not in PAPER_CORES:
+        return f"a subclass of {names}"
+    return f'a subclass of {names}, or a copy of {PAPER_CORES[protocol]} with its line `{MARKER} = "{protocol}"`'
 
 
 def _has_effects(code: CodeType) -> bool:

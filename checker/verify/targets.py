@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import read_data
 from ..targets.catalog import CatalogSearch, find_entry, names_near, other_command_hint
-from ..targets.code_models import ALONE, code_models, stage_sizes, wide_models
+from ..targets.code_models import ALONE, code_models, models_of, stage_sizes, wide_models
 from ..targets.other_commands import command_hint
 from ..targets.protocol_folders import ProtocolFolder, find_protocol_folder
 from .errors import call_user_code
@@ -51,21 +51,30 @@ def find_core_target(target: object, *, has_core: bool = False) -> CoreTarget | 
     return None
 
 
-def core_system(target: CoreTarget, make_core: Any = None) -> tuple[str, System]:
+def core_system(target: CoreTarget, make_core: Any = None, *, is_paper: bool = False) -> tuple[str, System]:
     """Return the bundled name and the system of a core's small model. Raise SpecError if there is none."""
     from .cores import system_of
 
     folder, name = target
-    models = {model.name: model for model in code_models() if model.protocol == folder.protocol}
+    models = {model.name: model for model in models_of(folder.protocol)}
     name = name or next(model.name for model in models.values() if model.default)
+    shown = folder.model_name(name)
     if name in models:
+        if models[name] not in models_of(folder.protocol, is_paper=is_paper):
+            raise paper_core_error(folder, shown)
         return name, system_of(models[name], make_core, folder)
 
-    shown = folder.model_name(name)
     if any(name == model.name for model in wide_models()):
         raise InputError(f"{shown} is too large for a complete search", hint="use `--search hunt`")
     alone = [f"{folder.protocol}/{ALONE}"] if stage_sizes(folder.protocol).alone_runs else []
     raise _unknown_target(shown, map(folder.model_name, [*models, *alone]))
+
+
+def paper_core_error(folder: ProtocolFolder, test: str) -> InputError:
+    """Return the refusal of a test that a paper core cannot take."""
+    models = [folder.model_name(model.name) for model in models_of(folder.protocol, is_paper=True)]
+    problem = f"{test} is for the full core and its subclasses, and not for a core of the paper's algorithm"
+    return InputError(problem, expected=" or ".join([folder.name, *models]))
 
 
 def find_system(target: str) -> tuple[str, System]:
@@ -92,14 +101,19 @@ def _system_hint(file: str) -> str | None:
     return command_hint("verify {}", f"{file}:{assignment[1].decode()}") if assignment else None
 
 
-def wide_variants(target: CoreTarget, make_core: Any = None) -> tuple[str, list[System]] | None:
+def wide_variants(
+    target: CoreTarget, make_core: Any = None, *, is_paper: bool = False
+) -> tuple[str, list[System]] | None:
     """Return the name and the variants of a core's wide model, if the target is `PROTOCOL` or `PROTOCOL/wide`.
 
     That model is the table `[wide]` of the protocol's `code.toml`. It is too large to search, and serves for hunts.
     """
-    models = [model for model in wide_models() if model.protocol == target.folder.protocol]
-    if target.model not in (None, models[0].name):
+    protocol = target.folder.protocol
+    if target.model not in (None, f"{protocol}/wide"):
         return None
+    models = [model for model in wide_models(is_paper=is_paper) if model.protocol == protocol]
+    if not models:
+        raise paper_core_error(target.folder, "the hunt")
     from .cores import system_of
 
     return models[0].name, [system_of(model, make_core, target.folder) for model in models]

@@ -14,7 +14,7 @@ from .errors import CodeError
 from .report import Report
 from .saved_runs import ALONE_FORMAT, SIMULATION_FORMAT, read_saved
 from .system import System
-from .targets import CoreTarget, find_core_target
+from .targets import CoreTarget, find_core_target, paper_core_error
 from .verification import Verification
 
 
@@ -96,6 +96,8 @@ class Task:
 
         if folder.protocol not in HARNESSES:
             raise InputError(f"{folder.protocol} has no test of one core alone", expected=" or ".join(HARNESSES))
+        if self._subclass is not None and self._subclass.is_paper:
+            raise paper_core_error(folder, f"{folder.name}/{ALONE}")
         try:
             alone = Alone(folder, self._subclass)
             self.report = alone

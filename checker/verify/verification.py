@@ -79,6 +79,7 @@ class Verification(Report):
         self._saved = saved
         saved_variant = saved.get("variant") if saved else None
         make_core = subclass.make_core if subclass else None
+        is_paper = subclass is not None and subclass.is_paper
         wide = None
         self._core_model: str | None = None
         """The bundled name of a core's model. Saved steps use it, so that they do not depend on a copy's place."""
@@ -91,9 +92,9 @@ class Verification(Report):
             self._systems = [system]
         else:
             if is_hunt or saved_variant is not None:
-                wide = wide_variants(target, make_core)
+                wide = wide_variants(target, make_core, is_paper=is_paper)
             if wide is None:
-                self._core_model, system = core_system(target, make_core)
+                self._core_model, system = core_system(target, make_core, is_paper=is_paper)
                 self._systems = [system]
             else:
                 self._core_model, self._systems = wide

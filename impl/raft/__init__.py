@@ -1,7 +1,9 @@
 """Raft (Ongaro and Ousterhout 2014; Ongaro's thesis) as a pure core.
 
-`core` has the protocol, `effects` the contract with its driver, and `messages` the messages. The inputs are those of
-`comitia.impl.replication`, and `inputs` adds Raft's own. `tracing` turns the core's steps into trace events.
+`paper` has figure 2 and nothing else, as `PaperRaft`. Read that first.
+
+`core` has the whole protocol, `effects` the contract with its driver, and `messages` the messages. The inputs are
+those of `comitia.impl.replication`, and `inputs` adds Raft's own. `tracing` turns the core's steps into trace events.
 
 The core keeps parts of its state in other modules:
 
@@ -42,6 +44,10 @@ from .roles import Role
 from .state import DurableState, Snapshot
 from .tracing import IncarnationTracer, Tracer, make_extended_header, servers_in
 
+# isort: split
+# `paper` imports the names above from this package, as a user's copy of it does.
+from .paper import PaperRaft
+
 __all__ = [
     "MESSAGE_TYPES",
     "NOOP",
@@ -65,6 +71,7 @@ __all__ = [
     "MachineSnapshot",
     "Membership",
     "Message",
+    "PaperRaft",
     "Persist",
     "Position",
     "PreVoteRequest",

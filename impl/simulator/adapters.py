@@ -56,6 +56,20 @@ class RaftAdapter(Adapter[raft.RaftCore, raft.Effects]):
         return effects
 
 
+class PaperRaftAdapter(Adapter[raft.PaperRaft, raft.Effects]):
+    """Needs only the inputs of figure 2, so it can also drive a `RaftCore` that has no extension turned on."""
+
+    def propose(self, command: bytes) -> raft.Effects:
+        return self.carry_out(self.core.propose(command))
+
+    def carry_out(self, effects: raft.Effects) -> raft.Effects:
+        self._persist(effects.persist)
+        for message in effects.send:
+            self.send(message.dest, message)
+        self.observe(effects)
+        return effects
+
+
 class ReplicationAdapter(Adapter[replication.Core, replication.Effects]):
     def give(self, *inputs: replication.Input) -> replication.Effects:
         return self.carry_out(self.core.handle(inputs))

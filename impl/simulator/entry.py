@@ -28,6 +28,7 @@ class Simulator:
 
     `simulate(seed, scenario, make_core=…, judge=…)` runs a cluster, and `draw(seed)` returns the scenario `random`.
     A Byzantine protocol also has `attacks`, and `totals`, a format for the summed `Run.counts` of several runs.
+    `suits_paper_core(scenario)` is True if the scenario needs no more than the core in the protocol's `paper.py`.
     """
 
     name: str
@@ -37,6 +38,7 @@ class Simulator:
     draw: Callable[[int], Scenario]
     attacks: Mapping[str, Scenario] = field(default_factory=dict)
     totals: str = ""
+    suits_paper_core: Callable[[Any], bool] = lambda scenario: False
 
     @property
     def scenario_names(self) -> tuple[str, ...]:

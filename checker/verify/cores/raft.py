@@ -79,7 +79,7 @@ def _members_text(members: Membership) -> bytes:
     return "/".join("".join(sorted(part)) for part in (members.voters, members.learners, members.outgoing)).encode()
 
 
-def _entry_text(entry: Entry) -> bytes:
+def entry_text(entry: Entry) -> bytes:
     """Write an entry as its term and its value, as in `2 x`, `2 no-op`, or `2 abc//` for a membership."""
     value = _members_text(entry.value) if isinstance(entry.value, Membership) else entry.value
     return b"%d %b" % (entry.term, value or b"no-op")
@@ -178,7 +178,7 @@ class RaftNode(BatchingNode[RaftCore]):
         """Update `led_term` and `log` for the invariants. The compacted entries come from the state machine."""
         log = self.core.log
         self.led_term = self.core.current_term if self.core.role is Role.LEADER else 0
-        self.log = (*self.machine.applied[: log.first_index - 1], *map(_entry_text, log.entries))
+        self.log = (*self.machine.applied[: log.first_index - 1], *map(entry_text, log.entries))
 
     def expire(self, ctx: Context, timer: str) -> None:
         running_timer = "heartbeat" if self.core.role is Role.LEADER else "timeout"
@@ -256,7 +256,7 @@ class RaftNode(BatchingNode[RaftCore]):
         if effects.restore is not None:
             self.machine.load(effects.restore.data)
         for committed in effects.apply:
-            self.machine.execute(_entry_text(committed.entry))
+            self.machine.execute(entry_text(committed.entry))
             assert committed.index == len(self.machine.applied), "entries are applied out of order"
         self.report(ctx, effects.restore or effects.apply, effects.reads)
 
@@ -276,7 +276,7 @@ class RaftNode(BatchingNode[RaftCore]):
             check_raft_recovery(self.core, ctx.saved.durable, lambda: self._core_from_disk(ctx))
 
     def _check_membership(self, snapshot: MachineSnapshot) -> None:
-        # Only the text of a membership has a slash; see `_entry_text`.
+        # Only the text of a membership has a slash; see `entry_text`.
         changes = [text.split()[1] for text in self.log[: snapshot.index] if b"/" in text]
         expected = changes[-1] if changes else _members_text(self._initial_members())
         assert _members_text(snapshot.membership) == expected, "a snapshot lacks the membership at its index"

@@ -12,8 +12,8 @@ and `outcome`.
 from ..entry import Simulator
 from .outcome import Run
 from .run import simulate
-from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario
+from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario, suits_paper_core
 
-SIMULATORS = (Simulator("raft", simulate, SCENARIOS, "default", draw_scenario),)
+SIMULATORS = (Simulator("raft", simulate, SCENARIOS, "default", draw_scenario, suits_paper_core=suits_paper_core),)
 
 __all__ = ["SCENARIOS", "RaftScenario", "Run", "ServiceScenario", "simulate"]

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import cast
 
-from ...raft import Effects, Message, RaftCore, Role, Snapshot
+from ...common.paper_cores import is_paper_core
+from ...raft import Effects, Message, PaperRaft, RaftCore, Role, Snapshot
 from ...raft.inputs import Input
 from ..entry import scenario_of
 from ..faults import FaultInjector
@@ -14,7 +16,7 @@ from .client import Client
 from .node import CoreFactory, RaftNode
 from .oracles import Oracles
 from .outcome import LAST_COMMANDS, Run
-from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario
+from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario, suits_paper_core
 from .service_run import ServiceSimulation
 from .traces import BasicTrace, ExtendedTrace
 
@@ -23,18 +25,24 @@ def simulate(
     seed: int,
     scenario: RaftScenario | str = "default",
     *,
-    make_core: CoreFactory = RaftCore,
+    make_core: CoreFactory | type[PaperRaft] = RaftCore,
     judge: Judging = True,
 ) -> Run:
     """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
     Raises OracleViolation at the first violation, unless `judge` is false: then the run continues to its end, so that
-    its trace is complete. Raises KeyError if there is no scenario of that name.
+    its trace is complete. Raises KeyError if there is no scenario of that name, and ValueError if `make_core` is
+    `PaperRaft` or a copy, and the scenario needs an extension.
     """
     scenario = scenario_of(scenario, seed, SCENARIOS, draw_scenario)
+    if is_paper_core(make_core) and not suits_paper_core(scenario):
+        suitable = ", ".join(name for name, other in SCENARIOS.items() if suits_paper_core(other))
+        raise ValueError(f"the scenario {scenario.name!r} needs RaftCore; a core of figure 2 can run {suitable}")
+    # The scenarios that suit a paper core use only the part of the interface that it shares with `RaftCore`.
+    factory = cast(CoreFactory, make_core)
     if isinstance(scenario, ServiceScenario):
-        return ServiceSimulation(seed, scenario, make_core, judge).run()
-    return _RaftSimulation(seed, scenario, make_core, judge).run()
+        return ServiceSimulation(seed, scenario, factory, judge).run()
+    return _RaftSimulation(seed, scenario, factory, judge).run()
 
 
 class _RaftSimulation(Simulation[Message]):
@@ -117,7 +125,11 @@ class _RaftSimulation(Simulation[Message]):
         cores = [node.core for node in self._nodes.values() if node.core is not None]
         latest = max(core.current_term for core in cores)
         leaders = [core for core in cores if core.role is Role.LEADER and core.current_term == latest]
-        return len(leaders) == 1 and all(core.commit_index == leaders[0].log.last_index for core in cores)
+        if len(leaders) != 1:
+            return False
+        state = leaders[0].snapshot()
+        last_index = state.first_index - 1 + len(state.entries)
+        return all(core.commit_index == last_index for core in cores)
 
     def _has_served(self) -> bool:
         return any(command in self._last_commands for command in self._client.acknowledged[-LAST_COMMANDS:])

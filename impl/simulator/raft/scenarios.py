@@ -83,6 +83,11 @@ class ServiceScenario(RaftScenario):
         return tuple(f"n{number}" for number in range(1, self.nodes + self.spares + 1))
 
 
+def suits_paper_core(scenario: RaftScenario) -> bool:
+    """Return True if `PaperRaft` can run the scenario: it has no extension, and its trace is for Raft.tla."""
+    return not (isinstance(scenario, ServiceScenario) or scenario.is_extended)
+
+
 _FAULTY_LINK = LinkConditions(lost_share=0.05, duplicated_share=0.05, late_share=0.06)
 
 _DEFAULT = RaftScenario(

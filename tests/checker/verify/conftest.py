@@ -12,6 +12,7 @@ def shrink(monkeypatch):
             seeds_per_mix=seeds_per_mix, random_seeds=random_seeds, hunt_steps=hunt_steps, alone_runs=alone_runs
         )
         monkeypatch.setattr(stages, "stage_sizes", lambda protocol: sizes)
+        monkeypatch.setattr(stages, "paper_stage_sizes", lambda protocol: sizes)
         monkeypatch.setattr(stages, "MAX_MODEL_STATES", model_states)
         monkeypatch.setattr(stages, "MIN_STATE_LIMIT", 1)
         monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)

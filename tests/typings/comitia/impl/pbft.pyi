@@ -1,0 +1,3 @@
+"""Resolves this name for the type checker, which cannot follow an editable install."""
+
+from impl.pbft import *  # noqa: F403
