@@ -37,19 +37,6 @@ SEQUELS = {
     "docs/check/invariants.md": ["docs/check/mutation-testing.md"],
 }
 """The pages that go on in the folder of another."""
-LONG = [
-    "docs/check/proofs.md",
-    "docs/learn/design.md",
-    "docs/learn/pbft.md",
-    "docs/learn/raft.md",
-    "docs/run/change-a-rule.md",
-    "docs/run/classes.md",
-    "docs/run/operate.md",
-    "docs/run/protocols.md",
-    "docs/test-code/deterministic-simulation.md",
-    "docs/test-code/real-processes.md",
-]
-"""The guides that take too long for the gate."""
 EXTRAS = {
     "docs/run/deploy.md": ["gunicorn"],
     "docs/test-code/deterministic-simulation.md": ["cloudpickle", "greenlet"],
@@ -59,14 +46,7 @@ EXTRAS = {
 
 
 @pytest.mark.pinned("README.md", "docs/start/first-service.md", "docs/start/first-spec.md")
-@pytest.mark.parametrize(
-    "page",
-    [
-        pytest.param(page, marks=[pytest.mark.full] if page in LONG else [])
-        for page in GUIDES
-        if not any(page in one for one in SEQUELS.values())
-    ],
-)
+@pytest.mark.parametrize("page", [page for page in GUIDES if not any(page in one for one in SEQUELS.values())])
 def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
     for module in EXTRAS.get(page, ()):
         pytest.importorskip(module)

@@ -130,7 +130,6 @@ def test_each_raft_action_is_reported_by_a_method_of_its_row():
         assert all((f'"{name}"' in source) == (f'"{name}"' in core) for name in names), names
 
 
-@pytest.mark.full
 @needs("sphinx")
 def test_the_site_builds_without_a_warning_and_loads_nothing_from_the_network(tmp_path):
     subprocess.run([sys.executable, "-m", "sphinx", "-qW", "-c", "docs", ".", tmp_path], cwd=ROOT, check=True)

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import json
 
-import pytest
 from click.testing import CliRunner
 
 from . import services
 
 
-@pytest.mark.full
 def test_a_short_round(tmp_path):
     options = ["--folder", str(tmp_path), "--clients", "1,8", "--seconds", "0.3", "--repeats", "1", "--alone"]
     outcome = CliRunner().invoke(services.main, [*options, "--json", str(tmp_path / "out.json")])

@@ -73,7 +73,6 @@ def test_the_documented_halves_follow_the_rule(half):
     assert {half_of(name.replace("/", "+")) for name in names} == {half}
 
 
-@pytest.mark.full
 def test_both_checkers_run_on_the_tuning_half_only(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("lemmy+BlockingQueue", "lemmy+PageQueue"):

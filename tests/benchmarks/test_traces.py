@@ -7,7 +7,6 @@ import pytest
 from .traces import RUNS, main
 
 
-@pytest.mark.full
 def test_the_table_has_a_row_for_each_trace(capsys: pytest.CaptureFixture[str]) -> None:
     main(lengths=(60,))
     rows = capsys.readouterr().out.splitlines()[2:]

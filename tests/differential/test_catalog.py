@@ -23,29 +23,6 @@ from ..conftest import JAVA_OPTIONS
 from .support import run_in_tlc, verdict_and_counts
 from .tlc_answers import assert_tlc_answers
 
-GATE_MODELS = [
-    "epaxos/wide-reads",
-    "epaxos/witness-fast-path",
-    "hotstuff/sync-early-timeouts",
-    "hotstuff/views",
-    "multipaxos/refinement-without-refuse-old-accept",
-    "multipaxos/without-promise-fetched",
-    "paxos/small",
-    "paxos/with-majority",
-    "paxos/without-count-promises-of-ballot",
-    "pbft/checkpoint-witness-base",
-    "pbft/schedule-batches",
-    "raft/lesson-forget-vote",
-    "raft/open-needs-true-acknowledgement",
-    "replacement/without-unbroken-seal",
-    "service/sessions-signed",
-    "service/slow-links",
-    "service/versions-released",
-    "tendermint/core-beyond-f",
-    "tendermint/lemmas-two-heights",
-    "zab/with-ack-epoch-once",
-]
-"""Some small models of each specification, which the gate checks."""
 OPTIMISED_STATES = 200_000
 """Models that generate more states than this are compiled with optimisation, and their tests are started first."""
 UNCONFIRMED_STATES = 200_000
@@ -61,11 +38,7 @@ pytestmark = pytest.mark.usefixtures("tlc_installed")
 
 
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
-    """Put only `GATE_MODELS` into the gate."""
-    size = model.generated or 0
-    if size > OPTIMISED_STATES:
-        return [pytest.mark.long, pytest.mark.full]
-    return [pytest.mark.full(except_for=GATE_MODELS)]
+    return [pytest.mark.long] if (model.generated or 0) > OPTIMISED_STATES else []
 
 
 @pytest.mark.protocol

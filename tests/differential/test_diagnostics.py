@@ -25,15 +25,6 @@ def old_tlc() -> None:
         pytest.skip("the cases hold the codes of TLC 2.15")
 
 
-@pytest.mark.full(
-    except_for=[
-        "expressions/set_bar",
-        "instance/inner_before",
-        "lexical/backslash_alone",
-        "module/assume_without_formula",
-        "operators/conflict_unchanged_prime",
-    ]
-)
 @pytest.mark.parametrize("path", CASES, ids=lambda path: f"{path.parent.name}/{path.stem}")
 def test_the_exit_code(path: Path, request: pytest.FixtureRequest) -> None:
     case = read_archive(path)

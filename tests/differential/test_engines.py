@@ -73,10 +73,10 @@ def compare(module: str, workers: int) -> None:
     assert comparable_fields(ours) == comparable_fields(theirs)
 
 
-GATE_MODELS = ["pbft/messages-witness-collection", "raft/open-needs-promised-vote"]
+CHEAP_MODELS = ["pbft/messages-witness-collection", "raft/open-needs-promised-vote"]
 
 
-@pytest.mark.parametrize("model", one_for_each_module(MODELS, GATE_MODELS))
+@pytest.mark.parametrize("model", one_for_each_module(MODELS, CHEAP_MODELS))
 def test_a_model_of_the_catalog(model) -> None:
     compare(model.name, workers=1)
 

@@ -25,14 +25,14 @@ def test_generated_specs(seeds: range, tmp_path: Path) -> None:
     assert tally["formulas checked"] >= len(seeds)
 
 
-GATE_MODELS = [
+CHEAP_MODELS = [
     "hotstuff/basic-views-without-newer-than-lock",
     "pbft/core-without-quorum-of-all",
     "service/without-expiry",
 ]
 
 
-@pytest.mark.parametrize("model", one_for_each_module(SMALL_BUGS, GATE_MODELS))
+@pytest.mark.parametrize("model", one_for_each_module(SMALL_BUGS, CHEAP_MODELS))
 def test_seeded_bugs(model) -> None:
     tally: Counter[str] = Counter()
     assert audit(model.name, tally) == []

@@ -48,7 +48,6 @@ def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) 
 
 
 @pytest.mark.parametrize("module", SPECS, ids=lambda path: path.stem)
-@pytest.mark.full(except_for=["BagNetwork", "EqualForms", "FalseAssumption"])
 def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
     compare(find_target(str(module)), tmp_path)
 

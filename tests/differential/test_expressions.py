@@ -40,18 +40,15 @@ pytestmark = pytest.mark.usefixtures("tlc_installed")
 
 
 @pytest.mark.parametrize("seed", range(SEEDS))
-@pytest.mark.full
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH))), tmp_path)
 
 
 @pytest.mark.parametrize("seed", range(SEEDS_FOR_ALL_OF_TLC))
-@pytest.mark.full
 def test_random_expressions_with_all_of_tlc(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH, all_of_tlc=True))), tmp_path)
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("seed", SEEDS_OF_FILTERS)
 def test_random_filters(seed: int, tmp_path: Path) -> None:
     random = Random(seed)

@@ -80,7 +80,6 @@ def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request
     assert found == []
 
 
-@pytest.mark.full
 @pytest.mark.usefixtures("shared_runtime")
 def test_the_sample_has_the_same_results_with_each_optimisation_off(bench: Bench) -> None:
     found: list[str] = []

@@ -62,7 +62,6 @@ def models() -> list[Path]:
 
 
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
-@pytest.mark.full(except_for=["ChooseOrder", "Recursion", "Viewed"])
 def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:
     found = ours(module, Options(coverage=True))
     if found.verdict is not Verdict.PASS:

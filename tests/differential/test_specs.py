@@ -18,7 +18,6 @@ pytestmark = pytest.mark.usefixtures("tlc_installed")
 
 
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
-@pytest.mark.full(except_for=["Constraints", "Symmetric"])
 def test_a_spec_matches_tlc(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
         pytest.skip("a module that others use")

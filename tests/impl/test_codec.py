@@ -90,7 +90,7 @@ def damage(data, random):
     return random.choice((replaced, deleted, inserted))
 
 
-@pytest.mark.parametrize("runs", [1, pytest.param(10, marks=pytest.mark.full)])
+@pytest.mark.parametrize("runs", [1, 10])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_values_survive_the_round_trip_and_damage_raises_only_decode_error(protocol, runs):
     random = Random(0)

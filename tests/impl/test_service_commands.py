@@ -89,7 +89,6 @@ class Tokens:
 """
 
 
-@pytest.mark.pinned
 def test_a_cluster_says_that_its_members_disagree_and_why_they_end(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     folder = tmp_path / "data"

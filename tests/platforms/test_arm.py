@@ -20,7 +20,6 @@ chmod +x "$output" "$program"
 MODELS = ("paxos/small", "paxos/live", "raft/lesson-forget-vote")
 
 
-@pytest.mark.full
 @pytest.mark.skipif(not all(map(shutil.which, ("qemu-aarch64", "aarch64-linux-gnu-g++"))), reason="see .ci/full")
 def test_symmetry_liveness_and_a_violation(tmp_path, monkeypatch):
     compiler = tmp_path / "c++"

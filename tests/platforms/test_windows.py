@@ -15,7 +15,7 @@ import pytest
 
 IS_NATIVE = sys.platform == "win32"
 WINDOWS_PYTHON = sys.executable if IS_NATIVE else os.environ.get("COMITIA_WINDOWS_PYTHON")
-pytestmark = [pytest.mark.full, pytest.mark.skipif(not WINDOWS_PYTHON, reason="see .ci/wine")]
+pytestmark = pytest.mark.skipif(not WINDOWS_PYTHON, reason="see .ci/wine")
 
 COUNTER = """---- MODULE Counter ----
 EXTENDS Naturals

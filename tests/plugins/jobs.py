@@ -92,7 +92,9 @@ class Progress:
         for item in items:
             job = job_of(item)
             key = self._inputs and self._inputs.key_of(job, item.path)
-            item.user_properties += [("job", job), ("key", key)]
+            # With `--all-cases`, a case of the gate may try more inputs. That time must not decide its tier.
+            is_enlarged = config.getoption("--all-cases") and item.stash.get(TIER, None) != "full"
+            item.user_properties += [("job", job), ("key", key), ("is_enlarged", is_enlarged)]
             if not is_selected(job, config.getoption("--job")):
                 omitted.add(item)
             elif key and self._passed_keys.get(item.nodeid) == key:
@@ -122,6 +124,7 @@ class Progress:
             has_passed = all(phase.passed for phase in phases) and any(phase.when == "call" for phase in phases)
             key = properties["key"] if has_passed else None
             record = {"test": report.nodeid, "job": job, "seconds": round(seconds, 2), "key": key}
+            record["is_enlarged"] = properties["is_enlarged"]
             with self._log.open("a", encoding="utf-8") as file:
                 file.write(json.dumps(record) + "\n")
 

@@ -31,8 +31,10 @@ IN_THE_GATE = (
     r"not a git checkout",
     r"the commit \w+ is not in this checkout",
     r"the compiler is not g\+\+",
+    r"needs (etcd|consul)",
+    r"see \.ci/(full|wine)",
 )
-"""`.ci/run` cannot install what these tests lack, so it only lists them. The complete run fails."""
+"""`.ci/run` does not install what these tests lack, so it only lists them. The complete run fails."""
 
 
 def pytest_addoption(parser):

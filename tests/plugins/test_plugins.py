@@ -1,6 +1,7 @@
 """Runs pytest with our plugins on small projects."""
 
 import json
+import math
 import os
 import subprocess
 import sys
@@ -9,14 +10,13 @@ import pytest
 
 from ..conftest import pytest_plugins as PLUGINS
 from ..imports import ROOT
-from .times import GATE_SECONDS, QUICK_SECONDS, TABLE, Times, update_table
+from .times import GATE_SECONDS, QUICK_SECONDS, TABLE, TEST_SECONDS, Times, update_table
 
 CASE_PREFIX = "tests/test_cases.py::test_"
 XDIST = ("-p", "xdist.plugin", "-n", "1")
 CASES = """
 def test_plain(): pass
 
-@pytest.mark.full
 def test_full(): pass
 
 @pytest.mark.sampled(3)
@@ -24,10 +24,10 @@ def test_full(): pass
 @pytest.mark.parametrize("engine", "ab")
 def test_sampled(seed, engine): pass
 
-@pytest.mark.full(except_for=["cheap"])
 @pytest.mark.parametrize("case", ["costly", "cheap"])
 def test_written(case): pass
 """
+COSTLY = dict.fromkeys(["full", "written[costly]"], 2 * GATE_SECONDS)
 MEASURED = """
 def test_new(): pass
 def test_slow(): pass
@@ -42,12 +42,10 @@ def test_sizes(case): pass
 """
 JOBS = """
 @pytest.mark.protocol
-@pytest.mark.full(except_for=["raft/small"])
 @pytest.mark.parametrize("name", ["raft/small", "raft/large", "other"])
 def test_model(name): pass
 
 @pytest.mark.protocol("zab")
-@pytest.mark.full
 def test_proof(): pass
 """
 FAILURES = """
@@ -105,6 +103,11 @@ class Project:
         log.write_text("".join(json.dumps(record) + "\n" for record in records))
         update_table(self.folder, log)
 
+    def add_entries(self, entries, file="tests/test_cases.py"):
+        path = self.folder / TABLE
+        table = json.loads(path.read_text()) if path.exists() else {}
+        path.write_text(json.dumps(table | {file: entries}))
+
     def run(self, *words, code=0, outcome="PASSED", **variables):
         """Run pytest, and return the names of the tests with this outcome."""
         command = [sys.executable, "-m", "pytest", "-rA", *(f"-p{name}" for name in PLUGINS), *words]
@@ -121,6 +124,7 @@ class Project:
 
 def test_the_gate_is_fixed_and_the_full_tier_has_the_rest(tmp_path):
     project = Project(tmp_path, CASES)
+    project.record(COSTLY)
     assert project.run() == {"plain", "sampled[a-0]", "sampled[b-0]", "written[cheap]"}
     assert "Cases in other tiers: 6." in project.output
     assert len(project.run("--all-cases")) == 10
@@ -133,6 +137,26 @@ def test_the_recorded_time_decides_the_tier_of_a_case_unless_it_is_pinned(tmp_pa
     assert project.run() == {"new"}
     assert project.run("--tier=slow") == {"slow", "regression", "sizes[kept]"}
     assert len(project.run("--all-cases")) == 6
+
+
+def test_the_gate_takes_the_cheapest_cases_of_a_test_up_to_a_limit_on_their_sum(tmp_path):
+    count = math.ceil(TEST_SECONDS / GATE_SECONDS) + 2
+    source = f'@pytest.mark.pinned("1")\n@pytest.mark.parametrize("case", range({count}))\ndef test_many(case): pass'
+    project = Project(tmp_path, source)
+    project.record({f"many[{case}]": GATE_SECONDS * (0.99 if case else 1) for case in range(count)})
+    assert project.run("--tier=all") == {f"many[{case}]" for case in range(1, count)}
+
+
+def test_a_complete_run_measures_the_cases_that_await_it_but_none_of_the_gate(tmp_path):
+    project = Project(tmp_path, MEASURED + "@pytest.mark.long\ndef test_long(): import time; time.sleep(0.2)")
+    project.add_entries({"test_new": None, "test_slow": GATE_SECONDS})
+    assert project.run("--tier=all").isdisjoint({"new", "long"})
+    project.run("--all-cases", "--out=log")
+    update_table(tmp_path, tmp_path / "log")
+    times = Times(tmp_path)
+    assert times.seconds(CASE_PREFIX + "new") < math.inf
+    assert times.seconds(CASE_PREFIX + "long") > 0
+    assert times.seconds(CASE_PREFIX + "slow") == GATE_SECONDS
 
 
 def test_the_table_ignores_noise_and_failures_and_drops_quick_and_deleted_tests(tmp_path):
@@ -171,7 +195,9 @@ def test_further_seeds_run_only_on_request(tmp_path):
 
 def test_a_named_test_runs_with_all_its_cases(tmp_path):
     project = Project(tmp_path, CASES)
-    project.file.with_name("test_other.py").write_text("import pytest\n@pytest.mark.full\ndef test_full(): 1 / 0")
+    project.record(COSTLY)
+    project.file.with_name("test_other.py").write_text("def test_full(): 1 / 0")
+    project.add_entries({"test_full": 2 * GATE_SECONDS}, "tests/test_other.py")
     named = [f"tests/test_cases.py::test_{name}" for name in ("full", "sampled[b-2]", "written")]
     passed = project.run(*XDIST, "--tier=quick", *named, "tests/test_other.py")
     assert passed == {"full", "sampled[b-2]", "written[costly]", "written[cheap]"}
@@ -181,17 +207,16 @@ def test_a_named_test_runs_with_all_its_cases(tmp_path):
     ("marker", "message"),
     [
         ("sampled(2)", "`sampled` needs a parameter `seed`"),
-        ("full(except_for=['gone'])", "unknown cases: ['gone']"),
         ("pinned('gone')", "unknown cases: ['gone']"),
     ],
 )
 def test_no_written_case_leaves_the_gate_by_accident(tmp_path, marker, message):
-    project = Project(tmp_path, CASES.replace('full(except_for=["cheap"])', marker))
+    project = Project(tmp_path, CASES.replace("def test_written", f"@pytest.mark.{marker}\ndef test_written"))
     project.run(code=2)
     assert message in project.output
 
 
-@pytest.mark.parametrize("words", [pytest.param((), marks=pytest.mark.full), XDIST], ids=["alone", "xdist"])
+@pytest.mark.parametrize("words", [(), XDIST], ids=["alone", "xdist"])
 def test_a_run_resumes_after_the_tests_that_passed_on_the_same_tree(tmp_path, words):
     project, words = Project(tmp_path, FAILURES), (*words, "--out=log")
     project.run(*words, code=1)
@@ -210,6 +235,7 @@ def test_a_file_that_is_no_log_stays_as_it_is(tmp_path):
 
 def test_a_job_runs_again_when_one_of_its_inputs_changes(tmp_path):
     project = Project(tmp_path, JOBS)
+    project.record(dict.fromkeys(["model[raft/large]", "model[other]", "proof"], 2 * GATE_SECONDS))
     words = "--all-cases", "--out=log"
     assert project.run(*words, "--job=code") == {"model[raft/small]", "model[other]"}
     assert project.run(*words, "--job=raft") == {"model[raft/large]"}
@@ -226,7 +252,7 @@ def test_a_job_runs_again_when_one_of_its_inputs_changes(tmp_path):
     assert project.run(*words, "--job=zab") == {"proof"}
 
 
-@pytest.mark.parametrize("words", [(), pytest.param(XDIST, marks=pytest.mark.full)], ids=["alone", "xdist"])
+@pytest.mark.parametrize("words", [(), XDIST], ids=["alone", "xdist"])
 def test_an_empty_job_passes_unless_all_jobs_are_empty(tmp_path, words):
     project = Project(tmp_path, CASES)
     assert project.run(*words, "--job=raft") == set()
@@ -248,7 +274,6 @@ def test_a_test_that_hangs_fails_and_its_processes_are_killed(tmp_path):
     assert "the test took more than 3 s" in project.output
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("name", ["teardown", "thread"])
 def test_a_hang_after_a_test_ends_the_run(tmp_path, name):
     project = Project(tmp_path, LATE_HANGS)

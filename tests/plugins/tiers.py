@@ -1,10 +1,10 @@
 """Assigns each case of a test to a tier, and selects the tiers that run.
 
 The time that `times.py` has recorded for a case puts it into the quick, the slow or the full tier. The gate runs the
-first two, and `--all-cases` adds the third.
+first two, and `--all-cases` adds the third. The slow tier takes the cheapest cases of each test, up to a limit on their
+sum. So no test fills the gate with its many cases.
 
 - `pinned` keeps a test in the gate, however long it takes. `pinned(ID, ...)` keeps only the cases with these ids.
-- `full` moves a test to the full tier without a measurement. `full(except_for=[ID, ...])` spares these cases.
 - `sampled(N)` leaves the first Nth of a test's seeds in the gate, for each combination of its other parameters. So it
   never drops a case that somebody wrote. The full tier has a few more, and `--all-seeds` adds the rest.
 
@@ -16,7 +16,7 @@ from collections import defaultdict
 
 import pytest
 
-from .times import GATE_SECONDS, QUICK_SECONDS, Times
+from .times import GATE_SECONDS, QUICK_SECONDS, TEST_SECONDS, Times
 
 TIMES = pytest.StashKey[Times]()
 TIER = pytest.StashKey[str]()
@@ -43,18 +43,9 @@ def pytest_configure(config):
 
 def check_ids(cases):
     """Fail if a marker names a case that the test lacks."""
-    named = set()
-    for case in cases:
-        for marker in case.iter_markers("full"):
-            named.update(marker.kwargs.get("except_for", ()))
-        for marker in case.iter_markers("pinned"):
-            named.update(marker.args)
+    named = {name for case in cases for marker in case.iter_markers("pinned") for name in marker.args}
     if unknown := named - set(map(case_id, cases)):
         pytest.fail(f"{cases[0].originalname}: a marker names unknown cases: {sorted(unknown)}", pytrace=False)
-
-
-def is_marked_full(case):
-    return any(case_id(case) not in marker.kwargs.get("except_for", ()) for marker in case.iter_markers("full"))
 
 
 def is_pinned(case):
@@ -83,19 +74,29 @@ def find_unsampled_cases(cases):
     return unsampled
 
 
-def measured_tier(case):
+def recorded_seconds(case):
+    """Return the time of a case. A new case with the marker `long` is not quick, so it awaits its measurement."""
     seconds = case.config.stash[TIMES].seconds(case.nodeid)
-    if seconds <= QUICK_SECONDS:
-        return "quick"
-    return "slow" if seconds <= GATE_SECONDS or is_pinned(case) else "full"
+    return math.inf if not seconds and case.get_closest_marker("long") else seconds
 
 
 def assign_tiers(cases):
     """Store the tier of each case of one test."""
     check_ids(cases)
-    outside_gate = dict.fromkeys(filter(is_marked_full, cases), "full") | find_unsampled_cases(cases)
-    for case in cases:
-        case.stash[TIER] = outside_gate.get(case) or measured_tier(case)
+    unsampled = find_unsampled_cases(cases)
+    total_seconds = 0
+    for case in sorted(cases, key=recorded_seconds):
+        seconds = recorded_seconds(case)
+        if case in unsampled:
+            tier = unsampled[case]
+        elif seconds <= QUICK_SECONDS:
+            tier = "quick"
+        elif is_pinned(case):
+            tier = "slow"
+        else:
+            total_seconds += seconds
+            tier = "slow" if seconds <= GATE_SECONDS and total_seconds <= TEST_SECONDS else "full"
+        case.stash[TIER] = tier
 
 
 @pytest.hookimpl(wrapper=True)

@@ -1,12 +1,16 @@
 """Reads and updates the table of measured times, from which the tiers follow.
 
     python -m tests.plugins.times build/gate.jsonl
+    python -m tests.plugins.times build/full/passed.jsonl
 
 The table lists only the cases that are too slow for the quick tier. So a new test is quick until it is measured.
+An entry is a number of seconds, or null for a costly case that awaits its measurement. Null keeps the case out of the
+gate until a log has its time.
 """
 
 import argparse
 import json
+import math
 import zlib
 from pathlib import Path
 
@@ -14,8 +18,10 @@ from ..tools.runner import ROOT
 
 TABLE = "tests/times.json"
 QUICK_SECONDS = 0.1
-GATE_SECONDS = 5.0
+GATE_SECONDS = 1.0
 """A case that takes longer than this runs in the gate only if it is pinned."""
+TEST_SECONDS = 5.0
+"""The gate has this much time for all slow cases of one test that are not pinned."""
 MAX_NAME_LENGTH = 120
 KEPT_RATIO = 1.5
 """A new measurement replaces an entry only if it differs by more than this factor, so that noise changes no tier."""
@@ -38,9 +44,10 @@ class Times:
         self._files = json.loads(self._path.read_text(encoding="utf-8")) if self._path.exists() else {}
 
     def seconds(self, test):
-        """Return the recorded time of a case, or 0 if it is quick or new."""
+        """Return the recorded time of a case: 0 if it is quick or new, and infinity if the entry is null."""
         file, name = entry_name(test)
-        return self._files.get(file, {}).get(name, 0)
+        entry = self._files.get(file, {}).get(name, 0)
+        return math.inf if entry is None else entry
 
     def record(self, test, seconds):
         recorded = self.seconds(test)
@@ -74,7 +81,7 @@ def update_table(root, log):
     times = Times(root)
     for line in log.read_text(encoding="utf-8").splitlines():
         record = json.loads(line)
-        if record["key"]:
+        if record["key"] and not record.get("is_enlarged"):
             times.record(record["test"], record["seconds"])
     times.save()
 

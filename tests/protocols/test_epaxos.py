@@ -11,7 +11,6 @@ from .services import find_failure
 pytestmark = pytest.mark.protocol("epaxos")
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_failure(PROTOCOL, SEEDED[bug])

@@ -25,12 +25,10 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
     assert actions == ACTIONS
 
 
-@pytest.mark.full
 def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
     assert assert_all_conform("basic-hotstuff", range(BASIC_RUNS))[1] == ACTIONS | {"Confirm"}
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("hotstuff", guard)

@@ -13,8 +13,6 @@ from .bugs import byzantine, crash
 from .bugs.bug import Bug
 
 MAX_SEEDS = 500
-SLOWDOWNS = ("progress", "traffic")
-"""These failures need long runs. In the gate, `tests/impl/test_progress.py` covers slowdowns."""
 SHORT_BOUND_MS = 4200
 """A bound for progress that the correct Byzantine cores meet with these seeds. It ends a stuck run sooner."""
 
@@ -31,10 +29,7 @@ def assert_is_found(bug: Bug, simulator: Simulator | None = None) -> None:
     warnings.warn(f"the seed has moved: record {found.seed}, {found.failure!r} to save the search", stacklevel=2)
 
 
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param(name, marks=[pytest.mark.full] * (bug.failure in SLOWDOWNS)) for name, bug in crash.BUGS.items()],
-)
+@pytest.mark.parametrize("name", crash.BUGS)
 def test_a_seed_finds_a_bug_of_a_crash_tolerant_core_and_passes_without_it(name: str) -> None:
     assert_is_found(crash.BUGS[name])
 

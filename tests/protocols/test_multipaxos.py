@@ -76,7 +76,6 @@ def test_the_core_conforms(play: Callable[[Script], None]) -> None:
     assert script.judge().verdict is Verdict.CONFORMS
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     if bug not in SCRIPTS:

@@ -220,7 +220,6 @@ def test_the_proof_holds_without_the_other_rules(tmp_path):
 
 
 @pytest.mark.protocol("pbft")
-@pytest.mark.full
 @pytest.mark.parametrize("rule", FORKS)
 def test_the_proof_fails_without_the_rule(tmp_path, rule, monkeypatch):
     monkeypatch.setattr(strategy, "cross_checked", lambda proof, *_: proof)  # A walk must not hide a false proof.

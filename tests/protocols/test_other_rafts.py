@@ -187,7 +187,6 @@ def test_the_readme_says_of_each_rule_whether_the_proof_needs_it() -> None:
 
 
 @pytest.mark.protocol("raft")
-@pytest.mark.full
 @pytest.mark.long
 @pytest.mark.parametrize("rule", NEEDED)
 def test_a_lemma_needs_the_rule(rule: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -198,7 +197,6 @@ def test_a_lemma_needs_the_rule(rule: str, tmp_path: Path, monkeypatch: pytest.M
 
 
 @pytest.mark.protocol("raft")
-@pytest.mark.full
 @pytest.mark.long
 def test_the_proof_needs_no_other_rule(tmp_path: Path) -> None:
     module = proof_without(NOT_NEEDED, tmp_path)
@@ -227,7 +225,6 @@ def test_a_recorded_run_of_etcd_conforms(judge: Judge) -> None:
     assert (result.exit_code, result.data["absent_events"]) == (0, absent), result.text
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(
     ("name", "refused"),
     # hashicorp/raft has threads and a bug that shows by chance, so its driver is only built.

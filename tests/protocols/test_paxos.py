@@ -46,7 +46,6 @@ def test_runs_agree_and_conform(validator: Validator) -> None:
     run(validator, range(sample_size(RUNS)))
 
 
-@pytest.mark.full(except_for=["forgets its promise"])
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     def conforms(seed: int) -> bool:
@@ -57,7 +56,6 @@ def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
 
 
 @pytest.mark.parametrize("bug", [bug for bug in SEEDED if bug != "half is enough"])
-@pytest.mark.full(except_for=["ignores votes"])
 def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
     assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
 

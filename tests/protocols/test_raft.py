@@ -55,7 +55,6 @@ SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario,
 
 
 @pytest.mark.parametrize("scenario", [name for name in SCENARIOS if name not in SERVICES])
-@pytest.mark.full(except_for=["hand-over", "lossy"])
 def test_runs_conform(scenario: str) -> None:
     validator = raft_validator()
     for seed in range(sample_size(SEEDS)):
@@ -84,7 +83,6 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
 
 
 @pytest.mark.parametrize("part", range(4))
-@pytest.mark.full
 def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
     seeds = range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4)
     counts, _ = assert_all_pass(run_seeds("raft", seeds, SIMULATORS["raft"].scenario_names))
@@ -96,9 +94,8 @@ def test_a_lease_lasts_while_all_clocks_stand_still() -> None:
     assert "ReadByLease" in actions
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("TermBeforeLength", "RefuseStaleLeader", "IgnoreStaleRejection", "CommitMonotone")
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
-@pytest.mark.full(except_for=["CommitMonotone", "IgnoreStaleRejection", "RefuseStaleLeader", "TermBeforeLength"])
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = raft_validator()
@@ -125,7 +122,6 @@ def test_a_commit_index_that_rises_too_little_is_not_reported_as_falling() -> No
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
-@pytest.mark.full(except_for=["KeepVoteOnResigning", "OneChange"])
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = extended_raft_validator()
@@ -149,7 +145,6 @@ Maps the name of each guard to a description of the difference.
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
-@pytest.mark.full(except_for=["UpToDateLog"])
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = Validator(load_module(RAFT))

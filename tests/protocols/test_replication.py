@@ -10,8 +10,7 @@ from comitia.impl.simulator.replication import SCENARIOS
 from .services import assert_campaign_passes
 
 
-@pytest.mark.pinned
-@pytest.mark.full(except_for=["multipaxos"])
+@pytest.mark.pinned("multipaxos")
 @pytest.mark.parametrize("name", REGISTERED)
 def test_runs_pass_the_oracles_and_conform(name: str, request: pytest.FixtureRequest) -> None:
     runs = 50 if request.config.getoption("--all-cases") else 10

@@ -32,7 +32,6 @@ def merge_and_validate(processes, spec, faulty=()):
 
 
 @pytest.mark.parametrize("protocol", REGISTERED)
-@pytest.mark.full
 def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol):
     cluster = make_cluster(tmp_path, protocol, dict(zip(NAMES[:3], free_addresses(3), strict=True)))
     processes = Processes(tmp_path, cluster, ("--log-megabytes", "0.01"), is_traced=True)
@@ -78,7 +77,6 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
     ],
 )
 @pytest.mark.pinned("raft-namespaces-partitions")
-@pytest.mark.full(except_for=["raft", "pbft-partitions", "raft-namespaces-partitions"])
 def test_a_service_is_linearizable_and_conforms_under_real_faults(
     protocol, faults, network, tmp_path, monkeypatch, request
 ):

@@ -27,7 +27,6 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
 
 
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
-@pytest.mark.full(except_for=["CheckProof", "PrecommitQuorum", "PrevoteQuorum"])
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("tendermint", guard)
 

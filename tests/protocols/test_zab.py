@@ -12,6 +12,5 @@ pytestmark = pytest.mark.protocol("zab")
 
 
 @pytest.mark.parametrize("bug", SEEDED)
-@pytest.mark.full(except_for=["commits what it began with", "less than half is enough"])
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_failure(PROTOCOL, SEEDED[bug]) is not None

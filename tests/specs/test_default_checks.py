@@ -42,8 +42,6 @@ GUARDS = {
 }
 FAILING_WORKERS = 1
 """With more, later hunts would begin in vain, and take processors from other tests."""
-IN_THE_GATE = ("MatchPrevious", "NoGap", "VoteOnce")
-"""These need a second log entry, or a faulty primary."""
 WITNESSES = {
     "raft": "NoCommandCommitted",
     "pbft": "NothingPreparedSurvives",
@@ -67,7 +65,6 @@ def stops_at_a_lemma(monkeypatch):
     monkeypatch.setattr(lemmas, "look_for_harm", lambda failed, _: failed)
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("protocol", GUARDS)
 def test_the_protocol_passes(protocol):
     result = comitia.check(protocol)
@@ -82,26 +79,20 @@ def test_the_protocol_passes(protocol):
     assert str(specs_folder()) not in result.report
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(("protocol", "witness"), WITNESSES.items())
 def test_the_complete_search_decides_something(protocol, witness):
     assert comitia.check(protocol, invariants=[witness], engine="interpreted").violated == witness
 
 
 @pytest.mark.parametrize(
-    ("protocol", "guard"),
-    [
-        pytest.param(protocol, guard, marks=[] if guard in IN_THE_GATE else [pytest.mark.full])
-        for protocol, guards in GUARDS.items()
-        for guard in guards.split()
-    ],
+    ("protocol", "guard"), [(protocol, guard) for protocol, guards in GUARDS.items() for guard in guards.split()]
 )
 def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
     result = comitia.check(protocol, constants={"DroppedGuards": f'{{"{guard}"}}'}, workers=FAILING_WORKERS)
     assert result.verdict in ("invariant", "action")
 
 
-@pytest.mark.pinned("match-index-never-reset", "one-prepare-too-many", "fast-majority", "three-copies")
+@pytest.mark.pinned("match-index-never-reset", "one-prepare-too-many", "fast-majority")
 @pytest.mark.parametrize(
     ("file", "definition", "old", "new"),
     [
@@ -153,7 +144,6 @@ def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
     lemmas.require_defined(target.model, problem)
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(
     ("file", "old", "new", "violated"),
     [

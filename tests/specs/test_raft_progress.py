@@ -41,7 +41,6 @@ def test_the_model_connects_more_servers_for_a_larger_quorum(tmp_path):
     assert result.passed and not result.untested, result.report
 
 
-@pytest.mark.full
 def test_a_stall_breaks_the_proof(tmp_path):
     result = comitia.prove_inductive(
         f"{edited_copy(tmp_path, NEVER_BACKS_UP)}/progress-any-size", lemmas=["ProbesOnTime"]
@@ -51,7 +50,6 @@ def test_a_stall_breaks_the_proof(tmp_path):
     }
 
 
-@pytest.mark.full
 def test_the_proof_holds_for_flexible_quorums(tmp_path):
     result = comitia.prove_inductive(f"{edited_copy(tmp_path, FLEXIBLE)}/progress-any-size")
     assert (result.verdict, result.warnings) == ("proved", ()), result.report

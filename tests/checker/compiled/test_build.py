@@ -71,7 +71,6 @@ def test_a_specification_is_compiled_only_once(
     assert len([arguments for arguments in commands if "-I" in arguments and "-c" in arguments]) == 1
 
 
-@pytest.mark.pinned
 @pytest.mark.skipif(
     platform.machine() not in ("x86_64", "aarch64"), reason="prefetch instructions have other names here"
 )
@@ -351,7 +350,6 @@ def test_passes_are_disabled_unless_the_user_sets_flags(
     assert compilers.Compiler(compiler.command, "g++", True).quick_build_flags == ()
 
 
-@pytest.mark.full
 def test_the_runtime_is_free_of_warnings(compiler: compilers.Compiler, tmp_path: Path) -> None:
     command = [
         *compiler.command,

@@ -75,7 +75,6 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
         assert resumed > 2
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
 def test_fingerprint_collisions_do_not_merge_states(
     tmp_path: Path, extra: str, monkeypatch: pytest.MonkeyPatch
@@ -304,7 +303,6 @@ def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     assert (resumed.stats.generated, resumed.stats.distinct, resumed.stats.depth) == (1501, 1501, 3)
 
 
-@pytest.mark.pinned
 def test_registers_are_rolled_back_to_the_last_complete_level(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

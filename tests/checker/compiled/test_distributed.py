@@ -27,7 +27,6 @@ def namespaces() -> None:
         pytest.skip("no network namespace can be made")
 
 
-@pytest.mark.full(except_for=["violations"])
 @pytest.mark.parametrize(
     ("config", "options"),
     [
@@ -97,7 +96,6 @@ Next == x # N /\ x' = x + 1
 """
 
 
-@pytest.mark.full(except_for=["until-violated"])
 @pytest.mark.parametrize(
     "command",
     [

@@ -97,15 +97,6 @@ Odd == v # -2
 )
 @pytest.mark.parametrize("init", ["Init", "Start"])
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
-@pytest.mark.full(
-    except_for=[
-        "128-Init-INVARIANT Told",
-        "64-Init-INVARIANT Fine",
-        "64-Init-PROPERTY First",
-        "64-Start-INVARIANTS Odd Fine",
-        "exact-Start-VIEW View INVARIANT Fine",
-    ]
-)
 def test_a_violation_is_reported_at_its_first_occurrence(
     tmp_path: Path, more: str, init: str, fingerprint: str
 ) -> None:
@@ -449,7 +440,6 @@ def test_a_full_disk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     assert "No space left on device" in str(result.error)
 
 
-@pytest.mark.full(except_for=["x = 1-3"])
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("initial", ["x = 1", "x \\in 1..Limit"])
 def test_too_little_memory_is_an_error(

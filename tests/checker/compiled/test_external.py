@@ -155,7 +155,6 @@ def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch:
         assert result.verdict is Verdict.ERROR and reason in str(result.error)
 
 
-@pytest.mark.full
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("workers", ["2"])
 def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -> None:
@@ -289,7 +288,7 @@ HUGE_INIT = "Init == x \\in {f \\in SUBSET SUBSET (1..5) : IsFull(f)}\nNext == x
 HUGE_NEXT = "Init == x = {}\nNext == x' = CHOOSE f \\in SUBSET SUBSET (1..5) : IsFull(f \\ x)"
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("temporal")
 @pytest.mark.parametrize(
     ("formulas", "more", "place"),
     [(HUGE_INIT, "", ":5:22"), (HUGE_INIT, "PROPERTY Settles", ":5:22"), (HUGE_NEXT, "", ":6:27")],
@@ -370,7 +369,7 @@ def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(t
     assert sum("checkpoint" in warning for warning in result.warnings) == 1
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("INVARIANT Short")
 @pytest.mark.parametrize("config", ["", "INVARIANT Short"])
 def test_a_search_moves_to_disk_although_its_behaviour_does_not_fit_in_memory(tmp_path, monkeypatch, config):
     text = r"""---- MODULE History ----

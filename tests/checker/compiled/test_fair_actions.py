@@ -149,7 +149,6 @@ def told(result):
 
 @pytest.mark.sampled(15)
 @pytest.mark.usefixtures("compiler")
-@pytest.mark.full
 @pytest.mark.parametrize("seed", range(60))
 def test_random_fairness_as_in_the_interpreter(seed, tmp_path, monkeypatch):
     """The engines must also agree when some states are still unexpanded: after a limit, and in early liveness

@@ -128,7 +128,6 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
     assert not {*GRAPH} & {*asked}
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("seed", range(2))
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
     """WF and SF give the same results as their definitions written out with []<>, <>[] and ENABLED.

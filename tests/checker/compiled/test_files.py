@@ -112,7 +112,7 @@ Symmetry == Permutations(P)
 CONFIG = "SPECIFICATION Spec CONSTANT P = {a, b} CONSTRAINT Low PROPERTY Holds Fails "
 
 
-@pytest.mark.parametrize("more", ["", pytest.param("SYMMETRY Symmetry", marks=pytest.mark.full)])
+@pytest.mark.parametrize("more", ["", "SYMMETRY Symmetry"])
 def test_files_change_no_result_of_a_liveness_check(tmp_path, monkeypatch, more):
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)  # as for a graph that needs files
     model, options = problem(tmp_path, CONFIG + more, MODULE), Options(keep_going=True)
@@ -128,7 +128,7 @@ def test_files_change_no_result_of_a_liveness_check(tmp_path, monkeypatch, more)
     assert found.stats.usage.disk_bytes > 5 * found.stats.generated // 2
 
 
-@pytest.mark.parametrize("fault", [pytest.param("no folder", marks=pytest.mark.full), "full disk"])
+@pytest.mark.parametrize("fault", ["no folder", "full disk"])
 def test_a_check_that_fits_in_memory_needs_no_files(tmp_path, monkeypatch, fault):
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)
     model = problem(tmp_path, CONFIG, MODULE)
@@ -184,7 +184,6 @@ Ends == count[1] = 1 ~> count[1] = 9
 
 
 @on_linux
-@pytest.mark.full
 def test_a_million_components_under_strong_fairness_go_beyond_memory(tmp_path):
     (module := tmp_path / "Flapping.tla").write_text(FLAPPING)
     options = ["--property", "Ends", "--engine", "compiled", "--workers", "1", "--memory", "200M", "--json", "-"]
@@ -193,7 +192,6 @@ def test_a_million_components_under_strong_fairness_go_beyond_memory(tmp_path):
 
 
 @on_linux
-@pytest.mark.full
 @pytest.mark.parametrize(
     ("folder", "code", "reason"), [("/proc", 153, "a file in /proc"), ("/dev/shm", 255, "memory too")]
 )
@@ -206,7 +204,6 @@ def test_a_check_beyond_memory_needs_a_disk(folder, code, reason):
 
 
 @on_linux
-@pytest.mark.full
 def test_the_files_have_no_names(tmp_path):
     """So nothing is left of them after `kill -9`."""
 

@@ -79,8 +79,8 @@ def facts(result):
         (BUGGY, Verdict.INVARIANT, 31),
         (PLAIN + "INVARIANT Begun", Verdict.INVARIANT, 1),
         (PLAIN + "INVARIANT Named", Verdict.INVARIANT, 31),
-        pytest.param(PLAIN + "INVARIANT Hashed", Verdict.INVARIANT, 31, marks=pytest.mark.full),
-        pytest.param(PLAIN + "INVARIANT Shallow", Verdict.INVARIANT, 40, marks=pytest.mark.full),
+        (PLAIN + "INVARIANT Hashed", Verdict.INVARIANT, 31),
+        (PLAIN + "INVARIANT Shallow", Verdict.INVARIANT, 40),
         (PLAIN + "INVARIANT Described", Verdict.INVARIANT, 31),
         (PLAIN + "INVARIANT Partial", Verdict.ERROR, 31),
         (PLAIN + "PROPERTY Steps", Verdict.ACTION, 31),
@@ -185,7 +185,6 @@ def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
 
 
 @pytest.mark.protocol("raft")
-@pytest.mark.full
 def test_a_hunt_finds_figure_8_of_raft_from_the_initial_state():
     constants = {"DroppedGuards": '{"CommitOwnTerm"}', "MaxTerm": 4}
     result = comitia.check(

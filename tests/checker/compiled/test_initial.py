@@ -60,7 +60,6 @@ CHECKS = ("INVARIANT Apart", "CONSTRAINT Bound INVARIANT Even Small", "INVARIANT
 LIMITS = (Limits(), Limits(max_states=1), Limits(max_states=37), Limits(max_states=260))
 
 
-@pytest.mark.full(except_for=["FailingBetween", "Mixed"])
 @pytest.mark.parametrize("init", INITS)
 def test_the_number_of_workers_changes_nothing(tmp_path: Path, init: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search, "INITIAL_TOGETHER", 16)

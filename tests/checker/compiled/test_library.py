@@ -91,7 +91,7 @@ def test_texts_are_computed_without_the_interpreter(tmp_path, monkeypatch):
     assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
 
 
-@pytest.mark.parametrize("run", [check, pytest.param(CompiledEngine().check, marks=pytest.mark.full)])
+@pytest.mark.parametrize("run", [check, CompiledEngine().check])
 @pytest.mark.parametrize(
     "call",
     [

@@ -84,30 +84,6 @@ def report(engine, options):
     return {key: value for key, value in found.items() if key not in ENGINE_KEYS}
 
 
-@pytest.mark.full(
-    except_for=[
-        "checkpoint+disk",
-        "continue+depth-first",
-        "coverage+checkpoint",
-        "coverage+why",
-        "exact+simulation",
-        "level+registers",
-        "liveness+disk",
-        "liveness+exact",
-        "liveness+wide",
-        "registers+coverage",
-        "registers+exact",
-        "registers+simulation",
-        "simulation+disk",
-        "strings+coverage",
-        "symmetry+simulation",
-        "symmetry+wide",
-        "view+checkpoint",
-        "view+liveness",
-        "why+checkpoint",
-        "why+exact",
-    ]
-)
 @pytest.mark.parametrize("pair", PAIRS, ids="+".join)
 def test_both_engines_agree_on_each_pair_of_features(pair, tmp_path, monkeypatch):
     first, second = (USES[name] for name in pair)

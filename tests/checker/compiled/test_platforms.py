@@ -23,8 +23,6 @@ from comitia.model.caching import CACHE_VARIABLE
 from ...campaigns.disk_search import facts
 from .support import PLAIN, check_on_disk, mail_model
 
-FULL = pytest.mark.full
-
 
 @pytest.fixture
 def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
@@ -40,7 +38,7 @@ def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     assert not list(tmp_path.rglob("libc++.a")), "runtime/zig/library.cpp lacks something that the runtime uses"
 
 
-@pytest.mark.parametrize("is_optimised", [False, pytest.param(True, marks=FULL)])
+@pytest.mark.parametrize("is_optimised", [False, True])
 def test_zig_replaces_the_systems_compiler(zig, tmp_path, monkeypatch, is_optimised):
     if is_optimised:
         monkeypatch.delenv(compilers.FLAGS_VARIABLE)
@@ -57,7 +55,6 @@ class Translated(BaseException):
     """Carries the C++ out of a check."""
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(
     ("target", "offset", "machine"),  # the field of the Mach-O or ELF header that names the processor
     [

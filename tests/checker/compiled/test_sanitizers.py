@@ -77,7 +77,6 @@ def check(target: object, options: str = "", code: int = 0) -> None:
     assert result.exit_code == code, result.output
 
 
-@pytest.mark.full
 def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     """The searches are one test, so that only one of pytest's workers compiles the runtime."""
     file = write_model(tmp_path, CONFIG + "INVARIANT Early Shown", MODULE)
@@ -98,7 +97,6 @@ def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     check(write_model(tmp_path, CONFIG + "SYMMETRY Symmetry INVARIANT Defined", MODULE), code=76)
 
 
-@pytest.mark.full
 def test_instances_at_once_and_lookups_on_disk(sanitizer: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fairness, "WORTH_SHARING", 0)
     config = "CONSTANT N = 8 SPECIFICATION Spec "

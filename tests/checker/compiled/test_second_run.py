@@ -198,7 +198,6 @@ def summarise(result: CheckResult) -> str:
 
 
 @pytest.mark.sampled(10)
-@pytest.mark.full
 @pytest.mark.parametrize("seed", range(20))
 def test_random_edits(project: Project, seed: int, capfd: pytest.CaptureFixture[str]) -> None:
     def result_and_output(cache: str) -> tuple[str, str]:

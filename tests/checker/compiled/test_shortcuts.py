@@ -233,7 +233,6 @@ def test_a_variable_outside_the_mapping_tells_steps_apart(tmp_path):
     assert assert_engines_agree(model).verdict is Verdict.ACTION
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(("bound", "verdict"), [(300, Verdict.PASS), (299, Verdict.PROPERTY)])
 def test_a_property_with_hundreds_of_instances(tmp_path, bound, verdict):
     body = rf"""

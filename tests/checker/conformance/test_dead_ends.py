@@ -123,9 +123,7 @@ def test_a_rule_is_shown_for_the_closest_choice():
     assert "| sent = n" in validate([WRONG]).stdout
 
 
-@pytest.mark.parametrize(
-    ("kill", "name", "code"), [("kill", "SIGALRM", 3), pytest.param("killpg", "SIGTERM", 143, marks=pytest.mark.full)]
-)
+@pytest.mark.parametrize(("kill", "name", "code"), [("kill", "SIGALRM", 3), ("killpg", "SIGTERM", 143)])
 def test_stopped_workers_leave_their_dead_ends_in_the_reports(kill, name, code):
     Path("Ping.tla").write_text(SPEC.replace("sent < 20", "sent < 99"))
     for log in ("a.log", "b.log", "c.log"):

@@ -99,7 +99,7 @@ def validate_lines(lines, spec="raft", **options):
 CAMPAIGN = [state("a", 0), state("a", 1, "candidate", vote="a")]
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("idle joiner")
 @pytest.mark.parametrize(
     ("lines", "code", "text"),
     [

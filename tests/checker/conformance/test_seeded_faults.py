@@ -34,7 +34,6 @@ def test_every_fault_is_refused(table: list[Outcome]) -> None:
     assert [one.fault.what for one in table if not one.is_refused] == []
 
 
-@pytest.mark.pinned
 def test_the_first_message_or_hint_names_the_cause(table: list[Outcome]) -> None:
     missed = [(one.fault.kind, one.fault.what, one.first_hint) for one in table if not one.is_named]
     assert len(missed) / len(table) <= MOST_MISSED / FAULTS, missed

@@ -191,12 +191,11 @@ def test_a_suite_is_reported_as_stopped_if_its_children_are_signalled_first(tmp_
     assert [one["verdict"] for one in report["tests"]] == ["not finished"]
 
 
-@pytest.mark.full
 def test_a_compiled_search_leaves_ctrl_c_to_its_parent(tmp_path):
     assert stopped(tmp_path, "check M.tla --engine compiled --workers 1", signal.SIGINT)["verdict"] == "incomplete"
 
 
-@pytest.mark.parametrize("children_too", [False, pytest.param(True, marks=pytest.mark.full)])
+@pytest.mark.parametrize("children_too", [False, True])
 def test_a_validation_does_not_wait_for_the_traces_of_its_workers(tmp_path, children_too):
     (tmp_path / "M.trace.toml").write_text('invariants = ["Slow"]\n[log]\n[events]\nstep = { action = "Next" }\n')
     for name in ("1.log", "2.log"):

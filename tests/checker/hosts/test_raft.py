@@ -55,14 +55,12 @@ def seeded(bug):
     return EXAMPLE.replace(right, wrong)
 
 
-@pytest.mark.full
 @pytest.mark.sampled(200)
 @pytest.mark.parametrize("seed", range(1, 201))
 def test_the_example_conforms(seed):
     assert "no error found" in hosts_of(EXAMPLE).replay(seed)
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_seeded_bug_is_found_and_each_fault_is_needed(bug):
     hosts = hosts_of(seeded(bug))

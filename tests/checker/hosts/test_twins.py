@@ -23,12 +23,10 @@ def pbft_hosts(bug=None, **fields):
     return comitia.Hosts(programs, spec="pbft", events="stdout", clients=["x", "y"], native=native, **fields)
 
 
-@pytest.mark.full
 def test_our_pbft_tolerates_twins():
     assert "no error found in 10 runs" in pbft_hosts(twins=["a"]).check(10)
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(("bug", "rules"), [("VoteOnce", "VoteOnce"), ("SameDigest", "(Commit|Decide)OnQuorum")])
 def test_only_twins_find_the_bugs_that_need_equivocation(bug, rules):
     assert "what a Byzantine replica could do" in pbft_hosts(bug).check(4)

@@ -28,9 +28,6 @@ def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tupl
     return result, resumed
 
 
-@pytest.mark.full(
-    except_for=["-50", "SYMMETRY Symmetry-50", "VIEW View-9", "SYMMETRY Symmetry VIEW View-9", "INVARIANT Few-9"]
-)
 @pytest.mark.parametrize("size", [9, 50])
 @pytest.mark.parametrize(
     "extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry VIEW View", "INVARIANT Few"]

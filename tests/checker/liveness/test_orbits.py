@@ -104,7 +104,6 @@ def test_random_systems_get_the_unreduced_verdict(engine, seed):
     assert set(compare(seed, 10, engine).values()) == {("holds", "holds"), ("violated", "violated")}
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("bug", BUGS)
 def test_the_campaign_finds_a_bug_in_the_renaming(bug):
     assert any(expected != reduced for expected, reduced in compare(0, 50, CompiledEngine(2), bug).values())

@@ -80,7 +80,6 @@ RECEIVERS = {
 }
 
 
-@pytest.mark.full(except_for=["epaxos", "paxos", "pbft", "raft"])
 @pytest.mark.parametrize("protocol", RECEIVERS)
 def test_each_message_of_a_protocol_reaches_the_actions_that_handle_it(tmp_path, protocol):
     result, (run,) = write_page(tmp_path / "run.html", "simulate", protocol)

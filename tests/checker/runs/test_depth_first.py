@@ -60,10 +60,10 @@ def test_a_complete_search_finds_the_same_in_both_orders(tmp_path, config):
     "config",
     [
         "INVARIANT Short Same PROPERTY Grows CONSTRAINT Short",
-        *(
-            pytest.param(config, marks=pytest.mark.full)
-            for config in ("", "INVARIANT Broken", "SYMMETRY Perms CONSTRAINT Short", "VIEW Ends CONSTRAINT Short")
-        ),
+        "",
+        "INVARIANT Broken",
+        "SYMMETRY Perms CONSTRAINT Short",
+        "VIEW Ends CONSTRAINT Short",
     ],
 )
 def test_the_engines_agree(tmp_path, config):

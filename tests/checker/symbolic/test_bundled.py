@@ -17,8 +17,8 @@ from comitia.checker.targets.seeded_bugs import dropped_guards, seeded_bugs
 from comitia.impl.protocols import PROTOCOLS
 
 EXPLICIT_STATES = 1_000
-GATE_SECONDS = 5
-"""Only the complete run takes the proofs that need more time than this."""
+LONG_SECONDS = 5
+"""The proofs that need more time than this are started first."""
 FINITE_SETS = {
     "raft/election-safety-any-size": {"Term": "0..4"},
     "raft/safety-any-size": {"Term": "0..6", "Index": "0..4"},
@@ -102,13 +102,12 @@ def constants_for(proof: CatalogProof, bug: CatalogModel) -> tuple[dict[str, str
 
 
 def case_of(proof: CatalogProof, *bugs: CatalogModel) -> object:
-    is_long = proof.seconds > GATE_SECONDS or any(constants_for(proof, bug)[1] for bug in bugs)
-    return pytest.param(proof, *bugs, marks=[pytest.mark.full, pytest.mark.long] * is_long)
+    is_long = proof.seconds > LONG_SECONDS or any(constants_for(proof, bug)[1] for bug in bugs)
+    return pytest.param(proof, *bugs, marks=[pytest.mark.long] * is_long)
 
 
 @pytest.mark.pinned("hotstuff/basic-agreement")
 @pytest.mark.protocol
-@pytest.mark.full(except_for=["hotstuff/basic-agreement", "paxos/agreement-any-size", "pbft/core-agreement-two-seqnos"])
 @pytest.mark.parametrize("proof", [case_of(proof) for proof in proofs()], ids=name_of)
 def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     result = comitia.prove_inductive(proof.name)
@@ -117,14 +116,11 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
 
 
-@pytest.mark.pinned
-@pytest.mark.protocol
-@pytest.mark.full(
-    except_for=[
-        "hotstuff/core-agreement-hotstuff/core-without-stay-in-view",
-        "paxos/agreement-any-size-paxos/without-count-votes-of-ballot",
-    ]
+@pytest.mark.pinned(
+    "hotstuff/core-agreement-hotstuff/core-without-stay-in-view",
+    "paxos/agreement-any-size-paxos/without-count-votes-of-ballot",
 )
+@pytest.mark.protocol
 @pytest.mark.parametrize(
     ("proof", "bug"),
     [case_of(proof, bug) for proof in first_proofs() if proof.name not in NEEDED_GUARDS for bug in bugs_against(proof)],
@@ -170,7 +166,6 @@ def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_p
 
 
 @pytest.mark.protocol
-@pytest.mark.full(except_for=["epaxos/visibility", "hotstuff/basic-agreement", "raft/safety-any-size"])
 @pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in TESTED_ELSEWHERE], ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
     constants = FINITE_SETS.get(proof.name, {})

@@ -21,16 +21,6 @@ def test_random_expressions_over_unknown_values(seed, tmp_path):
     assert Counter(outcome for outcome, _ in outcomes)["value"] > len(outcomes) / 2
 
 
-@pytest.mark.full(
-    except_for=[
-        "epaxos/answers",
-        "hotstuff/lemmas",
-        "pbft/standard",
-        "raft/extended-disk",
-        "service/time",
-        "tendermint/live",
-    ]
-)
 @pytest.mark.parametrize("name", sorted(MODELS.values()))
 def test_steps_of_the_bundled_models(name):
     assert differences(load_problem(find_target(name)), seed=1) == []

@@ -16,7 +16,6 @@ def test_a_generated_spec_gets_the_answer_of_the_interpreter(outcome, seed):
     assert result == AGREES, details
 
 
-@pytest.mark.full(except_for=["paxos/without-count-promises-of-ballot"])
 @pytest.mark.parametrize(
     "name", ["paxos/without-count-promises-of-ballot", "pbft/core-beyond-f", "zab/without-ack-epoch-once"]
 )

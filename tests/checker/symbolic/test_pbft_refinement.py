@@ -51,7 +51,6 @@ def test_an_edit_has_one_place(name):
 
 
 @pytest.mark.protocol("pbft")
-@pytest.mark.full
 @pytest.mark.long
 @pytest.mark.parametrize("name", EDITS)
 def test_an_unsafe_edit_breaks_the_refinement(name, tmp_path):

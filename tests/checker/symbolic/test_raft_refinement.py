@@ -57,7 +57,6 @@ def test_an_edit_has_one_place(name):
 
 
 @pytest.mark.protocol("raft")
-@pytest.mark.full
 @pytest.mark.long
 @pytest.mark.usefixtures("without_cross_check")
 @pytest.mark.parametrize("name", EDITS)

@@ -14,8 +14,6 @@ from comitia.impl.zab import ZabCore
 
 from ...protocols.safe.change import safe_changes
 
-pytestmark = pytest.mark.pinned
-
 
 class FixedRounds(TendermintCore):
     def __init__(self, replica_id, config, *arguments, **options):
@@ -69,6 +67,7 @@ def badly_timed(protocol):
     return {name: mix for name, mix in SIMULATORS[protocol].scenarios.items() if mix.has_bad_timing}
 
 
+@pytest.mark.pinned("NeverDoubles", "WaitsAfterRefusedVote")
 @pytest.mark.parametrize("core", STALLS)
 def test_a_timer_that_needs_good_timing_exceeds_a_budget(core):
     protocol, mix = STALLS[core]
@@ -85,6 +84,7 @@ def test_verify_reports_the_stall_as_a_note(shrink, monkeypatch):
     assert result and "`timing`, in `long-delays` with seed 0" in result.report
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", SIMULATORS)
 def test_a_bundled_core_copes(protocol):
     assert badly_timed(protocol)
@@ -92,6 +92,7 @@ def test_a_bundled_core_copes(protocol):
         assert not SIMULATORS[protocol].run(0, mix).findings
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_copes(name):
     protocol, change = CHANGES[name]

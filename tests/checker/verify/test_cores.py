@@ -22,17 +22,13 @@ def test_each_protocol_has_one_default_model():
 
 
 @pytest.mark.protocol
-@pytest.mark.full(except_for=["hotstuff/small", "paxos/reads", "pbft/checkpoints", "raft/join"])
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=() if name in CHEAP else pytest.mark.full) for name in MODELS]
-)
+@pytest.mark.parametrize("name", MODELS)
 def test_a_model_passes_with_its_recorded_states(name):
     result = comitia.verify(name)
     assert result and not result.warnings and result.distinct == MODELS[name].distinct
 
 
 @pytest.mark.protocol
-@pytest.mark.full
 @pytest.mark.parametrize("name", MODELS)
 def test_the_cores_deserve_to_be_trusted(name):
     """Check determinism and shared state: on a whole model of each core, and on the start of the others."""
@@ -54,9 +50,8 @@ KILLERS = {
 }
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("pbft-new-view-drops-certificate", "multipaxos-acknowledges-a-gap")
 @pytest.mark.protocol
-@pytest.mark.full(except_for=["multipaxos-acknowledges-a-gap", "pbft-new-view-drops-certificate"])
 @pytest.mark.parametrize("bug", [bug for bug in BUGS if not bug.startswith("raft-")])
 def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
     (name,) = (name for name, bugs in KILLERS.items() if bug.removeprefix(f"{MODELS[name].protocol}-") in bugs)
@@ -80,7 +75,6 @@ REPORTED_KILLERS = {
 
 
 @pytest.mark.protocol
-@pytest.mark.full
 @pytest.mark.parametrize("bug", [bug for bug in REPORTED if not bug.startswith("raft-")])
 def test_a_reported_bug_is_found(bug, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)

@@ -180,7 +180,6 @@ def test_options_that_do_not_go_together_are_refused(options):
 
 
 @pytest.mark.protocol
-@pytest.mark.full(except_for=["pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_an_unchanged_core_survives_a_few_walks(protocol):
     result = comitia.verify(protocol, search="hunt", max_states=300)
@@ -188,7 +187,6 @@ def test_an_unchanged_core_survives_a_few_walks(protocol):
 
 
 @pytest.mark.protocol
-@pytest.mark.full
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_an_unchanged_core_survives_in_each_variant(protocol, seed):

@@ -14,8 +14,6 @@ from comitia.impl.raft import RaftCore
 from ...protocols.safe.change import SafeChange, safe_changes
 from ...protocols.safe.raft import RejectsOldHeartbeats
 
-pytestmark = pytest.mark.pinned
-
 GUARD = 'm.mterm >= currentTerm[i] \\/ Without("IgnoreOldHeartbeat")'
 REWORDED = ("RaftExtended.tla", GUARD, GUARD.replace("m.mterm >= currentTerm[i]", "currentTerm[i] <= m.mterm"))
 MAPPING = "RaftExtended.trace.toml"
@@ -43,6 +41,7 @@ def verify_copy(tmp_path, monkeypatch, shrink):
     return run
 
 
+@pytest.mark.pinned("model")
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_stale_entry_of_a_rule_file_is_a_warning(stage, verify_copy):
     result = verify_copy(stage, REWORDED)
@@ -64,6 +63,7 @@ FAULTS = {
 }
 
 
+@pytest.mark.pinned("alone-mapping", "simulation-rule")
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("stage", ["alone", "simulation"])
 def test_a_fault_of_the_copy_is_not_blamed_on_the_code(stage, fault, verify_copy):

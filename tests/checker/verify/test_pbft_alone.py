@@ -83,21 +83,18 @@ class ExecutesTwiceInOneBatch(PbftCore):
         return tuple(request.content for request in batch if request.content in new)
 
 
-@pytest.mark.pinned
-@pytest.mark.full(except_for=["ExecutesTwiceInOneBatch", "WithoutCommitQuorum", "LosesCheckpoint"])
+@pytest.mark.pinned("WithoutCommitQuorum", "LosesCheckpoint", "ExecutesTwiceInOneBatch")
 @pytest.mark.parametrize("core", [*WRONG_CORES, ExecutesTwiceInOneBatch])
 def test_a_wrong_core_is_found(core, without_shrinking):
     assert_found_by_the_first_stage(comitia.verify("pbft", core=core))
 
 
-@pytest.mark.full(except_for=["pbft-certificate-not-saved"])
 @pytest.mark.parametrize("bug", [bug for bug in BUGS | REPORTED if bug.startswith("pbft")])
 def test_a_wrong_edit_is_found(bug, without_shrinking):
     with seeded(bug):
         assert_found_by_the_first_stage(comitia.verify("pbft"))
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(("core", "guarantee"), list(NEED_A_CLUSTER.items()))
 def test_the_simulations_find_a_wrong_timer(core, guarantee, monkeypatch):
     sizes = replace(stages.stage_sizes("pbft"), alone_runs=0, seeds_per_mix=0)
@@ -106,15 +103,14 @@ def test_the_simulations_find_a_wrong_timer(core, guarantee, monkeypatch):
     assert comitia.verify("pbft", core=core).violated == guarantee
 
 
-@pytest.mark.full
 def test_the_simulations_find_a_wrong_client(monkeypatch, shrink):
     shrink(seeds_per_mix=1)
     monkeypatch.setattr(ClientCore, "_replies_needed", ClientWithoutWitness._replies_needed)
     assert "WeakReplies" in comitia.verify("pbft").report
 
 
-@pytest.mark.pinned
-@pytest.mark.parametrize("runs", [3, pytest.param(25, marks=pytest.mark.full)])
+@pytest.mark.pinned("LargeQuorums-3", "TrustsTheLemmas-3")
+@pytest.mark.parametrize("runs", [3, 25])
 @pytest.mark.parametrize("core", SAFE_VARIANTS)
 def test_a_safe_variant_passes(core, runs):
     result = run_alone(core, range(runs)).plain()
@@ -153,7 +149,6 @@ class FewCommits(PbftCore):
         return len(self.config.replicas) - self.config.faults
 
 
-@pytest.mark.full(except_for=["FewCommits"])
 @pytest.mark.parametrize("core", [FewCommits, LargeQuorums])
 def test_a_copy_with_other_quorums_accepts_only_its_own_core(core, tmp_path, shrink, without_shrinking):
     sizes = {"Commit": "2 * F + 1", "ViewChange": "N - F"} if core is FewCommits else {"": "N - F"}

@@ -68,14 +68,12 @@ def test_a_safe_core_passes(core, seed):
 
 
 @pytest.mark.protocol("raft")
-@pytest.mark.full(except_for=["WithoutAckVerifiedOnly", "WithoutLoyalty", "WithoutLeaseLimit"])
 @pytest.mark.parametrize("core", CORES)
 def test_a_missing_guard_is_found(core, unshrunk):
     assert_found_first(comitia.verify("raft", core=core))
 
 
 @pytest.mark.protocol("raft")
-@pytest.mark.full(except_for=["raft-forgets-vote", "raft-new-leader-drops-reads", "raft-reads-without-a-quorum"])
 @pytest.mark.parametrize("bug", EDITS)
 def test_a_seeded_bug_is_found(bug, unshrunk):
     with seeded(bug):
@@ -172,7 +170,6 @@ class HalfCommits(RaftCore):
         return 2 * len(servers) >= len(voters)
 
 
-@pytest.mark.full
 def test_another_quorum_passes_only_against_its_copy(tmp_path, shrink, unshrunk):
     shrink(alone_runs=30)
     rule = r"\1 2 * Cardinality(Q) >= Cardinality(voters)"

@@ -13,7 +13,16 @@ def verify(name, folder):
     return comitia.verify(change.target(protocol, folder), core=change.core)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned(
+    "epaxos-BatchClock",
+    "hotstuff-ExponentialPacemaker",
+    "multipaxos-FollowerCountsVotes",
+    "paxos-TwoPromises",
+    "pbft-ForwardsBeforeSuspecting",
+    "raft-GivesUpLostElections",
+    "tendermint-GossipsVotes",
+    "zab-HalfCommits",
+)
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):
     shrink(alone_runs=10 if name.startswith(("raft-", "pbft-")) else 0, random_seeds=2, hunt_steps=100)
@@ -22,7 +31,6 @@ def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):
 
 
 @pytest.mark.protocol
-@pytest.mark.full
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_passes_all_stages(name, tmp_path):
     result = verify(name, tmp_path)

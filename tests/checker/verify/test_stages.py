@@ -51,7 +51,6 @@ class Counting(PbftCore):
 
 
 @pytest.mark.protocol
-@pytest.mark.full
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_each_protocol_passes_all_stages(protocol):
     result = comitia.verify(protocol)
@@ -78,7 +77,6 @@ def test_a_pass_lists_its_stages_and_what_it_left_out(shrink):
 
 @pytest.mark.parametrize("sizes", [{"model_states": 6000}, {"seeds_per_mix": 1}, {}], ids=["model", "mix", "hunt"])
 @pytest.mark.parametrize(("protocol", "base"), [(name, base) for name in PROTOCOLS for base in BASES[name]])
-@pytest.mark.full(except_for=["paxos-PaxosLog-mix", "raft-RaftCore-hunt", "tendermint-TendermintCore-model"])
 def test_each_stage_runs_the_subclass(protocol, base, sizes, shrink):
     def fail(*arguments, **options):
         raise RuntimeError("mine")
@@ -126,7 +124,6 @@ class Hoarding(RaftCore):
         self.hoard = list(self.hoard)
 
 
-@pytest.mark.pinned
 def test_an_exceeded_budget_is_a_note_for_a_subclass(shrink):
     shrink(random_seeds=1)
     with pytest.raises(OracleViolation, match="memory violated"):
@@ -136,7 +133,6 @@ def test_an_exceeded_budget_is_a_note_for_a_subclass(shrink):
     assert result.stages[-1]["name"].startswith("hunt")
 
 
-@pytest.mark.pinned
 def test_a_refusal_by_the_bundled_specification_says_how_to_copy_it(shrink, tmp_path):
     shrink(alone_runs=50)
     assert "`comitia new mine --from raft`" in comitia.verify("raft", core=VotesForAnyLog).report
@@ -179,7 +175,6 @@ def test_the_simulator_notices_a_needless_view_change(bug):
 
 
 @pytest.mark.protocol
-@pytest.mark.full
 @pytest.mark.parametrize("bug", [bug for bug in HELD_OUT if not bug.startswith("raft-")])
 def test_a_held_out_bug_is_found(bug):
     with seeded(bug):

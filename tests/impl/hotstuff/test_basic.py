@@ -55,19 +55,6 @@ def test_a_replica_that_restarts_goes_on_in_the_phase_that_it_was_in() -> None:
     assert len(cluster.decided()[0]) > 5
 
 
-@pytest.mark.full(
-    except_for=[
-        "equivocation",
-        "flooding",
-        "forgery",
-        "garbling",
-        "mutation",
-        "nagging",
-        "replay",
-        "silence",
-        "staggering",
-    ]
-)
 @pytest.mark.parametrize("attack", BASIC_ATTACKS)
 def test_under_every_attack_correct_replicas_agree_and_go_on(attack: str) -> None:
     for seed in range(3):

@@ -181,7 +181,7 @@ def test_a_version_that_fails_its_trial_gets_no_vote(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_failed_switch_stays_failed_for_every_later_program(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(Service, "try_version", lambda *_: None)

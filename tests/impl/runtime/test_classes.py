@@ -304,7 +304,6 @@ class Archive:
 """
 
 
-@pytest.mark.full
 def test_a_save_that_outlasts_all_timeouts_causes_no_election(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "archive.py").write_text(SLOW_MODULE, encoding="utf-8")

@@ -141,7 +141,7 @@ def make_lenient(cluster):
         replica._admission.history.store_versions()
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("Till-Till-raft", "Configured-Configured-multipaxos")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos"])
 @pytest.mark.parametrize(("first", "edited"), [(Till, ChargingAndClearing), (Configured, Configured)])
 def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, monkeypatch, protocol, first, edited):
@@ -218,7 +218,7 @@ def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_pa
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, protocol):
     async def main():
@@ -327,7 +327,7 @@ class Tenfold(Counter):
         return super().apply(command + b"0")
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft", "tendermint")
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_an_edited_machine_of_bytes_starts_from_its_last_clean_stop(tmp_path, protocol):
     async def main():
@@ -415,7 +415,7 @@ class ChargingPooled(Pooled):
 ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("file", "timeout")
 @pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file", "database"])
 def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
     monkeypatch.setenv("TILL_MEANS", means)
@@ -451,7 +451,7 @@ class ChargingAfterConversion(Pooled):
 ChargingAfterConversion.__name__ = Till.__name__
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("edit-timeout", "recover-waiting", "start-waiting")
 @pytest.mark.parametrize("means", ["waiting", "timeout"])
 @pytest.mark.parametrize("then", ["start", "edit", "recover"])
 def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):
@@ -570,7 +570,7 @@ class Numbered(Till):
         self.paid.append(next(NUMBERS))
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft", "pbft")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_counter_in_a_module_outlasts_stops_and_crashes(tmp_path, monkeypatch, protocol):
     async def main():
@@ -622,7 +622,7 @@ def test_an_edit_in_a_cluster_of_0_4_0_keeps_what_save_omits(tmp_path, monkeypat
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_another_setting_keeps_the_saved_state_also_after_a_renaming(tmp_path, monkeypatch, protocol):
     monkeypatch.delattr(Counter, "keys_of")

@@ -29,7 +29,6 @@ def make_misconfigured_counter():
     return counter
 
 
-@pytest.mark.full(except_for=["hotstuff", "pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_member_that_diverges_stops_and_can_be_corrected(tmp_path, protocol):
     async def main():

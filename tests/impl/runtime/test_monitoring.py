@@ -63,7 +63,6 @@ def patience(monkeypatch):
     monkeypatch.setattr(metrics, "REUSE_SECONDS", 0)
 
 
-@pytest.mark.full(except_for=["pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_health_says_whether_a_quorum_serves(tmp_path, protocol, monkeypatch, caplog):
     async def main():
@@ -123,7 +122,7 @@ class Opinion:
         pass
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft-aab-1")
 @pytest.mark.parametrize(
     ("protocol", "answers", "dissenters"), [("raft", "abc", 2), ("raft", "aab", 1), ("pbft", "aaab", 1)]
 )

@@ -15,8 +15,7 @@ from .deployment import deployed
 from .support import run, until
 
 
-@pytest.mark.pinned
-@pytest.mark.full(except_for=["paxos", "pbft", "raft", "tendermint"])
+@pytest.mark.pinned("raft", "pbft", "tendermint", "paxos")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, protocol):
     async def main():

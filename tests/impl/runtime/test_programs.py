@@ -63,7 +63,6 @@ class Diary:
         return "x" * size
 
 
-@pytest.mark.full(except_for=["pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_the_store_across_a_failover(tmp_path, protocol):
     async def main():
@@ -95,7 +94,6 @@ def test_the_store_across_a_failover(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.full(except_for=["epaxos", "hotstuff", "pbft", "raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_class_as_a_service(tmp_path, protocol):
     def program(file):

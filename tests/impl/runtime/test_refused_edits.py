@@ -199,7 +199,7 @@ def test_a_setting_that_changes_an_unapplied_command_is_noticed_and_recovered_fr
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("Purse-Purse-Purse")
 @pytest.mark.parametrize(
     ("first", "harmful", "harmless"), [(Purse, ChargingPurse, TidyPurse), (Till, CopyingTill, Till)]
 )
@@ -255,7 +255,7 @@ def test_a_new_folder_does_not_apply_earlier_commands_with_an_edit(tmp_path, cap
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("Till-Till-epaxos")
 @pytest.mark.parametrize("protocol", ["epaxos", "tendermint"])
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_a_member_that_has_lagged_through_an_edit_is_replaced(tmp_path, protocol, first, edited):
@@ -322,7 +322,7 @@ def test_a_member_with_another_setting_is_outvoted_and_can_return(tmp_path, monk
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos"])
 def test_a_log_that_now_only_reorders_the_saved_bytes_reaches_no_other_member(tmp_path, monkeypatch, protocol):
     def apply(self, command):
@@ -549,7 +549,6 @@ def fork_as_python_3_15(fork=os.fork):
     return child
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_a_replacement_says_why_the_new_member_is_refused(tmp_path, first, edited):
     async def main():

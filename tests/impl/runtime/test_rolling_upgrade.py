@@ -45,8 +45,8 @@ async def settle(site, client):
     [
         ("raft", "store"),
         ("pbft", "class"),
-        pytest.param("raft", "class", marks=pytest.mark.full),
-        pytest.param("pbft", "store", marks=pytest.mark.full),
+        ("raft", "class"),
+        ("pbft", "store"),
     ],
 )
 def test_a_released_client_works_throughout_a_rolling_upgrade(tmp_path, prelude, protocol, service):

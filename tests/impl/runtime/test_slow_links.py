@@ -69,17 +69,12 @@ async def start(stack, folder, protocol):
     return sorted(replicas, key=lambda replica: replica.leader != replica.name)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft-250000")
 @pytest.mark.parametrize(
     ("protocol", "size"),
     [
         ("raft", 250_000),
-        *[
-            pytest.param(
-                name, MAX_OPERATION_BYTES - 1 if name in BYZANTINE else MAX_COMMAND_BYTES, marks=pytest.mark.full
-            )
-            for name in PROTOCOLS
-        ],
+        *[(name, MAX_OPERATION_BYTES - 1 if name in BYZANTINE else MAX_COMMAND_BYTES) for name in PROTOCOLS],
     ],
 )
 def test_a_command_that_outlasts_the_timeout_commits_and_small_ones_follow(tmp_path, protocol, size):

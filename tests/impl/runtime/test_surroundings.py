@@ -28,7 +28,7 @@ from .support import run, until
 ISOLATED = ["unshare", "--map-root-user", "--net"]
 
 
-@pytest.mark.parametrize("protocol", ["raft", pytest.param("pbft", marks=pytest.mark.full)])
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_containers_lose_no_write_in_partitions_and_a_rolling_upgrade(tmp_path, protocol):
     has_tools = all(map(shutil.which, ("unshare", "nsenter", "ip")))
     if not has_tools or subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:

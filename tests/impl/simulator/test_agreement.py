@@ -24,20 +24,6 @@ SCENARIOS: dict[str, type[AgreementScenario]] = {
 }
 
 
-@pytest.mark.full(
-    except_for=[
-        "hotstuff-calm",
-        "hotstuff-censorship",
-        "hotstuff-early-timeouts",
-        "hotstuff-old-proofs",
-        "hotstuff-replay",
-        "tendermint-bad-proofs",
-        "tendermint-delay",
-        "tendermint-forgery",
-        "tendermint-slow-link",
-        "tendermint-staggering",
-    ]
-)
 @pytest.mark.parametrize("name", tendermint.SCENARIOS)
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_correct_replicas_agree_and_go_on(protocol: ModuleType, name: str) -> None:
@@ -118,7 +104,6 @@ def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     [(tendermint, 84278, {}), (hotstuff, 153139, {"is_basic": True}), (hotstuff, 70010, {})],
     ids=["tendermint", "basic-hotstuff", "hotstuff"],
 )
-@pytest.mark.full(except_for=["tendermint"])
 def test_a_fork_across_rounds_names_the_faulty_replicas(protocol: ModuleType, seed: int, options: dict) -> None:
     run = find_fork(protocol, seed, across_rounds=True, **options)
     assert run.culprits == set(run.faulty)

@@ -133,7 +133,7 @@ def test_next_values_read_through_other_names(action: str, tmp_path: Path) -> No
     assert wrong == []
 
 
-GATE_MODELS = [
+CHEAP_MODELS = [
     "epaxos/small",
     "hotstuff/basic-views-with-newer-than-lock",
     "multipaxos/live",
@@ -143,7 +143,7 @@ GATE_MODELS = [
 ]
 
 
-@pytest.mark.parametrize("model", one_for_each_module(catalog(), GATE_MODELS))
+@pytest.mark.parametrize("model", one_for_each_module(catalog(), CHEAP_MODELS))
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)
     assert wrong == []

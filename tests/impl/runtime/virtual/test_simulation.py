@@ -40,15 +40,13 @@ def test_all_protocols_keep_their_promises(tmp_path):
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
 
-@pytest.mark.pinned
-@pytest.mark.full(except_for=["multipaxos"])
+@pytest.mark.pinned("multipaxos")
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--count", str(len(CASES)))
     assert [outcome["failure"] for outcome in outcomes] == [""] * len(CASES)
 
 
-@pytest.mark.full
 def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
     with (tmp_path / "one").open("ab") as file:
@@ -58,7 +56,6 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     assert (again["digest"], again["failure"]) == (first["digest"], "")
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(
     ("fix", "protocol", "first"),
     [("wiped-members", "multipaxos", 22), ("edited-node-lists", "raft", 51)],
@@ -77,7 +74,7 @@ def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol, first):
     ("fix", "first", "symptoms"),
     [
         ("forked-clients", 5, ("are lost", "not linearizable", "ValidationError")),
-        pytest.param("stepped-clocks", 106, ("before its holder thinks so", "dead holder"), marks=pytest.mark.full),
+        ("stepped-clocks", 106, ("before its holder thinks so", "dead holder")),
     ],
 )
 def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, symptoms):
@@ -87,7 +84,7 @@ def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, s
 
 
 @pytest.mark.pinned("raft")
-@pytest.mark.parametrize("protocol", ["raft", "pbft", pytest.param("epaxos", marks=pytest.mark.full)])
+@pytest.mark.parametrize("protocol", ["raft", "pbft", "epaxos"])
 def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--promises", "--count", str(len(PROMISES)))
     assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
@@ -99,13 +96,12 @@ def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
     assert [(one["failure"], one["counts"]["upgrade"] >= 3) for one in outcomes] == [("", True)] * 2
 
 
-@pytest.mark.parametrize("protocol", ["raft", pytest.param("pbft", marks=pytest.mark.full)])
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_classes_change_their_code(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--classes", "--count", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2
 
 
-@pytest.mark.full
 @pytest.mark.parametrize(
     ("fix", "protocol", "first", "symptoms"),
     [

@@ -27,7 +27,6 @@ for name in SCENARIOS:
 """
 
 
-@pytest.mark.full
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("1", "4242"):
@@ -65,7 +64,6 @@ EXPECTED_REFUSALS = {
 }
 
 
-@pytest.mark.full(except_for=["equivocation"])
 @pytest.mark.parametrize("attack", EXPECTED_REFUSALS, ids=lambda attack: attack.value)
 def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
     expected = set(EXPECTED_REFUSALS[attack])
@@ -109,7 +107,6 @@ def test_with_real_keys_the_run_is_the_same(scheme: Scheme) -> None:
 
 
 @pytest.mark.parametrize("replicas", [4, 7])
-@pytest.mark.full
 def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int) -> None:
     for attack in (Attack.EQUIVOCATION, Attack.TWINS):
         scenario = attack_scenario(attack, replicas)
@@ -124,7 +121,6 @@ def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int
             raise AssertionError(f"100 seeds of {attack.value} with {scenario.faulty} faulty replicas agree")
 
 
-@pytest.mark.full(except_for=["7"])
 @pytest.mark.parametrize("replicas", [5, 7])
 def test_other_sizes_are_safe_and_live(replicas: int) -> None:
     for seed in range(2):

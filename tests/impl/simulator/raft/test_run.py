@@ -31,7 +31,6 @@ for name in SCENARIOS:
 """
 
 
-@pytest.mark.full
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("0", "1", "4242"):
@@ -50,7 +49,6 @@ def test_another_seed_gives_another_run() -> None:
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
-@pytest.mark.full(except_for=["reordering", "service", "slow-link"])
 def test_every_seed_keeps_every_guarantee(scenario: str) -> None:
     seeds = SEEDS_OF_DEFAULT if scenario == "default" else SEEDS_OF_OTHERS
     for seed in seeds[: sample_size(len(seeds))]:
