@@ -181,6 +181,18 @@ class Generator:
         """Return a copy of `scope` in which expressions may also read every primed variable."""
         return scope.allowing(*(f"{index}'" for index in self.indices))
 
+    def add(self, statement: str, name: str, body: str) -> None:
+        """Define `name` in the root module, and list it in the configuration under `statement`, if there is one."""
+        self.root.lines.append(f"{name} == {body}")
+        if statement:
+            self.config.append(f"{statement} {name}")
+
+    def declare_nodes(self) -> None:
+        """Declare the set of model values, if the spec has any."""
+        if self.nodes:
+            self.root.lines.append("CONSTANT Node")
+            self.config.append(f"CONSTANT Node = {{{', '.join(self.random.sample(self.nodes, len(self.nodes)))}}}")
+
     def declare_variables(self, module: Module) -> None:
         """Add a VARIABLES line to the module, and a symbol for each variable and for its primed form."""
         module.lines.append(f"VARIABLES {', '.join(module.variables)}")

@@ -7,7 +7,7 @@ from hashlib import blake2b
 from pathlib import Path
 from random import Random
 
-from . import actions, definitions, folds, guarded_loops, instances, mixed, rare, temporal, values
+from . import actions, definitions, folds, guarded_loops, instances, mixed, processes, rare, temporal, values
 from .core import Generator
 from .kinds import contains, kind_of, size_of
 from .malformed import mutate
@@ -23,7 +23,8 @@ FOCUSES = {
     "action": 13,
     "liveness": 25,
     "trace": 8,
-    "malformed": 18,
+    "malformed": 14,
+    "long": 4,
     "guards": 0,
     "folds": 0,
     "mixed": 0,
@@ -82,6 +83,9 @@ def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> 
     if focus == "mixed":
         return Spec(mixed.files(random), focus)
     g = Generator(random, PRODUCTIONS, is_plain=is_plain or focus == "trace")
+    if focus == "long":
+        processes.write_system(g)
+        return Spec(_files(g), focus)
     # `is_total` forbids expressions whose evaluation may fail. It is always set for specs that test liveness. TLC and
     # Comitia evaluate fairness conditions on different sets of steps, so only one of them might hit such a failure.
     g.is_total = focus not in ("counts", "invariant") or g.chance(0.85)
@@ -98,9 +102,7 @@ def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> 
 
 
 def _declare(g: Generator, most: int) -> None:
-    if g.nodes:
-        g.root.lines.append("CONSTANT Node")
-        g.config.append(f"CONSTANT Node = {{{', '.join(g.random.sample(g.nodes, len(g.nodes)))}}}")
+    g.declare_nodes()
     for remaining in reversed(range(g.pick(1, 2, 2, 2, 3))):
         share = min(most // 3**remaining, 70)
         alike = [type_ for type_ in g.variables if size_of(type_) <= share]
@@ -116,15 +118,6 @@ def _declare(g: Generator, most: int) -> None:
     g.random.shuffle(g.variables)
     g.root.variables += [g.names.declared() for _ in g.variables]
     g.declare_variables(g.root)
-
-
-def _add(g: Generator, statement: str, name: str, body: str) -> None:
-    """Define `name` in the root module. If `statement` is given, such as INVARIANT, also list it in the
-    configuration.
-    """
-    g.root.lines.append(f"{name} == {body}")
-    if statement:
-        g.config.append(f"{statement} {name}")
 
 
 def _behaviours(g: Generator, focus: str) -> None:
@@ -149,10 +142,10 @@ def _behaviours(g: Generator, focus: str) -> None:
         disjuncts.append(g.marked(f"({first} \\cdot {second})", action, state))
     g.random.shuffle(disjuncts)
     uses_specification = focus == "liveness" or g.chance(0.3)
-    _add(g, "" if uses_specification else "INIT", "Init", init)
-    _add(g, "" if uses_specification else "NEXT", "Next", OR.join(disjuncts))
+    g.add("" if uses_specification else "INIT", "Init", init)
+    g.add("" if uses_specification else "NEXT", "Next", OR.join(disjuncts))
     if uses_specification:
-        _add(g, "", "vars", f"<<{', '.join(g.root.variables)}>>")
+        g.add("", "vars", f"<<{', '.join(g.root.variables)}>>")
         changed = g.pick(*["vars"] * 6, f"<<{', '.join(g.root.variables)}>>", "(LET z1 == 0 IN vars)", "<<vars, 0>>")
         parts = ["Init", f"[][Next]_{changed}"]
         if g.chance(0.1):
@@ -161,7 +154,7 @@ def _behaviours(g: Generator, focus: str) -> None:
             parts.append(g.pick("WF_vars(Next)", "WF_vars(Next)", "SF_vars(Next)"))
         if focus == "liveness" and g.chance(0.65):
             parts.append(g.formula("fair", state, g.pick(0, 1, 2, 3), 4))
-        _add(g, "SPECIFICATION", "Spec", AND.join(parts))
+        g.add("SPECIFICATION", "Spec", AND.join(parts))
     if focus == "trace" or g.chance(0.9):
         g.config.append("CHECK_DEADLOCK FALSE")
 
@@ -183,7 +176,7 @@ def _simple_action(g: Generator, index: int) -> str:
     others = tuple(other for other in g.indices if other != index)
     parts = [f"({change})", *([g.simplest(("act", others), g.root)] if others else [])]
     symbol = Symbol(g.names.defined(), ("act", g.indices), g.state)
-    _add(g, "", symbol.name, AND.join(parts))
+    g.add("", symbol.name, AND.join(parts))
     g.root.symbols.append(symbol)
     return g.marked(symbol.name, symbol.type, state)
 
@@ -222,18 +215,18 @@ def _checks(g: Generator, focus: str) -> None:
     state = Scope(g.root, g.state)
     if focus in ("invariant", "malformed"):
         g.fuel = 8
-        _add(g, "INVARIANT", "Inv", temporal.likely(g, state, g.pick(2, 3), temporal.STRICTNESS))
+        g.add("INVARIANT", "Inv", temporal.likely(g, state, g.pick(2, 3), temporal.STRICTNESS))
     if focus == "invariant" and g.chance(0.08):
-        _add(g, "INVARIANT", "Again", f"{temporal.likely(g, state, 0)}{AND}Inv")
+        g.add("INVARIANT", "Again", f"{temporal.likely(g, state, 0)}{AND}Inv")
     if focus != "trace" and g.chance(0.12):
         g.fuel = 2
         names = zip(g.root.variables, g.variables, strict=True)
         parts = [f"{name} \\in {values.bounds_of(g, type_, state, 0.03)}" for name, type_ in names if type_[0] != "bag"]
-        _add(g, "INVARIANT", "TypeOK", AND.join(parts) or temporal.likely(g, state, 0))
+        g.add("INVARIANT", "TypeOK", AND.join(parts) or temporal.likely(g, state, 0))
     if focus == "action":
-        _add(g, "PROPERTY", "Prop", g.formula("prop", state, g.pick(1, 2, 3), 6))
+        g.add("PROPERTY", "Prop", g.formula("prop", state, g.pick(1, 2, 3), 6))
     if focus == "liveness":
-        _add(g, "PROPERTY", "Prop", g.formula("live", state, g.pick(0, 1, 2, 3, 3, 4), 6))
+        g.add("PROPERTY", "Prop", g.formula("live", state, g.pick(0, 1, 2, 3, 3, 4), 6))
     if focus == "counts" and g.chance(0.1):
         g.root.lines.append(f"ASSUME {g.formula('bool', Scope(g.root), 3, 5)}{OR}{g.expr('bool', Scope(g.root), 0)}")
 
@@ -242,21 +235,21 @@ def _restrictions(g: Generator, focus: str) -> None:
     state = Scope(g.root, g.state)
     g.fuel = 3
     if g.chance(0.12):
-        _add(g, "CONSTRAINT", "Bound", temporal.likely(g, state, 2))
+        g.add("CONSTRAINT", "Bound", temporal.likely(g, state, 2))
     if g.chance(0.08):
-        _add(g, "ACTION_CONSTRAINT", "Allowed", temporal.step_test(g, state, 2))
+        g.add("ACTION_CONSTRAINT", "Allowed", temporal.step_test(g, state, 2))
     if focus == "liveness":  # liveness checking is unsound under SYMMETRY and VIEW
         return
     if focus == "counts" and g.chance(0.08):
-        _add(g, "CONSTRAINT", "Shallow", f'TLCGet("level") < {g.pick(2, 3, 4)}{OR}{g.expr("bool", state, 0)}')
+        g.add("CONSTRAINT", "Shallow", f'TLCGet("level") < {g.pick(2, 3, 4)}{OR}{g.expr("bool", state, 0)}')
     is_symmetric = bool(g.nodes) and g.chance(0.5)
     if is_symmetric:
-        _add(g, "SYMMETRY", "Symmetry", "Permutations(Node)")
+        g.add("SYMMETRY", "Symmetry", "Permutations(Node)")
     if g.chance(0.5 if is_symmetric else 0.12):
         plain = state.reading(g.state - {"enabled"})
         parts = [part_of(g, *variable(g, plain), plain, 0)[0], *(name for name in g.root.variables if g.chance(0.6))]
         parts += [g.expr(g.value_type(), plain, 2)] * g.chance(0.4)
-        _add(g, "VIEW", "View", f"<<{', '.join(g.random.sample(parts, len(parts)))}>>")
+        g.add("VIEW", "View", f"<<{', '.join(g.random.sample(parts, len(parts)))}>>")
 
 
 def _files(g: Generator) -> dict[str, str]:
