@@ -66,6 +66,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--examples-workers", type=int, default=1, metavar="N", help="check them with N workers (default 1)"
     )
     parser.addoption(
+        "--examples-paths", choices=("users", "all"), help="check them with the real command, along these paths"
+    )
+    parser.addoption(
         "--mutants",
         type=int,
         default=150,

@@ -22,7 +22,7 @@ from typing import Any
 from comitia.checker.codegen.optimisations import SWITCHES
 
 from ..differential.generator.specs import FOCUSES, Spec, generate
-from ..differential.runner.bench import RUNS, UNCOMPILED, Bench, Setup
+from ..differential.runner.bench import PATHS, RUNS, UNCOMPILED, Bench, Setup
 from ..differential.runner.comparison import TLC, Difference, differences, with_workarounds
 from ..differential.runner.outcome import TIMEOUT, Outcome
 from ..differential.runner.shrinking import shrink
@@ -195,9 +195,9 @@ def parsed(arguments: list[str]) -> argparse.Namespace:
     add(
         "--runs",
         nargs="+",
-        choices=RUNS + UNCOMPILED,
+        choices=(*RUNS, *UNCOMPILED, PATHS),
         default=RUNS,
-        help="the runs to compare; #2 is the second hash seed",
+        help="the runs to compare; #2 is the second hash seed, and `paths` simulates machines and caches",
     )
     add("--python", default=sys.executable, help="the interpreter whose installation of Comitia is checked")
     add("--release", type=Path, help="an earlier `comitia`: a timeout that it does not have is a difference too")

@@ -8,7 +8,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.results.check_result import Verdict
+
+from .runner.outcome import Outcome
 
 VERDICTS: dict[str, frozenset[Verdict]] = {
     "success": frozenset({Verdict.PASS}),
@@ -33,15 +35,13 @@ class Example:
     generated: int | None
     distinct: int | None
 
-    def difference(self, result: CheckResult) -> str | None:
-        """Describe how a result differs from the manifest, or return None if it matches."""
-        if result.verdict not in VERDICTS[self.result]:
-            return f"{self.result} expected, got {result.verdict}: {result.error or result.violated}"
-        found = (result.stats.generated, result.stats.distinct)
-        for name, recorded, figure in zip(
-            ("generated", "distinct"), (self.generated, self.distinct), found, strict=True
-        ):
-            if recorded is not None and result.verdict is Verdict.PASS and recorded != figure:
+    def difference(self, outcome: Outcome) -> str | None:
+        """Describe how an outcome differs from the manifest, or return None if it matches."""
+        if outcome.verdict not in VERDICTS[self.result]:
+            return f"{self.result} expected, got {outcome}"
+        for name in ("generated", "distinct"):
+            recorded, figure = getattr(self, name), getattr(outcome, name)
+            if recorded is not None and outcome.verdict == Verdict.PASS and recorded != figure:
                 return f"{name}: {recorded:,} expected, got {figure:,}"
         return None
 

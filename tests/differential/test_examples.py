@@ -4,6 +4,9 @@
 
 This checks every model whose recorded TLC time is at most 30 seconds, and prints a table at the end.
 `--examples-engine` and `--examples-workers` select the engine and the number of workers.
+
+`--examples-paths users` runs the real command instead, with two workers: with an empty cache, with a warm one, and
+after an edit. `--examples-paths all` takes every path of `paths/walk.py`, also those on which nothing is compiled.
 """
 
 from __future__ import annotations
@@ -11,22 +14,31 @@ from __future__ import annotations
 import multiprocessing
 import os
 import queue
+import shutil
 import time
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 from comitia.checker.api import make_engine
+from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
+from comitia.checker.compiled.toolchain.shared_parts import runtime_objects
 from comitia.checker.control.interface import Limits
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.targets.catalog import Target
 from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError
 
+from ..plugins.compiler_cache import RUN_FOLDER
 from .examples import Example, examples
+from .paths.walk import Walk
+from .runner.outcome import Outcome
+from .runner.worker import fields_of
 
 PATIENCE = 10
 """The time limit for a model is its recorded TLC time multiplied by this factor, but at least one minute."""
+Answer = tuple[Outcome, str]
+"""The outcome of a check, and the engine that has finished it."""
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -42,39 +54,54 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 
 def test_a_public_model(
-    example: Example, record_property: Callable[[str, object], None], pytestconfig: pytest.Config, tmp_path: Path
+    example: Example, record_property: Callable[[str, object], None], request: pytest.FixtureRequest, tmp_path: Path
 ) -> None:
     record_property("model", str(example.config.relative_to(example.folder)))
     start = time.monotonic()
-    answers: multiprocessing.Queue[CheckResult] = multiprocessing.Queue()
-    engine, workers = (pytestconfig.getoption(f"--examples-{name}") for name in ("engine", "workers"))
-    child = multiprocessing.Process(target=check, args=(example, tmp_path, engine, workers, answers))
+    check = check_along_paths if request.config.getoption("--examples-paths") else check_in_child
+    outcome, engine = check(example, tmp_path, request, max(60, PATIENCE * example.seconds))
+    for name in ("generated", "distinct", "depth"):
+        record_property(name, f"{getattr(outcome, name) or 0:,}")
+    record_property("seconds", f"{time.monotonic() - start:.1f}")
+    record_property("engine", engine)
+    assert example.difference(outcome) is None
+
+
+def check_along_paths(example: Example, folder: Path, request: pytest.FixtureRequest, seconds: int) -> Answer:
+    """Check a copy of the model, since one path edits it."""
+    request.getfixturevalue("monkeypatch").delenv(FLAGS_VARIABLE)
+    runtime_objects(request.getfixturevalue("compiler"))  # as in a wheel
+    copy = shutil.copytree(example.module.parent, folder / "copy")
+    arguments = [example.module.name, "--config", os.path.relpath(example.config, example.module.parent)]
+    walk = Walk(copy, arguments, request.config.stash[RUN_FOLDER], seconds=seconds)
+    if request.config.getoption("--examples-paths") == "all":
+        walk.take_all_paths()
+    else:
+        walk.take_users_paths()
+    assert walk.disagreement() is None
+    return walk.results["empty cache"].outcome, walk.results["empty cache"].engine
+
+
+def check_in_child(example: Example, folder: Path, request: pytest.FixtureRequest, seconds: int) -> Answer:
+    """Check the model in a child process, which can be killed."""
+    answers: multiprocessing.Queue[Answer] = multiprocessing.Queue()
+    engine, workers = (request.config.getoption(f"--examples-{name}") for name in ("engine", "workers"))
+    child = multiprocessing.Process(target=answer, args=(example, folder, engine, workers, answers))
     child.start()
     try:
-        result = answers.get(timeout=max(60, PATIENCE * example.seconds))
+        return answers.get(timeout=seconds)
     except queue.Empty:
-        pytest.fail(f"no verdict within {time.monotonic() - start:.0f} s")
+        pytest.fail(f"no verdict within {seconds} s")
     finally:
         child.kill()
         child.join()
-    stats = result.stats
-    seconds = time.monotonic() - start
-    for name in ("generated", "distinct", "depth"):
-        record_property(name, f"{getattr(stats, name):,}")
-    record_property("seconds", f"{seconds:.1f}")
-    record_property("engine", result.engine)
-    assert example.difference(result) is None
 
 
-def check(
-    example: Example, folder: Path, engine: str, workers: int, answers: multiprocessing.Queue[CheckResult]
-) -> None:
-    """Check a model in `folder` and put the result into `answers`. This runs in a child process that can be killed."""
+def answer(example: Example, folder: Path, engine: str, workers: int, answers: multiprocessing.Queue[Answer]) -> None:
     os.chdir(folder)
     try:
         problem = load_problem(Target(example.config.stem, example.module, example.config, True))
         result = make_engine(engine, workers).check(problem, Limits())
     except SpecError as error:
         result = CheckResult(Verdict.ERROR, Stats(), engine, error=error)
-    # Drop the counterexample: it is large, and is not compared.
-    answers.put(CheckResult(result.verdict, result.stats, result.engine, result.violated, None, result.error))
+    answers.put((Outcome(**fields_of(result)), result.engine))

@@ -122,6 +122,8 @@ class UnorderedString(SearchFailed):
 
 MILLISECONDS_PER_SECOND = 1_000
 MILLISECONDS_PER_MINUTE = 60_000
+WAKING_NANOSECONDS = 50_000
+"""For less work in a level, waking a further worker costs more than it saves."""
 
 
 class CheckpointArguments(Struct, eq=True):
@@ -212,6 +214,7 @@ class SearchProcess:
             "keeps_going": keeps_going,
             "milliseconds_left": _milliseconds(seconds_left),
             "pause_at": pause_at,
+            "waking_nanoseconds": WAKING_NANOSECONDS,
             "depth_first": is_depth_first,
             "sends_deepest_path": sends_deepest_path,
             "fingerprint": fingerprint,

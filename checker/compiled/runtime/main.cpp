@@ -242,6 +242,7 @@ static int search_main() {
     options.max_states = number_argument("max_states");
     options.max_depth = number_argument("max_depth");
     options.pause_at = number_argument("pause_at");
+    options.waking_nanoseconds = number_argument("waking_nanoseconds");
     if (number_argument("keeps_going")) start_violations();
     if (number_argument("records_graph")) start_graph(number_argument("keeps_all_steps"));
     const RunAccess by_level{search_statistics, write_behaviour_of_search};

@@ -3,26 +3,29 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
 import time
 from collections import Counter
 from collections.abc import Collection
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.toolchain.cache import PROGRAM
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
+from comitia.checker.results.check_result import Verdict
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifying import VERIFY_VARIABLE
 
 from ..generator.specs import Spec
+from ..paths.walk import Walk
 from .comparison import RELEASE, TLC
 from .outcome import TIMEOUT, Outcome
 from .servers import Comitia, Tlc
-from .worker import CPU_SECONDS
+from .worker import CPU_SECONDS, LIMITS
 
 HASH_SEEDS = {"": 1, "#2": 2}
 RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces", "general")
@@ -32,6 +35,9 @@ UNCOMPILED = ("translated", "translated#2", "varied")
 `translated` only generates the C++. `translated#2` does so under a different PYTHONHASHSEED. `varied` generates the C++
 and runs the interpreter, both with non-default options.
 """
+PATHS = "paths"
+"""The mode that takes all paths of `paths/walk.py` through the real command. It is slow, so it must be asked for."""
+PATH_SECONDS = 120
 STALE_SECONDS = 120
 
 
@@ -54,7 +60,7 @@ class Setup:
 class Bench:
     """Checks specs in long-lived TLC and Comitia processes, each of which is started when it is first needed.
 
-    `seconds` holds the total time for each kind of run: CPU time for Comitia, and wall time for TLC.
+    `seconds` holds the total time for each kind of run: CPU time for Comitia, and wall time for TLC and PATHS.
     """
 
     def __init__(self, setup: Setup) -> None:
@@ -89,6 +95,10 @@ class Bench:
                 for run, (outcome, seconds) in worker.check(folder, wanted).items() if wanted else ():
                     outcomes[run + end] = outcome
                     self.seconds[run + end] += seconds
+            if PATHS in runs:
+                start = time.monotonic()
+                outcomes[PATHS] = self._outcome_of_paths(folder)
+                self.seconds[PATHS] += time.monotonic() - start
             if self._setup.release and any(outcomes[run].verdict == TIMEOUT for run in outcomes.keys() - {TLC}):
                 outcomes[RELEASE] = _outcome_of_release(self._setup.release, folder)
         return outcomes
@@ -98,6 +108,20 @@ class Bench:
         """The long-lived TLC process. Raises InputError if no recent version of TLC is installed."""
         self._tlc = self._tlc or Tlc(Path(tempfile.mkdtemp(dir=self._setup.scratch)))
         return self._tlc
+
+    def _outcome_of_paths(self, folder: Path) -> Outcome:
+        """Return the outcome that all paths share, or else one with the verdict "wrong"."""
+        environment = {name: value for name, value in os.environ.items() if name != FLAGS_VARIABLE}
+        if self._setup.flags is not None:
+            environment[FLAGS_VARIABLE] = self._setup.flags
+        environment[DISABLE_VARIABLE] = self.disabled
+        arguments = ["Main.tla", "--max-states", str(LIMITS.max_states)]
+        walk = Walk(folder, arguments, self.cache, (), self._setup.python, environment, PATH_SECONDS)
+        walk.take_all_paths()
+        if disagreement := walk.disagreement():
+            return Outcome("wrong", message=disagreement)
+        outcome = walk.results["empty cache"].outcome
+        return replace(outcome, verdict=TIMEOUT) if outcome.verdict == Verdict.INCOMPLETE else outcome
 
     def _cached_tlc(self, spec: Spec, folder: Path) -> Outcome:
         if self._setup.answers is None:

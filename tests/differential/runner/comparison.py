@@ -258,6 +258,8 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
             plain = outcomes.get("interpreted", ours)
             if plain.verdict != TIMEOUT and (kind := disagreement(ours, plain)):
                 found.append(Difference(run, "interpreted", kind))
+        elif run == "paths" and ours.verdict == "wrong":
+            found.append(Difference(run, run, "the result depends on the machine or the cache"))
         elif run == "general":
             if ours.verdict == "wrong":
                 found.append(Difference(run, run, "general code walks otherwise than specialised code"))

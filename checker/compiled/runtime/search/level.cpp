@@ -133,12 +133,11 @@ static bool expand_on(u32 workers, u64 deadline) {
 // Expand the rest of the level, on as many workers as its expected cost justifies. That choice depends on timing, but
 // the ranges and the result do not. If the states prove to be more costly, the other workers join.
 static void expand_together() {
-    constexpr u64 WORTH_WAKING_NANOSECONDS = 50'000;  // for less work, waking a worker costs more than it saves
     const u32 all_workers = u32(std::min<u64>(options.workers, level_count));
-    const double justified = double(level_count) * double(state_nanoseconds) / WORTH_WAKING_NANOSECONDS;
+    const double justified = double(level_count) * double(state_nanoseconds) / double(options.waking_nanoseconds);
     const u32 first_workers = u32(std::clamp<double>(justified, 1, all_workers));
     if (first_workers < all_workers) {
-        const u64 deadline = elapsed_nanoseconds() + 4 * WORTH_WAKING_NANOSECONDS;  // four times their expected time
+        const u64 deadline = elapsed_nanoseconds() + 4 * options.waking_nanoseconds;  // four times their expected time
         if (expand_on(first_workers, deadline)) return;
     }
     expand_on(all_workers, NO_DEADLINE);

@@ -15,6 +15,8 @@ struct Options {
     u64 max_depth;
     bool check_deadlock;
     u64 pause_at;  // pause for an early liveness check at this many states; 0 means never
+    // The least work for which a further worker is woken.
+    u64 waking_nanoseconds;
     // Save the complete search too, because more work follows it.
     bool saves_at_end;
 };

@@ -1,0 +1,6 @@
+"""Reads `decisions.toml`."""
+
+import tomllib
+from pathlib import Path
+
+DECISIONS = tomllib.loads(Path(__file__).with_name("decisions.toml").read_text(encoding="utf-8"))
