@@ -54,7 +54,7 @@ SLOW = Machine(
 HESITANT = SLOW.with_thresholds(
     {"checker.runs.compiled:PATIENCE_SECONDS": 0.3, "checker.compiled.driver.process:WAKING_NANOSECONDS": NEVER},
     processors=2,
-    tick_seconds=0.002,
+    tick_seconds=0.0004,
 )
 """The interpreter searches some states before it hands over. One worker takes each level, although there are two."""
 STALLING = SLOW.with_thresholds({"checker.runs.handover:STALL_SECONDS": 0})
