@@ -23,7 +23,17 @@ from typing import Generic, Protocol, TypeAlias, TypeVar
 from .common.encoding import DIGEST_BYTES, encode
 from .common.printing import brief
 
-__all__ = ["Authentication", "Keyring", "Scheme", "Signed", "SymmetricKeyring"]
+__all__ = [
+    "Authentication",
+    "Keyring",
+    "Scheme",
+    "Signature",
+    "Signed",
+    "SymmetricKeyring",
+    "are_votes_for",
+    "make_votes",
+    "signers_of",
+]
 
 # The paper's MACs have only 10 bytes (section 5.3.2), but longer ones cost nothing today.
 TAG_BYTES = 16

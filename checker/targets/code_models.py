@@ -5,7 +5,7 @@ model. Small models are searched completely. *Wide* ones are too large for that,
 which may end in a *suffix* that tests whether the cluster still makes progress.
 
 A *paper core* has only the algorithm of the protocol's paper. The table `[paper_core]` says what it gets instead: the
-small `models` that need no extension, its own `stages`, and its own `wide` model, if it has a hunt.
+small `models` that need no extension, its own `stages`, and its own `wide` model. Each defaults to the full core's.
 """
 
 from __future__ import annotations
@@ -106,16 +106,19 @@ def stage_sizes(protocol: str) -> StageSizes:
 
 
 def paper_stage_sizes(protocol: str) -> StageSizes:
-    return StageSizes(**_files()[protocol]["paper_core"]["stages"])
+    return StageSizes(**_paper_tables(protocol)["stages"])
 
 
 def models_of(protocol: str, *, is_paper: bool = False) -> list[CodeModel]:
     """Return the small models of a protocol's core, or those that its paper core can run."""
     models = [model for model in code_models() if model.protocol == protocol]
-    if not is_paper:
-        return models
-    names = _files()[protocol]["paper_core"]["models"]
-    return [model for model in models if model.name.partition("/")[2] in names]
+    names = _paper_tables(protocol).get("models") if is_paper else None
+    return [model for model in models if names is None or model.name.partition("/")[2] in names]
+
+
+def _paper_tables(protocol: str) -> dict[str, Any]:
+    tables = _files()[protocol]
+    return tables | tables.get("paper_core", {})
 
 
 @cache
@@ -142,9 +145,7 @@ def wide_models(*, is_paper: bool = False) -> tuple[CodeModel, ...]:
     """
     models: list[CodeModel] = []
     for protocol, tables in _files().items():
-        wide = (tables.get("paper_core", {}) if is_paper else tables).get("wide")
-        if wide is None:
-            continue
+        wide = (_paper_tables(protocol) if is_paper else tables)["wide"]
         shared = {"is_live": True, **wide}
         for variant in shared.pop("variants"):
             entry = shared | variant

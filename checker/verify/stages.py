@@ -8,8 +8,8 @@ The complete searches leave out `raft/paper`, and the models that find no known 
 protocol gets those too, because its specification may be wrong. After a pass, `bounds`, `unreached` and `untaken`
 describe the model `small`.
 
-A paper core gets the models, mixes and hunt that need no extension. It has no test alone, which reads the private state
-of the full core.
+A paper core gets the models, mixes and hunt that need no extension. Raft's has no test alone, which reads the private
+state of `RaftCore`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from ...model.structs import replace
 from ..control.interface import Limits
 from ..report.progress import ProgressLine
 from ..results.check_result import Stats, Verdict
-from ..targets.code_models import ALONE, CodeModel, models_of, paper_stage_sizes, stage_sizes, wide_models
+from ..targets.code_models import ALONE, CodeModel, models_of, paper_stage_sizes, stage_sizes
 from ..targets.protocol_folders import ProtocolFolder
 from .alone.harness import Unsupported
 from .alone.stage import Alone
@@ -127,8 +127,7 @@ class Stages(Report):
         suitable_seeds = (seed for seed in count() if self._suits(RANDOM, seed))
         seeds = *sizes.further_seeds, *islice(suitable_seeds, sizes.random_seeds)
         yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in seeds])
-        if any(model.protocol == self._protocol for model in wide_models(is_paper=self._is_paper)):
-            yield f"hunt in {self._folder.name}/wide", self._hunt
+        yield f"hunt in {self._folder.name}/wide", self._hunt
 
     def _suits(self, mix: str, seed: int) -> bool:
         """Return True unless the core is a paper core, and the simulated run needs an extension."""

@@ -34,7 +34,7 @@ BASES: dict[str, tuple[type, ...]] = {
     "tendermint": (TendermintCore,),
     "hotstuff": (HotStuffCore,),
 }
-PAPER_CORES = {"raft": "PaperRaft"}
+PAPER_CORES = {"raft": "PaperRaft", "pbft": "PaperPbft"}
 """The name of the class in `impl/PROTOCOL/paper.py`, for the protocols that have one."""
 REPORTERS: dict[type, str] = {
     RaftCore: 'self._act("Action", ...)',

@@ -112,8 +112,6 @@ def wide_variants(
     if target.model not in (None, f"{protocol}/wide"):
         return None
     models = [model for model in wide_models(is_paper=is_paper) if model.protocol == protocol]
-    if not models:
-        raise paper_core_error(target.folder, "the hunt")
     from .cores import system_of
 
     return models[0].name, [system_of(model, make_core, target.folder) for model in models]

@@ -8,7 +8,7 @@ from ...model.diagnostics import InputError, TraceError
 from ..control.interface import HUNT, Limits
 from ..report.progress import ProgressLine
 from ..results.check_result import Verdict
-from ..targets.code_models import ALONE, stage_sizes
+from ..targets.code_models import ALONE, paper_stage_sizes, stage_sizes
 from ..targets.protocol_folders import COPY_HINT, ProtocolFolder
 from .errors import CodeError
 from .report import Report
@@ -96,14 +96,15 @@ class Task:
 
         if folder.protocol not in HARNESSES:
             raise InputError(f"{folder.protocol} has no test of one core alone", expected=" or ".join(HARNESSES))
-        if self._subclass is not None and self._subclass.is_paper:
+        is_paper = self._subclass is not None and self._subclass.is_paper
+        runs = (paper_stage_sizes if is_paper else stage_sizes)(folder.protocol).alone_runs
+        if not runs:
             raise paper_core_error(folder, f"{folder.name}/{ALONE}")
         try:
             alone = Alone(folder, self._subclass)
             self.report = alone
             if self._saved is None:
-                seeds = range(stage_sizes(folder.protocol).alone_runs)
-                alone.run(seeds, progress.progress if progress else lambda stats: None)
+                alone.run(range(runs), progress.progress if progress else lambda stats: None)
             else:
                 alone.follow(self._saved)
         except Unsupported as reason:

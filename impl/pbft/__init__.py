@@ -1,6 +1,7 @@
 """PBFT (Castro and Liskov 1999) as pure cores for replicas and clients. Of 3f + 1 replicas, f may be faulty.
 
-core            the replica
+paper           the paper's algorithm in one file, as `PaperPbft`. Read that first
+core            the replica that the services run
 client          the client
 effects         the contract with the driver
 messages        the messages and their validation
@@ -16,14 +17,17 @@ from ..common.contracts import ContractError
 from ..common.encoding import digest_of
 from .authentication import Authentication, Keyring, Scheme, SymmetricKeyring
 from .client import ClientCore, ClientEffects
-from .config import Config
+from .config import Config, QuorumSizes
 from .core import PbftCore
-from .effects import Effects, Execution, Outcome, Persist, Refusal, Send
+from .effects import DurableSlot, Effects, Execution, Outcome, Persist, Refusal, Send
 from .messages import (
     GENESIS,
+    NULL_DIGEST,
+    Batch,
     BatchBody,
     Checkpoint,
     CheckpointCertificate,
+    ClientRecord,
     Commit,
     FetchBatch,
     FetchState,
@@ -33,6 +37,7 @@ from .messages import (
     PreparedCertificate,
     PrePrepare,
     Proposal,
+    ReplicaState,
     Reply,
     Request,
     Signed,
@@ -40,9 +45,14 @@ from .messages import (
     StateBody,
     Status,
     ViewChange,
+    fault_of,
 )
-from .state import DurableState, Snapshot
+from .state import DurableState, SlotPicture, Snapshot
 from .tracing import Tracer
+
+# isort: split
+# `paper` imports the names above from this package, as a user's copy of it does.
+from .paper import PaperPbft
 
 MESSAGE_TYPES = (
     Request,
@@ -65,15 +75,19 @@ MESSAGE_TYPES = (
 __all__ = [
     "GENESIS",
     "MESSAGE_TYPES",
+    "NULL_DIGEST",
     "Authentication",
+    "Batch",
     "BatchBody",
     "Checkpoint",
     "CheckpointCertificate",
     "ClientCore",
     "ClientEffects",
+    "ClientRecord",
     "Commit",
     "Config",
     "ContractError",
+    "DurableSlot",
     "DurableState",
     "Effects",
     "Execution",
@@ -83,18 +97,22 @@ __all__ = [
     "Message",
     "NewView",
     "Outcome",
+    "PaperPbft",
     "PbftCore",
     "Persist",
     "PrePrepare",
     "Prepare",
     "PreparedCertificate",
     "Proposal",
+    "QuorumSizes",
     "Refusal",
+    "ReplicaState",
     "Reply",
     "Request",
     "Scheme",
     "Send",
     "Signed",
+    "SlotPicture",
     "Snapshot",
     "StableCheckpoint",
     "StateBody",
@@ -103,4 +121,5 @@ __all__ = [
     "Tracer",
     "ViewChange",
     "digest_of",
+    "fault_of",
 ]

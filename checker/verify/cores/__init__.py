@@ -6,7 +6,7 @@ with the members, requests and bounds of one search. `system_of` combines the tw
 node: `CoreNode`, which gives a core the handlers of a node. Start there.
 batching, signatures: its two subclasses, which add batches and false signatures to a hunt.
 raft, replication, pbft, agreement: their subclasses.
-paper_raft: the node of `PaperRaft`, which has only the paper's algorithm.
+paper_raft, paper_pbft: the nodes of `PaperRaft` and `PaperPbft`, which have only the papers' algorithms.
 recovery, durable_votes: check the rules of `contract.py` for restarts and for batches.
 forging, pbft_forging, agreement_forging: assemble the messages of a Byzantine member.
 clocks: recognises a subclass with timers of its own.
@@ -26,6 +26,7 @@ from ...targets.protocol_folders import ProtocolFolder, bundled_folder
 from ..system import Byzantine, Spec, System
 from .agreement import HotStuffNode, TendermintNode
 from .node import CoreNode, Ledger, agreement, read_is_answered, reads_are_current
+from .paper_pbft import PaperPbftNode
 from .paper_raft import PaperRaftNode
 from .pbft import PbftNode
 from .raft import RaftNode
@@ -41,7 +42,7 @@ NODES: dict[str, type[CoreNode[Any]]] = {
     "tendermint": TendermintNode,
     "hotstuff": HotStuffNode,
 }
-PAPER_NODES: dict[str, type[CoreNode[Any]]] = {"raft": PaperRaftNode}
+PAPER_NODES: dict[str, type[CoreNode[Any]]] = {"raft": PaperRaftNode, "pbft": PaperPbftNode}
 CLOCKS = "a timer may expire at any time; clocks, back-offs, rate limits and statistics are reset after each step"
 
 

@@ -1,4 +1,4 @@
-"""Recognises a subclass whose progress may depend on a clock.
+"""Recognises a subclass or a copy of a core whose progress may depend on a clock.
 
 A hunt has no clock. It lets the bundled core's timers expire, and resets their counters after each step. A subclass's
 own delay, back-off or rate limit may then never end, and a correct core would seem stuck.
@@ -18,16 +18,25 @@ _CLOCK_NAME = re.compile(r"(^|_)(tick|timer)s?($|_)|Timer|^_expire$|^_ask$")
 def uses_clock(core: object, *bases: type) -> bool:
     """Return True if the code that a subclass adds to `bases` overrides, reads or sets a part of a timer."""
     inherited = {owner for base in bases for owner in base.__mro__}
-    owners = [owner for owner in getattr(core, "__mro__", ()) if owner not in inherited]
-    return any(_CLOCK_NAME.search(name) for owner in owners for name in _names_in_class(owner))
+    return any(_clock_uses(owner) for owner in getattr(core, "__mro__", ()) if owner not in inherited)
 
 
-def _names_in_class(owner: type) -> Iterator[str]:
+def changes_clock(copy: type, original: type) -> bool:
+    """Return True if a copy of a class uses a part of a timer in a method in which the original does not."""
+    known = _clock_uses(original)
+    return any(_clock_uses(owner) - known for owner in copy.__mro__)
+
+
+def _clock_uses(owner: type) -> set[tuple[str, str]]:
+    """Return the attributes of a class, each paired with each part of a timer that it is or uses."""
+    uses: set[tuple[str, str]] = set()
     for name, attribute in vars(owner).items():
-        yield name
+        names = [name]
         function = attribute.fget if isinstance(attribute, property) else attribute
         if inspect.isfunction(function):
-            yield from _names_in_code(inspect.unwrap(function).__code__)
+            names += _names_in_code(inspect.unwrap(function).__code__)
+        uses |= {(name, used) for used in names if _CLOCK_NAME.search(used)}
+    return uses
 
 
 def _names_in_code(code: CodeType) -> Iterator[str]:

@@ -10,6 +10,8 @@ from .run import Run, simulate
 from .scenarios import ATTACKS, SCENARIOS, Attack, PbftScenario, draw_scenario
 
 _TOTALS = "{views} views, {decided} batches executed, {served} commands served"
-SIMULATORS = (Simulator("pbft", simulate, SCENARIOS, "mixed", draw_scenario, ATTACKS, _TOTALS),)
+SIMULATORS = (
+    Simulator("pbft", simulate, SCENARIOS, "mixed", draw_scenario, ATTACKS, _TOTALS, suits_paper_core=lambda _: True),
+)
 
 __all__ = ["ATTACKS", "Attack", "PbftScenario", "Run", "simulate"]

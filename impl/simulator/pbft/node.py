@@ -9,6 +9,7 @@ import random
 from collections.abc import Callable, Iterable
 from typing import Protocol
 
+from ...common.paper_cores import is_paper_core
 from ...pbft import Authentication, Config, DurableState, Effects, Execution, Message, Outcome, PbftCore, Snapshot
 from ...pbft.inputs import Executed, Input, Receipt, Tick, give
 from ..byzantine.node import ReplicaNode
@@ -63,6 +64,8 @@ class PbftNode(ReplicaNode[PbftCore, Input, Effects, Snapshot, Message, DurableS
         return core.snapshot()
 
     def tick(self) -> Input:
+        if is_paper_core(self.core):
+            return Tick()
         return Tick(self.slow_peers.difference(self.config.clients))
 
     def is_idle(self, cause: Input, effects: Effects) -> bool:

@@ -17,7 +17,11 @@ The checks that all Byzantine protocols share are in `comitia.impl.simulator.byz
 
 from __future__ import annotations
 
-from ...pbft import Effects, PbftCore, Request, Snapshot
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from ...common.paper_cores import is_paper_core
+from ...pbft import ClientRecord, Effects, PbftCore, Request, Snapshot
 from ...pbft.encoding import Digest
 from ...pbft.inputs import Executed, Input, Receipt, Tick
 from ..byzantine.oracles import History
@@ -82,21 +86,20 @@ class Oracles:
         return (
             self._check_execution(node, effects, before)
             or self._check_bounds(node, core, after)
-            or self._check_pending(node, core, cause)
+            or self._check_pending(node, core, cause, after)
         )
 
-    def _check_pending(self, node: str, core: PbftCore, cause: Input) -> Finding | None:
-        for client, request in core.clients.pending.items():
-            record = core.clients.last(client)
-            if record is not None and request.content.timestamp <= record.timestamp:
-                return Finding("progress", f"{node} waits for {request.content}, which it has executed")
+    def _check_pending(self, node: str, core: PbftCore, cause: Input, after: Snapshot) -> Finding | None:
+        for client, timestamp in after.waiting.items():
+            if timestamp <= after.timestamps.get(client, 0):
+                return Finding("progress", f"{node} waits for request {timestamp} of {client}, which it has executed")
 
-        if not _could_propose(core):
+        if not _could_propose(core, after):
             self._idle_ticks.pop(node, None)
         elif isinstance(cause, Tick):
             self._idle_ticks[node] = self._idle_ticks.get(node, 0) + 1
             if self._idle_ticks[node] > core.config.request_timeout_ticks // 2:
-                clients = ", ".join(core.clients.pending)
+                clients = ", ".join(after.waiting)
                 return over_budget("progress", f"{node} is the idle primary of view {core.view}, but ignores {clients}")
         return None
 
@@ -119,7 +122,7 @@ class Oracles:
         return None
 
     def _check_outcome(self, node: str, core: PbftCore, cause: Executed, after: Snapshot) -> Finding | None:
-        for record in core.clients.records:
+        for record in _last_replies(core):
             self._history.computed(record.client, record.timestamp, record.result)
         state = cause.outcome.state
         if state is not None:
@@ -134,26 +137,37 @@ class Oracles:
         return None
 
     def _check_bounds(self, node: str, core: PbftCore, after: Snapshot) -> Finding | None:
-        bodies = {(slot.sequence, digest) for slot in core.log for digest in slot.bodies}
+        slots = _slots(core)
+        bodies = {(sequence, digest) for sequence, slot in slots.items() for digest in slot.bodies}
         dropped = self._bodies.get(node, set()) - bodies
         self._bodies[node] = bodies
         if needed := [sequence for sequence, digest in dropped if after.may_need(sequence, digest)]:
             return Finding("durability", f"{node} drops a batch at {max(needed)} that a later view may choose")
-        for slot in core.log:
-            if not core.low < slot.sequence <= core.low + core.config.window:
-                return Finding("bounds", f"{node} stores {slot.sequence} with low water mark {core.low}")
+        for sequence, slot in slots.items():
+            if not core.low < sequence <= core.low + core.config.window:
+                return Finding("bounds", f"{node} stores {sequence} with low water mark {core.low}")
             # A sequence number gets at most one batch in each view, and one COMMIT from each replica.
             if len(slot.bodies) > core.view + 1 or len(slot.commits) > len(core.config.replicas):
-                return Finding("bounds", f"{node} stores too much at {slot.sequence}")
+                return Finding("bounds", f"{node} stores too much at {sequence}")
         return None
 
 
-def _could_propose(core: PbftCore) -> bool:
+def _slots(core: Any) -> Mapping[int, Any]:
+    return core.log if is_paper_core(core) else {slot.sequence: slot for slot in core.log}
+
+
+def _last_replies(core: Any) -> Iterable[ClientRecord]:
+    return core.last_replies.values() if is_paper_core(core) else core.clients.records
+
+
+def _could_propose(core: PbftCore, state: Snapshot) -> bool:
     """Return True for an active primary that has pending requests, room in its window, and no batch in flight."""
-    if not (core.is_primary and core.is_active and core.clients.pending):
+    if not (core.is_primary and core.is_active and state.waiting):
         return False
     has_room = core.low <= core.executed < core.low + core.config.window
-    has_batch_in_flight = any(slot.sequence > core.executed and slot.digest is not None for slot in core.log)
+    has_batch_in_flight = any(
+        slot.sequence > core.executed and slot.digest is not None for slot in state.slots.values()
+    )
     return has_room and not has_batch_in_flight
 
 

@@ -2,7 +2,8 @@
 
 A safe core may delay a step, or drop a message and rely on its retransmission. So an open duty is no finding yet. The
 core first gets ticks and further copies of the messages. It may also leave its view, which ends all duties. The sizes
-of quorums and of the window are the core's own. No duty rests on a member that has proved itself faulty (`liars`).
+of quorums and of the window are the core's own, or the paper's for a paper core. No duty rests on a member that has
+proved itself faulty (`liars`).
 
 The core may wait for the batches and states that it has asked for, and need not vote while it fetches a state. A
 primary need not propose beyond a checkpoint that is not stable yet. Once a batch is committed, the core may drop the
@@ -15,6 +16,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from .....impl.common.paper_cores import is_paper_core
 from .....impl.pbft.encoding import digest_of
 from .....impl.pbft.messages import (
     BatchBody,
@@ -73,6 +75,8 @@ class Duties:
         self._peers = peers
         self._config = peers.config
         self._core = driver.core
+        self._is_paper = is_paper_core(driver.core)
+        self._rules = peers.rules if self._is_paper else driver.core
         self._liars: set[str] = set()
         # By type, view and sequence number, and then by sender. The entry of a sender that equivocates is None.
         self._votes: defaultdict[tuple[object, ...], dict[str, Signed[Any] | None]] = defaultdict(dict)
@@ -130,6 +134,14 @@ class Duties:
     def _trusted(self, by_sender: Mapping[str, Signed[Any] | None]) -> list[Signed[Any]]:
         return [message for sender, message in by_sender.items() if message and sender not in self._liars]
 
+    def _is_in_window(self, sequence: int) -> bool:
+        if self._is_paper:
+            return 0 < sequence - self._driver.state.low <= self._config.window
+        return self._core._is_in_window(sequence)
+
+    def _may_prepare(self, sender: str) -> bool:
+        return sender != self._core.primary if self._is_paper else self._core._may_prepare(sender)
+
     def _sent(self, kind: type, dest: str | None = None) -> list[Any]:
         """Return the contents of this type that the core has sent during the current move."""
         sends = self._driver.sends[self._first_send :]
@@ -141,7 +153,7 @@ class Duties:
         executed = self._driver.state.timestamps
         requests = self._trusted(self._requests)
         waiting = [request for request in requests if request.content.timestamp > executed.get(request.sender, 0)]
-        return list(filter(self._core._is_genuine, waiting))
+        return list(filter(self._rules._is_genuine, waiting))
 
     # Duties that follow from the state -------------------------------------------------------------------------------
 
@@ -158,18 +170,14 @@ class Duties:
         yield from self._proposal_duties()
         for slot in state.slots.values():
             # A core may work on one sequence number at a time.
-            if (
-                slot.digest is not None
-                and slot.sequence <= state.executed + 1
-                and self._core._is_in_window(slot.sequence)
-            ):
+            if slot.digest is not None and slot.sequence <= state.executed + 1 and self._is_in_window(slot.sequence):
                 yield from self._slot_duties(slot, slot.digest)
                 if not slot.is_prepared:
                     break
 
     def _proposal_duties(self) -> Iterator[Duty]:
         state = self._driver.state
-        if not self._core.is_primary or not self._core._is_in_window(state.executed + 1):
+        if not self._core.is_primary or not self._is_in_window(state.executed + 1):
             return
         # A primary may wait for its checkpoint to become stable, so that it stays within the windows of slower peers.
         if state.executed >= state.low + self._config.checkpoint_interval:
@@ -189,14 +197,18 @@ class Duties:
         is_primary_trusted = core.primary not in self._liars
         if is_primary_trusted and not core.is_primary and recovered is None:
             yield Duty("MustPrepare", Prepare(*place) in heard, f"send PREPARE for {slot.sequence}")
-        prepares = [vote for vote in self._votes_for(Prepare(*place)) if core._may_prepare(vote.sender)]
-        if is_primary_trusted and slot.has_body and len(prepares) + (not core.is_primary) >= core._prepares_needed():
+        prepares = [vote for vote in self._votes_for(Prepare(*place)) if self._may_prepare(vote.sender)]
+        if (
+            is_primary_trusted
+            and slot.has_body
+            and len(prepares) + (not core.is_primary) >= self._rules._prepares_needed()
+        ):
             is_sent = slot.is_prepared and (
                 Commit(*place) in heard or (recovered is not None and recovered.is_prepared)
             )
             yield Duty("MustCommit", is_sent, f"send COMMIT for {slot.sequence}", prepares)
         commits = self._votes_for(Commit(*place))
-        if slot.is_prepared and slot.has_body and len(commits) + 1 >= core._commits_needed():
+        if slot.is_prepared and slot.has_body and len(commits) + 1 >= self._rules._commits_needed():
             yield Duty("MustExecute", state.executed >= slot.sequence, f"execute {slot.sequence}", commits)
 
     def fetched(self) -> list[Message]:
@@ -219,7 +231,7 @@ class Duties:
             own = self._peers.checkpoint(sequence, state.view)
             yield Duty("MustCheckpoint", own in self._peers.heard, f"send CHECKPOINT for {sequence}")
             votes = self._votes_for(own)
-            if len(votes) + 1 >= self._core._checkpoints_needed() and self._core._is_in_window(sequence):
+            if len(votes) + 1 >= self._rules._checkpoints_needed() and self._is_in_window(sequence):
                 yield Duty("MustCheckpoint", False, f"make checkpoint {sequence} stable", votes)
 
     def _view_duties(self) -> Iterator[Duty]:
@@ -227,7 +239,7 @@ class Duties:
         view_changes = self._trusted(self._view_changes)
         later = [message for message in view_changes if message.content.view > state.view]
         if later:
-            needed = min(core._view_changes_to_join(), len(self._config.replicas) - self._config.faults)
+            needed = min(self._rules._view_changes_to_join(), len(self._config.replicas) - self._config.faults)
             yield Duty(
                 "MustJoin",
                 len(later) < needed,
@@ -236,7 +248,7 @@ class Duties:
             )
         if core.is_primary and not state.is_active:
             current = [message for message in view_changes if message.content.view == state.view]
-            lacks_quorum = len(current) + 1 < core._view_changes_needed()
+            lacks_quorum = len(current) + 1 < self._rules._view_changes_needed()
             yield Duty("MustEnterView", lacks_quorum, "send NEW-VIEW", self._among_replays(current))
 
     # Duties that follow from time ------------------------------------------------------------------------------------
@@ -271,7 +283,7 @@ class Duties:
         else:
             view_changes = self._trusted(self._view_changes)
             reasons = [message for message in view_changes if message.content.view >= state.view]
-            is_due = len(reasons) + 1 >= self._core._view_changes_needed()
+            is_due = len(reasons) + 1 >= self._rules._view_changes_needed()
         if is_due:
             yield Duty("MustTimeOut", False, f"leave view {state.view}", [noise, *reasons])
 
@@ -303,7 +315,7 @@ class Duties:
             case StateBody(certificate) if state.is_missing_state and certificate.sequence >= state.low:
                 yield Duty("MustFetch", state.executed >= certificate.sequence, "install the state")
             case Signed(sender, NewView(view) as new_view) if sender == self._config.primary(view):
-                if self._core._has_quorum_of_view_changes(new_view):
+                if self._rules._has_quorum_of_view_changes(new_view):
                     yield Duty("MustEnterView", (state.view, state.is_active) >= (view, True), f"enter view {view}")
             case Signed(client, Request(timestamp) as request) if state.timestamps.get(client) == timestamp:
                 if state.is_active and request in self._driver.history:
@@ -328,10 +340,10 @@ class Duties:
             and not state.is_missing_state
             and (content.view, proposal.pre_prepare.sender) == (state.view, core.primary)
             and state.low < content.sequence == state.executed + 1
-            and core._is_in_window(content.sequence)
+            and self._is_in_window(content.sequence)
             and 0 < len(requests) == len({request.client for request in requests})
             and all(request.timestamp > state.timestamps.get(request.client, 0) for request in requests)
-            and all(map(core._is_genuine, proposal.batch))
+            and all(map(self._rules._is_genuine, proposal.batch))
         )
 
     def _lacking(self, peer: str, status: Status) -> Iterator[tuple[str, bool]]:

@@ -9,6 +9,7 @@ from itertools import chain, pairwise
 from random import Random
 from typing import Any
 
+from .....impl.common.paper_cores import is_paper_core
 from .....impl.common.printing import brief
 from .....impl.pbft import Config, PbftCore, Scheme, Snapshot
 from .....impl.pbft.messages import Message, NewView, PreparedCertificate, Proposal, Signed, ViewChange
@@ -106,7 +107,11 @@ class PbftHarness(Harness):
         start, config = self._start, self._config
         keys = Keys(config, self._replica, Scheme.AUTHENTICATORS if start["has_macs"] else Scheme.SIGNATURES)
         make_core = partial(self._make_core, self._replica, config, keys.of(self._replica))
-        self._peers = Peers(make_core(None), keys, start["seed"])
+        rules = make_core(None)
+        if is_paper_core(rules):
+            # It has no rule methods, so it is held to the paper's rules, which are those of the unchanged full core.
+            rules = PbftCore(self._replica, config, keys.of(self._replica))
+        self._peers = Peers(rules, keys, start["seed"])
         checkpoint = start["checkpoints"] * config.checkpoint_interval
         disk = make_disk(self._peers, start["view"], checkpoint, start["proposals"])
         if start["has_executed"]:

@@ -1,0 +1,98 @@
+"""Tests `comitia verify pbft` with edited copies of impl/pbft/paper.py."""
+
+from pathlib import Path
+
+import comitia
+import pytest
+from comitia.checker.targets.code_models import models_of
+from comitia.checker.verify.alone import shrinking
+from comitia.impl.pbft import PaperPbft, paper
+
+from .paper_pbft_edits import BUGS, SAFE_EDITS, SUBTLER_BUGS
+
+pytestmark = pytest.mark.protocol("pbft")
+
+FINDINGS = {
+    "small_prepare_quorum": "CommitAfterPrepared",
+    "small_commit_quorum": "ExecuteAfterQuorum",
+    "accepts_second_pre_prepare": "PrepareOnce",
+    "primary_votes_twice": "CommitAfterPrepared",
+    "small_checkpoint_quorum": "StoreValidMessages",
+    "timeout_never_doubles": "`progress`",
+    "trusts_reported_prepares": "StoreValidMessages",
+    "earliest_report_wins": "CarryOverPrepared",
+    "trusts_new_primary": "CarryOverPrepared",
+    "new_view_forgets_proofs": "CertificatesAreDurable",
+    "commits_of_any_digest": "ExecuteAfterQuorum",
+    "old_votes_survive": "CommitAfterPrepared",
+    "executes_twice": "ExecuteEachRequestOnce",
+    "high_mark_off_by_one": "VoteInWindow",
+    "trusts_state": "LoadAnnouncedState",
+    "counts_sender_twice": "AcceptSentNewView",
+    "old_view_changes_count": "AcceptSentNewView",
+    "joins_f": "FollowCorrectReplicas",
+    "forgets_checkpoint_vote": "RecoverAfterRestart",
+    "any_reply_restarts_timer": "`progress`",
+    "votes_between_views": "VoteWhileActive",
+    "lone_replica_runs_ahead": "`progress`",
+    "unsigned_requests": "StoreValidMessages",
+    "oldest_checkpoint": "MustEnterView",
+    "backup_never_times_out": "MustTimeOut",
+}
+
+
+@pytest.fixture
+def verify_copy(tmp_path, monkeypatch):
+    monkeypatch.setattr(shrinking, "MAX_REPEATED_MOVES", 0)
+
+    def verify(edit):
+        source = Path(paper.__file__).read_text(encoding="utf-8")
+        for old, new in zip(edit[::2], edit[1::2], strict=True):
+            assert source.count(old) == 1, old
+            source = source.replace(old, new)
+        copy = tmp_path / f"pbft_{tmp_path.name}.py"
+        copy.write_text(source, encoding="utf-8")
+        return comitia.verify("pbft", core=f"{copy}:PaperPbft")
+
+    return verify
+
+
+@pytest.mark.pinned("small_commit_quorum", "trusts_new_primary")
+@pytest.mark.parametrize("bug", BUGS | SUBTLER_BUGS)
+def test_a_bug_in_a_copy_is_found(bug, verify_copy):
+    result = verify_copy((BUGS | SUBTLER_BUGS)[bug])
+    assert result.stages[-1]["outcome"] == "finding"
+    assert FINDINGS[bug] in result.report.splitlines()[0]
+
+
+@pytest.mark.parametrize("edit", ["none", *SAFE_EDITS])
+def test_a_safe_copy_passes_all_stages(edit, verify_copy):
+    result = verify_copy(SAFE_EDITS.get(edit, ()))
+    assert result and {stage["outcome"] for stage in result.stages} == {"pass"}, result.report
+
+
+@pytest.mark.pinned("none")
+@pytest.mark.parametrize("edit", ["none", "proposes_at_even_ticks"])
+def test_a_sample_of_the_stages_passes_and_demands_progress_unless_a_timer_is_new(edit, verify_copy, shrink):
+    shrink(alone_runs=5, model_states=100, hunt_steps=100)
+    result = verify_copy(SAFE_EDITS.get(edit, ()))
+    assert result and result.stages[0]["name"] == "pbft/alone", result.report
+    assert ("no progress is demanded" in result.stages[-1]["summary"]) == (edit != "none")
+
+
+@pytest.mark.parametrize(
+    "sizes",
+    [{"alone_runs": 1}, {"model_states": 20_000}, {"seeds_per_mix": 1}, {}],
+    ids=["alone", "model", "mix", "hunt"],
+)
+def test_each_stage_runs_the_copy(sizes, verify_copy, shrink):
+    shrink(**sizes)
+    line = "        self._send_new_view()\n"
+    result = verify_copy((line, '        raise RuntimeError("mine")\n'))
+    assert not result and "RuntimeError: mine" in result.report
+
+
+@pytest.mark.parametrize("name", [model.name for model in models_of("pbft", is_paper=True) if model.is_redundant])
+def test_the_core_fits_and_passes_the_other_small_models(name):
+    result = comitia.verify(name, core=PaperPbft)
+    assert result and not result.warnings, result.report
