@@ -68,7 +68,9 @@ def imported_instance(state: State, unit: tree.Instance, universe: Universe, nam
 
     state.instances.append(universe)
     imported = {name: _import_into_module(symbol) for name, symbol in names.definitions().items()}
-    return _instance_name(unit, universe, imported)
+    instance = _instance_name(unit, universe, imported)
+    instance.redefinable = frozenset(filter(names.is_redefinable, imported))
+    return instance
 
 
 def _import_into_module(symbol: Symbol) -> Symbol:

@@ -90,6 +90,11 @@ class ModuleNames(Struct, frozen=False):
         """Return the symbols that an INSTANCE imports: all exports except constants and variables."""
         return {name: symbol for name, symbol in self.exported.items() if not is_declaration(symbol)}
 
+    def is_redefinable(self, name: str) -> bool:
+        """Test whether a module that imports `name` may define it again; see `Scope.redefinable`."""
+        # A LOCAL definition can hide an export only if that was redefinable.
+        return name in self.scope.redefinable or self.exported[name] is not self.scope.names[name]
+
 
 class Defined(Struct, frozen=False):
     """The symbol for an operator, function, assumption or theorem. Its IR `definition` is created on first use."""
@@ -155,6 +160,8 @@ class InstanceName(Struct, frozen=False):
     exported: dict[str, Symbol]
     """The symbols that may follow `I!`."""
     is_local: bool = False
+    redefinable: frozenset[str] = frozenset()
+    """The names in `exported` that may be defined again after an INSTANCE without a name."""
 
 
 class InnerModule(Struct, frozen=False):

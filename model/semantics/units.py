@@ -154,7 +154,7 @@ def _extend(site: Site, extended: tree.Ident) -> None:
         parent = _resolve_module(elaborator, extended.name, site.universe)
 
     for name, symbol in parent.exported.items():
-        is_redefinable = name in parent.scope.redefinable or _is_reexport(site, extended.name, symbol)
+        is_redefinable = parent.is_redefinable(name) or _is_reexport(site, extended.name, symbol)
         _merge(site, name, symbol, extended.span, is_redefinable=is_redefinable)
     for name, inherited in parent.modules.items():  # of two inner modules with the same name, the first is used
         site.modules.setdefault(name, inherited)
@@ -237,9 +237,10 @@ def _process_instance(site: Site, unit: tree.Instance) -> None:
     instance = _resolve_instance(site, unit)
     if unit.name is None:
         for name, symbol in instance.exported.items():
+            is_redefinable = name in instance.redefinable or _is_reexport(site, unit.module.name, symbol)
             # If module N contains `I == INSTANCE M`, then `INSTANCE N` imports the definitions `I!Op`. As in SANY, the
             # importing module may still define `I` again.
-            if not isinstance(symbol, InstanceName) and not _is_reexport(site, unit.module.name, symbol):
+            if not isinstance(symbol, InstanceName) and not is_redefinable:
                 site.add(name, symbol, unit.span, unit.is_local)
             elif site.scope.lookup(name) is None:
                 site.add(name, symbol, unit.span, unit.is_local)

@@ -70,6 +70,37 @@ def test_a_specifications_definitions_override_reexported_ones(extended: str, tm
     assert (result.verdict, result.stats.generated, result.stats.distinct) == (Verdict.PASS, 2, 1)
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize("imported", ["EXTENDS Middle", "INSTANCE Middle", "LOCAL INSTANCE Middle"])
+@pytest.mark.parametrize(
+    "middle",
+    [
+        "EXTENDS SequencesExt",
+        "INSTANCE SequencesExt",
+        "EXTENDS Queues",
+        "INSTANCE Queues",
+        "EXTENDS Queues\nLOCAL Min(a, b, c) == a",
+    ],
+)
+def test_a_reexported_name_stays_redefinable_through_other_modules(imported, middle, tmp_path):
+    (tmp_path / "Queues.tla").write_text("---- MODULE Queues ----\nEXTENDS SequencesExt\nLeast == Min({2, 3})\n====")
+    (tmp_path / "Middle.tla").write_text(f"---- MODULE Middle ----\n{middle}\n====")
+    least = "Least" if "Queues" in middle else "2"
+    own = f"""---- MODULE Own ----
+{imported}
+CONSTANT Max
+VARIABLE x
+Min(a, b) == b
+Init == x = Min({least}, Max)
+Next == x' = {least}
+Inv == x \\in {{2, 7}}
+===="""
+    result = check(tmp_path, own, "CONSTANT Max = 7")
+    assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 2)
+    with pytest.raises(SemanticError, match="`Last` is already defined"):
+        check(tmp_path, own.replace("Inv ==", "Last(a, b) == a\nInv =="), "CONSTANT Max = 7")
+
+
 def test_redefining_a_modules_own_definition_is_an_error(tmp_path: Path) -> None:
     (tmp_path / "Helper.tla").write_text(HELPER, encoding="utf-8")
     with pytest.raises(SemanticError, match="`Range` is already defined"):
