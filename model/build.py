@@ -7,7 +7,7 @@ formulas come second, because their levels depend on those values. `config_names
 from __future__ import annotations
 
 from .config import ConfigName, ModelConfig, read_constants
-from .config_names import describe_name, require_definition, require_formula
+from .config_names import describe_name, has_value_true, require_definition, require_formula
 from .config_warnings import config_warnings
 from .constant_init import add_placeholders, apply_initializer
 from .diagnostics import ConfigError, did_you_mean
@@ -129,10 +129,13 @@ def _set_behaviour(problem: Problem, config: ModelConfig) -> None:
 
 
 def _add_restrictions(problem: Problem, config: ModelConfig) -> None:
+    # A constraint with the value TRUE restricts nothing, so no report should mention it. TLC drops it too.
     for name in config.constraints:
-        problem.constraints.append(require_formula(problem, name, "CONSTRAINT", Level.STATE))
+        if not has_value_true(problem, name):
+            problem.constraints.append(require_formula(problem, name, "CONSTRAINT", Level.STATE))
     for name in config.action_constraints:
-        problem.action_constraints.append(require_formula(problem, name, "ACTION_CONSTRAINT", Level.ACTION))
+        if not has_value_true(problem, name):
+            problem.action_constraints.append(require_formula(problem, name, "ACTION_CONSTRAINT", Level.ACTION))
     if config.symmetry is not None:
         problem.symmetry = require_formula(problem, config.symmetry, "SYMMETRY", Level.CONSTANT)
     if config.view is not None:

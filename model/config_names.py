@@ -19,7 +19,7 @@ from .semantics.operators import exported_rows
 from .semantics.resolved import ResolvedModule
 from .semantics.stand_ins import as_definition
 from .source import Span
-from .values import model_value
+from .values import TRUE, model_value
 
 STANDARD_MODULES = ("Integers", "Sequences", "FiniteSets", "Bags", "TLC")
 """The modules that an expression of the command line may use, even if the root module does not extend them."""
@@ -71,17 +71,33 @@ def find_definition(problem: Problem, name: str, span: Span, use: str, *, is_val
     With `is_value`, the name may also be that of a built-in operator.
     """
     module = problem.module
-    if name not in module.definitions:
-        row = module.operators.get(name)
-        if row is not None and is_value:
-            return as_definition(row, span)
-        raise _undefined_error(module, name, span, use)
-
-    definition = module.definitions[name]
-    replacement = problem.overrides.get(definition, definition)
-    if not isinstance(replacement, ir.Definition):
+    meaning = _meaning(problem, name)
+    if isinstance(meaning, ir.Definition):
+        return meaning
+    if meaning is TRUE and use in ("INVARIANT", "PROPERTY"):  # TLC accepts these
+        return ir.Definition(name, (), span, module.name, ir.Literal(span, True))
+    if name in module.definitions:
         raise ConfigError(f"`{name}` has been given a value, and cannot be {use}", span)
-    return replacement
+    row = module.operators.get(name)
+    if row is not None and is_value:
+        return as_definition(row, span)
+    raise _undefined_error(module, name, span, use)
+
+
+def has_value_true(problem: Problem, name: ConfigName) -> bool:
+    """Test whether a name is `TRUE`, or has been given that value."""
+    return _meaning(problem, name.name) is TRUE
+
+
+def _meaning(problem: Problem, name: str) -> object | None:
+    """Return the definition or the value for which a name stands in the configured model, or None."""
+    module = problem.module
+    if name in module.definitions:
+        definition = module.definitions[name]
+        return problem.overrides.get(definition, definition)
+    if name in module.constants:
+        return problem.constants.get(module.constants[name])
+    return TRUE if name == "TRUE" else None
 
 
 def _undefined_error(module: ResolvedModule, name: str, span: Span, use: str) -> ConfigError:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from .config import Assignment, ModelConfig, Replacement
+from .config_names import has_value_true
 from .problem import Problem
 from .semantics.ir import Expr, Level
 from .semantics.names import structure_key
@@ -31,12 +32,14 @@ def _duplicate_assignments(config: ModelConfig) -> Iterator[Notice]:
 
 
 def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
-    """Warn about a PROPERTY that is only a state predicate, or that only repeats the specification's fairness."""
+    """Warn about a PROPERTY that is TRUE, is only a state predicate, or only repeats the specification's fairness."""
     all_parts = [*problem.invariants, *problem.action_properties, *problem.temporal_properties]
     for name in config.properties:
-        definition = problem.module.definitions[name.name]
+        definition = problem.module.definitions.get(name.name)
         parts = [part for part in all_parts if part.span is name.span]
-        if problem.levels.definition_level(definition) == Level.STATE:
+        if has_value_true(problem, name):
+            yield Notice(WarningKind.CONSTANT, f"the property {name.name} depends on no variable", name.name)
+        elif definition is not None and problem.levels.definition_level(definition) == Level.STATE:
             yield old_warning(
                 f"{name.span.place}: the property {name.name} is checked in initial states only; "
                 f"write `INVARIANT {name.name}` to check it in all states"

@@ -346,6 +346,7 @@ def test_restrictions_of_too_high_a_level(config: str) -> None:
 
 
 def test_an_undefined_alias_is_only_a_warning() -> None:
+    assert problem("SPECIFICATION Spec ALIAS TRUE").alias is None
     found = problem("SPECIFICATION Spec ALIAS varz")
     assert found.alias is None
     assert any("ALIAS is ignored, because `varz` is not defined" in one and "`vars`" in one for one in found.warnings)
@@ -355,6 +356,23 @@ def test_a_name_that_is_replaced_means_its_replacement() -> None:
     found = problem("SPECIFICATION Spec INVARIANT Small CONSTANT Small <- TypeOK")
     assert shapes(found.invariants) == [("Small", "TypeOK")]
     assert "has been given a value" in refused("SPECIFICATION Spec INVARIANT Small CONSTANT Small = 1").message
+
+
+@pytest.mark.parametrize("keyword", ["CONSTRAINT", "ACTION_CONSTRAINT", "INVARIANT", "PROPERTY"])
+@pytest.mark.parametrize(
+    "text", ["{} CONSTANT C = 1", "C CONSTANT C = {}", "Small CONSTANT C = 1 Small = {}", "C CONSTANT C <- {}"]
+)
+def test_a_name_with_the_value_true_is_accepted(keyword: str, text: str) -> None:
+    found = problem(f"SPECIFICATION Spec {keyword} {text.format('TRUE')}", "CONSTANT C")
+    assert (found.constraints, found.action_constraints) == ([], [])
+    assert len(found.invariants + found.initial_properties) == ("CONSTRAINT" not in keyword)
+    assert any("depends on no variable" in warning for warning in found.warnings) == (keyword == "PROPERTY")
+    assert keyword in str(refused(f"SPECIFICATION Spec {keyword} {text.format('FALSE')}", "CONSTANT C"))
+
+
+def test_a_constant_that_is_replaced_means_its_replacement() -> None:
+    found = problem("SPECIFICATION Spec INVARIANT C CONSTANT C <- No", "CONSTANT C\nNo == FALSE")
+    assert shapes(found.invariants) == [("C", "No")]
 
 
 # --- warnings and invalid statements ----------------------------------------------------------------------------------
