@@ -27,6 +27,8 @@ HEADLINES = {
     Verdict.ACTION: (Code.ACTION_PROPERTY, "Action property {} is violated."),
     Verdict.PROPERTY: (Code.TEMPORAL_PROPERTY, "Temporal property {} was violated.\n"),
 }
+RELEASED_TEMPORAL_HEADLINE = "Temporal properties were violated."
+"""Scripts search for this sentence of the released versions of TLC. Only its development version names the property."""
 INITIAL_HEADLINES = {
     Verdict.INVARIANT: (Code.INITIAL_INVARIANT, "Invariant {} is violated by the initial state:\n"),
     Verdict.PROPERTY: (Code.INITIAL_PROPERTY, "Property {} is violated by the initial state:\n"),
@@ -155,6 +157,8 @@ class Report:
         headlines = INITIAL_HEADLINES if is_initial else HEADLINES
         code, template = headlines[violation.verdict]
         text = template.format(violation.violated)
+        if code is Code.TEMPORAL_PROPERTY and not output.is_tool:  # with `-tool`, the code identifies the message
+            output.error(code, RELEASED_TEMPORAL_HEADLINE)
         if is_initial:
             text += state_text(self._problem, behaviour.steps[0].state)
 

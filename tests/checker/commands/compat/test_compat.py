@@ -172,6 +172,14 @@ def test_failures_have_tlcs_codes(tlc: Run, config: str, code: int, number: int,
     assert f"\n{line}" in text
 
 
+def test_a_liveness_failure_has_the_sentences_of_all_versions_of_tlc(tlc: Run) -> None:
+    configure("SPECIFICATION Spec PROPERTY Live")
+    assert "\nError: Temporal properties were violated.\nError: Temporal property Live was violated.\n" in tlc("M")[1]
+    assert tlc("M -tool")[1].count("STARTMSG 2116") == 1
+    configure("SPECIFICATION Spec PROPERTY Rises")
+    assert "Temporal properties" not in tlc("M")[1]
+
+
 @pytest.mark.parametrize(
     ("line", "text"),
     [
