@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from ...model.semantics import ir
 from ...model.warning_kinds import old_warning
+from .known_values import NO_ARGUMENTS, Arguments, KnownValues, Value
 from .outline import Behaviour, Finding, Outline
 
 Names = frozenset[ir.Variable | ir.Local]
@@ -57,11 +58,16 @@ def _conjoin(parts: Sequence[Assigned]) -> Assigned:
 
 
 class Assignments:
-    """Computes what formulas assign. Any use of x' counts, except that of a single entry such as x'[i]."""
+    """Computes what formulas assign. Any use of x' counts, except that of a single entry such as x'[i].
+
+    The parameter `known` has the arguments that the calls on the way have fixed. They can rule out a branch.
+    With None instead, no condition is evaluated.
+    """
 
     def __init__(self, outline: Outline, behaviour: Behaviour) -> None:
         self._outline = outline
-        self._cache: dict[ir.Node, Assigned] = {}
+        self._cache: dict[tuple[ir.Node, Arguments | None], Assigned] = {}
+        self._values = KnownValues()
         mentioned = self._names(*behaviour.init) or self._names(behaviour.next)
         self.variables: Names = frozenset(name for name in mentioned if isinstance(name, ir.Variable))
         """The variables that each step must assign: those that Init mentions, or else those that Next does."""
@@ -77,19 +83,44 @@ class Assignments:
         return frozenset(names)
 
     def always_assigned(self, node: ir.Node) -> Names:
-        """Return the variables that all branches of a formula assign."""
-        return self.of(node).always & self.variables
+        """Return the variables that all branches of a formula assign, whatever their conditions."""
+        return self.of(node, None).always & self.variables
 
-    def of(self, node: ir.Node) -> Assigned:
-        if node not in self._cache:
-            self._cache[node] = Assigned()  # ends a recursion
-            self._cache[node] = self._compute(node)
-        return self._cache[node]
+    def of(self, node: ir.Node, known: Arguments | None) -> Assigned:
+        key = (node, known)
+        if key not in self._cache:
+            self._cache[key] = Assigned()  # ends a recursion
+            self._cache[key] = self._compute(node, known)
+        return self._cache[key]
 
-    def _compute(self, node: ir.Node) -> Assigned:
-        parts = [self.of(part) for part in _alternatives(node)]
-        if parts:
-            always, sometimes = zip(*parts, strict=True)
+    def _value(self, node: ir.Node, known: Arguments | None) -> Value | None:
+        return None if known is None else self._values.value(node, known)
+
+    def _inside(self, target: ir.Definition, args: Sequence[ir.Node], known: Arguments | None) -> Arguments | None:
+        return None if known is None else self._values.inside(target, args, known)
+
+    def _possible(self, node: ir.Node, known: Arguments | None) -> Sequence[ir.Node]:
+        """Return the alternatives of a formula, without those that a known condition rules out."""
+        match node:
+            case ir.If():
+                arms, other = [(node.condition, node.then)], node.otherwise
+            case ir.Case():
+                arms, other = node.arms, node.other
+            case _:
+                return _alternatives(node)
+        possible: list[ir.Node] = []
+        for condition, body in arms:
+            truth = self._value(condition, known)
+            if truth is not False:
+                possible.append(body)
+            if truth is True:
+                return possible
+        return possible if other is None else [*possible, other]
+
+    def _compute(self, node: ir.Node, known: Arguments | None) -> Assigned:
+        if parts := _alternatives(node):
+            always = [self.of(part, known).always for part in self._possible(node, known)] or [self.variables]
+            sometimes = [self.of(part, known).sometimes for part in parts]
             return Assigned(frozenset.intersection(*always), frozenset.union(*sometimes))
         match node:
             case ir.Enabled() | ir.FunctionApplication(function=ir.Prime()) | ir.Prime(expr=ir.FunctionApplication()):
@@ -98,53 +129,54 @@ class Assignments:
                 names = self._names(node.expr)
                 return Assigned(names, names)
             case ir.Junction():
-                return _conjoin([self.of(item) for item in node.items])
+                return _conjoin([self.of(item, known) for item in node.items])
             case ir.Call(target=ir.Definition() as target) | ir.OperatorRef(target=ir.Definition() as target):
-                return self._of_call(target, ir.children(node))
-            case ir.Call(target=ir.Constant()) if any(self.of(arg).sometimes for arg in node.args):
-                arguments = _conjoin([self.of(arg) for arg in node.args])
+                return self._of_call(target, ir.children(node), known)
+            case ir.Call(target=ir.Constant()) if any(self.of(arg, known).sometimes for arg in node.args):
+                arguments = _conjoin([self.of(arg, known) for arg in node.args])
                 return Assigned(self.variables, arguments.sometimes)  # The configuration may put any action here.
-            case _ if _is_false(node):
+            case _ if _is_false(node) or self._value(node, known) is False:
                 return Assigned(self.variables)  # a branch that is never taken cannot omit anything
             case _:
-                return _conjoin([self._operand(child) for child in ir.children(node)])
+                return _conjoin([self._operand(child, known) for child in ir.children(node)])
 
-    def _of_call(self, target: ir.Definition, args: Sequence[ir.Node]) -> Assigned:
-        body = self.of(target.body)
+    def _of_call(self, target: ir.Definition, args: Sequence[ir.Node], known: Arguments | None) -> Assigned:
+        body = self.of(target.body, self._inside(target, args, known))
         # With `Set(v) == v' = 0`, the call `Set(x)` assigns x.
         primed = [arg for index, arg in enumerate(args) if target.params[index] in body.sometimes]
         names = self._names(*primed)
         # The recursive call was taken to assign nothing, so count what any branch assigns.
         if target.is_recursive:
             names |= body.sometimes
-        return _conjoin([body, Assigned(names, names), *map(self._operand, args)])
+        return _conjoin([body, Assigned(names, names), *(self._operand(arg, known) for arg in args)])
 
-    def _operand(self, node: ir.Node) -> Assigned:
+    def _operand(self, node: ir.Node, known: Arguments | None) -> Assigned:
         """Return what an operand assigns. Unlike a conjunct, it does not disable the action by being FALSE."""
-        always, sometimes = self.of(node)
+        always, sometimes = self.of(node, known)
         return Assigned(always & sometimes, sometimes)
 
-    def omissions(self, node: ir.Node, wanted: Names, action: str) -> Iterator[Finding]:
+    def omissions(self, node: ir.Node, known: Arguments | None, wanted: Names, action: str) -> Iterator[Finding]:
         """Report the innermost branches of a formula that do not assign all of `wanted`."""
-        missing = wanted - self.of(node).always
+        missing = wanted - self.of(node, known).always
         if not missing:
             return
 
         # Look inside a definition only if its body alone decides, which is not so if an argument is an action.
         target = node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
-        passes_action = any(self.of(child).sometimes for child in ir.children(node))
+        passes_action = any(self.of(child, known).sometimes for child in ir.children(node))
         if isinstance(target, ir.Definition) and not target.is_recursive and not passes_action:
-            yield from self.omissions(target.body, missing, target.name)
+            inside = self._inside(target, ir.children(node), known)
+            yield from self.omissions(target.body, inside, missing, target.name)
             return
-        if branches := _alternatives(node):
+        if branches := self._possible(node, known):
             for branch in branches:
-                yield from self.omissions(branch, missing, action)
+                yield from self.omissions(branch, known, missing, action)
             return
 
         # Blame the part that assigns a variable in only some branches. If no part assigns it, blame this node.
         for part in ir.children(node):
-            if partly := missing & self.of(part).sometimes:
-                yield from self.omissions(part, partly, action)
+            if partly := missing & self.of(part, known).sometimes:
+                yield from self.omissions(part, known, partly, action)
                 missing -= partly
         if missing:
             names = ", ".join(sorted(variable.name for variable in missing))
@@ -158,7 +190,7 @@ def unassigned_variables(outline: Outline) -> Iterator[Finding]:
     """Report the branches of each next-state relation that give some variable no next value."""
     for behaviour in outline.behaviours:
         assignments = Assignments(outline, behaviour)
-        yield from assignments.omissions(behaviour.next, assignments.variables, behaviour.name)
+        yield from assignments.omissions(behaviour.next, NO_ARGUMENTS, assignments.variables, behaviour.name)
 
 
 def contradicted_assignments(outline: Outline) -> Iterator[Finding]:

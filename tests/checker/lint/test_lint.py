@@ -59,6 +59,35 @@ def test_correct_actions_get_no_warning(tmp_path, step):
     assert warnings(tmp_path, step) == []
 
 
+@pytest.mark.parametrize(
+    ("body", "assigning", "omitting"),
+    [
+        ("IF a THEN UNCHANGED msgs ELSE TRUE", "TRUE", "FALSE"),
+        ("IF ~a THEN TRUE ELSE UNCHANGED msgs", "TRUE", "msgs = {}"),
+        (r"(a /\ UNCHANGED msgs) \/ ~a", "TRUE", "FALSE"),
+        (r"IF a \/ msgs = {} THEN UNCHANGED msgs ELSE TRUE", "TRUE", "FALSE"),
+        (r"IF a /\ msgs = {} THEN TRUE ELSE UNCHANGED msgs", "FALSE", "TRUE"),
+        ("IF a => msgs = {} THEN UNCHANGED msgs ELSE TRUE", "FALSE", "TRUE"),
+        ("CASE a = 1 -> TRUE [] a > 1 -> UNCHANGED msgs [] OTHER -> TRUE", "2", "0"),
+        (r"IF a \notin {1, 2} THEN UNCHANGED msgs ELSE TRUE", "3", "2"),
+        (r"IF a \notin {1, Input} THEN UNCHANGED msgs ELSE TRUE", None, "2"),
+        ("IF a # Input THEN UNCHANGED msgs ELSE TRUE", "Other", "Input"),
+        ("IF Other # Input THEN UNCHANGED msgs ELSE TRUE", None, "0"),
+        ("LET b == a In(c) == IF b = c THEN UNCHANGED msgs ELSE TRUE IN In(1)", "1", "2"),
+    ],
+)
+def test_an_argument_rules_out_branches(tmp_path, body, assigning, omitting):
+    def found(step):
+        text = MODULE % (f"LET Do(a) == role' = role /\\ ({body}) IN {step}", "")
+        (tmp_path / "M.tla").write_text(text.replace("CONSTANT Input", "CONSTANTS Input, Other"))
+        return CliRunner().invoke(main, ["parse", str(tmp_path / "M.tla")]).stderr
+
+    assert "leaves msgs unassigned" in found(f"Do({omitting})")
+    if assigning is not None:
+        assert found(rf"Do({assigning}) \/ (Do({omitting}) /\ msgs' = {{}})") == ""
+        assert "leaves msgs unassigned" in found(rf"Do({assigning}) \/ Do({omitting})")
+
+
 def test_an_action_that_only_fairness_names_is_reported(tmp_path):
     more = r"""Lose == msgs' = {} /\ UNCHANGED role
 First == msgs = {} /\ Ask
