@@ -106,9 +106,7 @@ def process_definition(site: Site, unit: tree.OperatorDefinition | tree.Function
         site.state.report(clash(name, previous, unit.name.span))
     symbol = _make_symbol(site, name, params, unit.span, unit, unit.is_local)
     _resolve(site, symbol)
-    site.scope.define(name, symbol)
-    if site.names is not None and not unit.is_local:
-        site.names.exported[name] = symbol
+    site.bind(name, symbol, unit.is_local)
 
 
 def _define_recursive(

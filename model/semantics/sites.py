@@ -57,6 +57,15 @@ class Site(Struct, frozen=False):
                 self._report_duplicate(name, previous, symbol, span)
             if name in self.scope.names:
                 return
+        self.bind(name, symbol, is_local)
+
+    def bind(self, name: str, symbol: Symbol, is_local: bool) -> None:
+        """Bind a name for the units that follow, in place of any earlier binding."""
+        if self.names is not None and self.scope.lookup(name) not in (None, symbol):
+            # An instance resolves its definitions only at their first use. So the earlier ones keep the old scope.
+            self.scope = self.names.scope = self.scope.copy()
+            for declared in self.undefined.values():
+                declared.scope = self.scope
         self.scope.define(name, symbol)
         if self.names is not None and not is_local:
             self.names.exported[name] = symbol

@@ -219,6 +219,11 @@ class Scope:
         elif name in self.redefinable:
             self.redefinable -= {name}
 
+    def copy(self) -> Scope:
+        scope = Scope(self.parent, dict(self.names), self.kind)
+        scope.redefinable = self.redefinable
+        return scope
+
     def lookup(self, name: str) -> Symbol | None:
         """Return the symbol for `name` in this or an enclosing scope, or None."""
         scope: Scope | None = self

@@ -101,6 +101,32 @@ Inv == x \\in {{2, 7}}
         check(tmp_path, own.replace("Inv ==", "Last(a, b) == a\nInv =="), "CONSTANT Max = 7")
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    "units",
+    [
+        "Early == Min({2, K})\nMin(S) == 9",
+        "Early == Min({2, K})\nRECURSIVE Min(_)\nMin(S) == IF S = {} THEN 9 ELSE Min({})",
+        "Early == Min({2, K})\nINSTANCE Nine",
+        "Min(S) == Min(S) + 7\nEarly == 2",
+        "RECURSIVE Twice(_)\nEarly == Min({Twice(1), K})\nMin(S) == 9\nTwice(n) == n + Min({}) - 8",
+        "---- MODULE N ----\nCONSTANT J\nIt == J\n====\nI == INSTANCE N WITH J <- Min({2})\nEarly == I!It\nMin(S) == 9",
+    ],
+)
+def test_an_instance_keeps_the_meaning_that_a_name_had_before_its_redefinition(units, tmp_path):
+    (tmp_path / "Nine.tla").write_text("---- MODULE Nine ----\nMin(S) == 9\n====")
+    header = "---- MODULE Both ----\nEXTENDS Integers, SequencesExt\nCONSTANT K"
+    (tmp_path / "Both.tla").write_text(f"{header}\n{units}\nLate == Min({{2, K}})\n====")
+    root = """---- MODULE Root ----
+VARIABLE x
+INSTANCE Both WITH K <- 3
+Init == x = <<Early, Late>>
+Next == UNCHANGED x
+Inv == x = <<2, 9>>
+===="""
+    assert check(tmp_path, root).verdict is Verdict.PASS
+
+
 def test_redefining_a_modules_own_definition_is_an_error(tmp_path: Path) -> None:
     (tmp_path / "Helper.tla").write_text(HELPER, encoding="utf-8")
     with pytest.raises(SemanticError, match="`Range` is already defined"):
