@@ -1,6 +1,7 @@
 # Sourced by .ci/run and .ci/full: provides a temporary folder, $scratch, and installs the tools for development.
 scratch=$(mktemp -d)
 touch "$scratch/times"
+last_line= # `finish` prints it after the times
 trap finish EXIT
 # Hundreds of tests start the command, which would otherwise compile its sources each time.
 unset PYTHONDONTWRITEBYTECODE
@@ -26,6 +27,7 @@ finish() {
     times=$(cat "$scratch/times")
     rm -rf "$scratch"
     printf '== Times\n%s\n%6d s  in all\n' "$times" "$SECONDS"
+    [ -z "$last_line" ] || echo "$last_line"
 }
 
 # Tests of real clusters spend much of their time waiting, so one more worker keeps the processors busy.

@@ -39,6 +39,11 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the upgrade tests run earlier releases
+      - uses: actions/checkout@v6
+        with:
+          repository: tlaplus/Examples
+          ref: 32a32c7b0b97562da2dd4b2e55b7f81cd6fea2b9 # .ci/full refuses any other commit
+          path: build/Examples
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
@@ -54,7 +59,7 @@ jobs:
           path: build/full
           key: ${{ env.KEY }}-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: ${{ env.KEY }}-
-      - run: .ci/full ${{ inputs.fresh && '--fresh' || '' }} ${{ matrix.job }}
+      - run: .ci/full ${{ inputs.fresh && '--fresh' || '' }} ${{ matrix.job }} --examples build/Examples
         timeout-minutes: 285
       - uses: actions/cache/save@v5
         if: always()
