@@ -159,6 +159,8 @@ class _Search(EngineSearch):
         finally:
             self._gaps.bounds += self._encoder.bounds_used
             self._stats.seconds = time.monotonic() - self._started
+            # This search and its run refer to each other. The garbage collector cannot see z3's memory, so it waits.
+            del self._solver
 
     def _result(self, verdict: Verdict, *warnings: Notice) -> CheckResult:
         return CheckResult(verdict, self._stats, NAME, warnings=(*self._warnings, *warnings))

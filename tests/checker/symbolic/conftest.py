@@ -1,8 +1,17 @@
 """Fixtures for the tests of the provers."""
 
+import gc
+
 import pytest
 from comitia.checker.symbolic.anysize import search
 from comitia.checker.symbolic.checks import strategy
+
+
+@pytest.fixture(autouse=True)
+def freed_solvers():
+    """Free the solvers that the traceback of a caught error holds. The tests' collector seldom runs by itself."""
+    yield
+    gc.collect()
 
 
 @pytest.fixture
