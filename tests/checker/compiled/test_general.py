@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import permutations
+
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.generate.general_unit import GeneralUnit
@@ -79,7 +81,7 @@ def summary(result):
     return result.verdict, result.violated, result.error and result.error.message, counts, behaviour(result)
 
 
-@pytest.mark.pinned("more-nodes", "order-of-strings", "lazy-set")
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("invariant", "first", "second", "verdicts", "translation_count"),
     [
@@ -124,6 +126,7 @@ def test_an_edit_is_translated_again(tmp_path, monkeypatch, translations):
     assert hunt(tmp_path, "Low", {}, shares_code=True)[0] == "invariant"
 
 
+@pytest.mark.pinned
 def test_a_model_that_creates_strings_gets_its_own_code(tmp_path, translations):
     assert hunt(tmp_path, "Sorted", {}, shares_code=True)[:2] == ("invariant", "Sorted")
 
@@ -160,3 +163,52 @@ def test_a_suite_shares_code_only_if_it_simulates_a_module_several_times():
     names = ("sync-locks", "sync-without-jump")
     entries = [find_target(f"tendermint/{name}").model for name in names]
     assert (len(running._simulated_repeatedly(entries)), len(running._simulated_repeatedly(entries[:1]))) == (1, 0)
+
+
+TABLE = r"""---- MODULE Table ----
+EXTENDS Integers, Sequences, FiniteSets, TLC
+CONSTANTS Names, First, Second, Flag, Nil, Typed
+VARIABLES step, seen
+Scaled(n) == n * First
+Pair == <<First, Second>>
+Entry(n) ==
+  CASE n = 0 -> <<First, Second, First - Second, Second - First, Scaled(2), Scaled(3), Pair[n + 1], Pair[n + 2]>>
+    [] n = 1 -> [one |-> n, two |-> n + First, three |-> Second]
+    [] n = 2 -> <<[three |-> n, one |-> First].one, [two |-> n, one |-> Second], [one |-> n, two |-> First]>>
+    [] n = 3 -> <<CHOOSE name \in Names : n > 0, CHOOSE name \in {"one", "two", "three"} : n > 0, "two", n>>
+    [] n = 4 -> <<IF Flag THEN n ELSE 0, IF ~Flag THEN n ELSE 0, Flag /\ n > 0, Nil = n, Nil, Typed>>
+    [] n = 5 -> <<{m \in First..Second : m # n}, {m \in Second..First : m # n}, [name \in Names |-> n]>>
+    [] n = 6 -> [one |-> n, two |-> 0] \in [one : First..Second, two : {0}]
+    [] n = 7 -> LET sum == First + Second IN <<sum + n, LET gap == First - Second IN gap + n>>
+    [] n = 8 -> <<Cardinality({Second, Second + 1, Second + 2, Second + 3, Second + 4, Second + 5, First}) + n,
+                  Cardinality({Second, Second + 1, Second + 2, Second + 3, Second + 4, Second + 5, Second}) + n>>
+Init == step = 0 /\ seen = First
+Next == step < 9 /\ step' = step + 1 /\ seen' \in {Entry(step)}
+Jump == Next \/ (step < 9 /\ step' \in {step + 10, step + 20} /\ seen' = 0)
+Inside == step \notin 10..19
+Short == step' < 20
+Spec == Init /\ [][Jump]_<<step, seen>>
+Begins == First # 0 \/ step = 1
+Goes == [][Second # 0 \/ step < 4]_step
+Unfinished == step # 9
+Apart == step < 8 \/ First # 1 \/ Typed # CHOOSE name \in Names : step > 0
+====
+"""
+
+
+@pytest.mark.pinned
+def test_each_kind_of_entry_in_the_table_has_the_interpreters_value(tmp_path, translations):
+    """The states show the entries. The configurations give the fields of a record each of their orders."""
+    orders = ["{" + ", ".join(f'"{name}"' for name in order) + "}" for order in permutations(["one", "two", "three"])]
+    names = [*orders, '{"é", "", "1:2 3"}', "{B_b, B_a}", "{A_b, A_a}", "{b}", "{b}"]
+    numbers = [(2, 7), (9, 4), (-3, 6), (5, 5), (6, 7), (8, 3), (3, 8), (1, 2), (1, 2), (0, 2), (2, 0)]
+    simulation = Simulation(40, 12, seed=1, shares_code=True)
+    violated = set()
+    for index, (name_set, (first, second)) in enumerate(zip(names, numbers, strict=True)):
+        config = f"""CONSTANTS Names = {name_set} First = {first} Second = {second} Flag = {str(index % 2 == 0).upper()}
+            Nil = Nil Typed = A_c SPECIFICATION Spec CONSTRAINT Inside ACTION_CONSTRAINT Short CHECK_DEADLOCK FALSE
+            INVARIANTS Apart Unfinished PROPERTIES Begins Goes"""
+        expected = summary(InterpretedEngine().simulate(problem(tmp_path, config, TABLE), simulation))
+        assert summary(CompiledEngine().simulate(problem(tmp_path, config, TABLE), simulation)) == expected
+        violated.add(expected[1] or expected[0])
+    assert (violated, len(translations)) == ({"Unfinished", "Begins", "Goes", "error"}, 1)
