@@ -1,13 +1,14 @@
 """Mutates the trusted Python code, and runs the gate's tests that execute the changed statement.
 
     python -m tests.campaigns.trusted.mutation --count 150 --seed 1 --workers 2
-    python -m tests.campaigns.trusted.mutation --faults
+    python -m tests.campaigns.trusted.mutation --faults FILE
 
 The first run measures the coverage of each test, which takes about as long as the gate. It needs Python 3.12.
 
 A mutant is `killed` if a test fails that passes without it. It has `survived` if the tests within `--seconds` pass, and
 is `uncovered` if no test reaches it. Neither need be harmful: read them. The whole gate may kill more, since a command
-that a test starts does not see the mutant. A written fault gets all the tests that reach it.
+that a test starts does not see the mutant. A written fault gets all the tests that reach it, and the one that kills
+it is printed.
 """
 
 import ast
@@ -133,11 +134,17 @@ def written_changes(path):
     return {fault.name: (ROOT / fault.file, fault.lines(), partial(ast.parse, fault.faulty_text())) for fault in faults}
 
 
+def import_all(modules):
+    for path in modules:
+        if path.stem != "__main__":  # importing it would run the command
+            name = f"comitia/{module_name(path)}".replace("comitia/model/comitia", "comitia")
+            importlib.import_module(name.replace("/", "."))
+
+
 def run_campaign(options, log, items):
     modules = trusted_modules()
     changes = written_changes(options.faults) if options.faults else drawn_changes(modules, options)
-    for path in modules:
-        importlib.import_module(f"comitia.{module_name(path).replace('/', '.')}")
+    import_all(modules)
     functions = imported_functions()
     records = covered_tests(items, functions, modules, options.coverage, options.workers)
 
@@ -146,7 +153,7 @@ def run_campaign(options, log, items):
     cases = {name: partial(judge.judge, *change) for name, change in changes.items()}
     for name, (verdict, reason) in log.run(cases, options.workers):
         counts[verdict] += 1
-        if verdict != KILLED:
+        if verdict != KILLED or options.faults:
             print(f"{verdict} ({reason}): {name}", flush=True)
     print(", ".join(f"{counts[verdict]} {verdict}" for verdict in VERDICTS))
 

@@ -1,40 +1,45 @@
-"""Lists the trusted modules, and the faults that were written by hand."""
+"""Lists the trusted files, and the written faults."""
 
 import re
 import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...imports import ROOT
+from ...imports import ROOT, SOURCE_FOLDERS
 
 FAULTS = Path(__file__).with_name("faults.toml")
+SUFFIXES = (".py", ".cpp", ".hpp")
 
 
-def trusted_patterns():
-    """Return the patterns of paths in the README's list. Each item names a folder, and then its files."""
+def exempt_paths():
+    """Return the files and folders in the README's list of the code that is not trusted."""
     readme = (ROOT / "tests" / "README.md").read_text(encoding="utf-8")
     section = readme.partition("\n## Trusted code\n")[2].partition("\n## ")[0]
-    patterns = []
-    for item in section.split("\n- ")[1:]:
-        folder, *names = re.findall(r"`(.+?)`", item)
-        patterns += [folder + name for name in names]
-    return patterns
+    items = re.findall(r"^- .+", section, re.MULTILINE)
+    return [ROOT / name for item in items for name in re.findall(r"`(.+?)`", item)]
+
+
+def trusted_files():
+    """Return all Python and C++ of the package that is not exempt. So a new file is trusted."""
+    exempt = exempt_paths()
+    sources = (path for folder in SOURCE_FOLDERS for path in (ROOT / folder).rglob("*") if path.suffix in SUFFIXES)
+    return sorted(path for path in sources if not any(map(path.is_relative_to, exempt)))
 
 
 def trusted_modules():
-    return sorted({path for pattern in trusted_patterns() for path in ROOT.glob(pattern) if path.suffix == ".py"})
+    return [path for path in trusted_files() if path.suffix == ".py"]
 
 
 @dataclass(frozen=True)
 class Fault:
-    """Replaces the only occurrence of `old` in a file. A fault in C++ names the `tests` to run."""
+    """Replaces the only occurrence of `old` in a file. `test` is a case of the gate that then fails."""
 
     name: str
     file: str
     old: str
     new: str
     effect: str
-    tests: tuple[str, ...] = ()
+    test: str | None = None
 
     def faulty_text(self):
         text = (ROOT / self.file).read_text(encoding="utf-8")
