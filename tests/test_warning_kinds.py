@@ -39,6 +39,7 @@ def called_name(node):
     return name_of(node.func) if isinstance(node, ast.Call) else ""
 
 
+@pytest.mark.pinned
 def test_no_old_warning_is_added(nodes):
     count = sum(called_name(node) == "old_warning" for _, node in nodes)
     assert count == OLD_WARNINGS, "a new warning needs a new kind; see `Add a warning` in CONTRIBUTING.md"

@@ -55,6 +55,7 @@ def test_random_filters(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(filter_use(random, quantified=False) for _ in range(BATCH))), tmp_path)
 
 
+@pytest.mark.pinned
 def test_expressions_that_once_differed(tmp_path: Path) -> None:
     refused = [] if tlc.installation().is_old else list(STRINGS_AS_SEQUENCES)
     compare([expression for expression in FOUND if expression not in refused], tmp_path)

@@ -24,6 +24,7 @@ ANY_CAUSAL_ORDER = "LET log == {} IN <<Len(log), Range(log), IsCausalOrder(log, 
 """The properties shared by all valid orders. A current TLC may have an override that chooses another order."""
 
 
+@pytest.mark.pinned("Combinatorics", "Graphs", "UndirectedGraphs")
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_operators(module: str) -> None:
     try:

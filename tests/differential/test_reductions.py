@@ -41,6 +41,7 @@ def compare(folder: Path, switch: str, seed: int, engine) -> CheckResult:
     return result
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize(
     ("switch", "seed"),
@@ -50,6 +51,7 @@ def test_a_generated_spec(tmp_path: Path, switch: str, seed: int) -> None:
     compare(tmp_path, switch, seed, InterpretedEngine())
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(15)
 @pytest.mark.parametrize(("switch", "seed"), [(switch, seed) for switch in FAMILIES for seed in range(30)])
 def test_a_generated_spec_compiled(tmp_path: Path, switch: str, seed: int) -> None:

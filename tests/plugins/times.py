@@ -20,7 +20,7 @@ TABLE = "tests/times.json"
 QUICK_SECONDS = 0.1
 GATE_SECONDS = 1.0
 """A case that takes longer than this runs in the gate only if it is pinned."""
-TEST_SECONDS = 5.0
+TEST_SECONDS = 2.0
 """The gate has this much time for all slow cases of one test that are not pinned."""
 MAX_NAME_LENGTH = 120
 KEPT_RATIO = 1.5

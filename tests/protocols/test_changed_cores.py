@@ -95,7 +95,7 @@ def test_a_commit_quorum_keeps_its_leader_and_serves_writes_and_reads(protocol):
     assert [cluster.cores[name].applied for name in "ac"] == [1, 0]
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("paxos")
 @pytest.mark.parametrize("protocol", CORES)
 def test_verify_finds_disjoint_quorums_that_the_copy_shares(protocol, tmp_path):
     copy = edited_copy(protocol, tmp_path, commit=r" \/ Q # {}")

@@ -156,5 +156,6 @@ def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specifi
     conforms(load_validator(specification), make_protocol, tmp_path, FOUR, ask)
 
 
+@pytest.mark.pinned
 def test_raft_conforms_despite_crashes(tmp_path):
     conforms(load_validator(EXTENDED_RAFT), lambda trace: Raft(trace=trace), tmp_path)

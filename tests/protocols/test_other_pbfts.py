@@ -121,6 +121,7 @@ SITUATIONS = {
 }
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("rule", "lines"), BROKEN)
 def test_a_broken_rule_is_named(judge, rule, lines):
     result = judge(lines)

@@ -148,6 +148,7 @@ def test_a_freedom_conforms(name: str, judge: Judge, tmp_path: Path) -> None:
     assert result.exit_code == 0, result.text
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_rule_refuses_the_last_event_and_is_named(name: str, judge: Judge, tmp_path: Path) -> None:
     script, rule = REFUSED[name]

@@ -104,7 +104,6 @@ def test_a_kill_excuses_no_broken_rule(rule, judge):
     assert judge(*REFUSED[rule]).rules == [rule]
 
 
-@pytest.mark.pinned("0")
 @pytest.mark.parametrize("skew", [0, 2])
 def test_a_file_for_each_node_gives_the_same_verdicts(skew, tmp_path):
     judge_parts = splitting_judge("raft/RaftGeneral", tmp_path, skew)

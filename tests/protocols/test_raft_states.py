@@ -130,6 +130,7 @@ def test_a_correct_run_conforms(name, judge, tmp_path):
     assert result.exit_code == 0, result.text
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_wrong_state_is_refused_at_its_line(name, judge, tmp_path):
     changes, event = REFUSED[name]

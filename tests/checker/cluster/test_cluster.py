@@ -219,6 +219,7 @@ def test_a_state_machine_that_is_not_deterministic_fails():
     assert "<b>" not in result.page + result._repr_html_()
 
 
+@pytest.mark.pinned
 def test_a_snapshot_that_loses_state_fails():
     class Forgetful(Sum):
         state_digest = Sum.save
@@ -238,6 +239,7 @@ def test_a_snapshot_that_loses_state_fails():
     assert "after command 1, the state digest" in cluster.validate().report
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("protocol", "view"), [("raft", "answer to b''"), ("pbft", "checkpoint")])
 def test_a_load_that_forgets_fails_although_all_results_are_equal(protocol, view):
     class Forgetful(Sum):
@@ -342,6 +344,7 @@ def test_a_wrong_entry_before_the_last_is_refused_at_its_step():
     assert "HandleAppendRequest by a" in report and "deterministic" not in report
 
 
+@pytest.mark.pinned
 def test_a_lost_disk_fails_and_so_does_a_run_without_steps():
     cluster = cluster_of("pbft")
     assert not cluster.validate()

@@ -25,6 +25,7 @@ def count_states(folder: Path, engine, body: str) -> tuple[int, int, int]:
     return result.stats.generated, result.stats.distinct, result.stats.depth
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("body", "expected"),
     [

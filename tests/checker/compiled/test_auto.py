@@ -186,7 +186,6 @@ def test_a_simulation_is_the_same_in_both_engines(tmp_path: Path, more: str, eng
     assert figures[0] == figures[1]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("init", "has_runtime", "engine"),
     [(r"x \in 0..899", True, "compiled"), (r"x \in 0..899", False, "interpreted"), ("x = 0", True, "interpreted")],

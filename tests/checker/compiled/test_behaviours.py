@@ -63,6 +63,7 @@ def compared(model: Problem, limits: Limits = Limits()) -> CheckResult:  # noqa:
     return result
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("statements", "verdict"),
     [

@@ -136,6 +136,7 @@ def test_guards_in_loops_over_bit_sets_give_the_same_warnings(size: tuple[str, i
     assert CompiledEngine().check(model, limits).warnings == expected.warnings
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("claim", "size"), [*zip(FAILING, itertools.cycle(SIZES))])
 def test_a_failing_claim_about_bit_sets(claim: str, size: tuple[str, int], tmp_path: Path) -> None:
     model, limits = model_with(tmp_path, size, claim), Limits(max_depth=5)

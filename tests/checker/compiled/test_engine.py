@@ -503,6 +503,7 @@ def test_the_generated_code_contains_the_specifications_names(tmp_path: Path) ->
     assert "holds_Small" in text
 
 
+@pytest.mark.pinned
 def test_an_unfinished_search_never_reports_an_empty_queue(tmp_path: Path) -> None:
     """Each level has one state, so the search spends much of its time between two levels."""
     text = "---- MODULE M ----\nEXTENDS Integers\nVARIABLE x\nInit == x = 0\nNext == x' = x + 1\n===="

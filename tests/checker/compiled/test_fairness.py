@@ -247,6 +247,7 @@ CASES = [
 ]
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(("statements", "verdict"), CASES)
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])
 def test_a_property(

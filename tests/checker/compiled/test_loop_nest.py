@@ -53,6 +53,7 @@ def test_no_guard_runs_where_tlc_would_not_run_it(tmp_path):
     assert assert_engines_agree(make_model(tmp_path, HEAD + definitions, f"INVARIANTS {names}")).verdict is Verdict.PASS
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("formula", FAILING)
 def test_no_error_is_skipped(tmp_path, formula):
     assert (

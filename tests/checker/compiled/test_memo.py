@@ -136,6 +136,7 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("invariant", ["Reached", "Some", "Apart", "Alike"])
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_lookups_and_recursive_calls_are_memoised(

@@ -88,6 +88,7 @@ def test_a_search_resumes_with_the_hashed_values_of_a_view(tmp_path: Path) -> No
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 1 + 9 * 512, 512)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("file", "model", "text"),
     [

@@ -58,6 +58,7 @@ int main() {
 """
 
 
+@pytest.mark.pinned
 def test_compressed_states_are_read_as_they_were_written(tmp_path):
     assert output_of(LARGE_ARRAYS + COMPRESSED, tmp_path) == ["69682", "0"]
 

@@ -51,6 +51,7 @@ def report(result):
     return report_object(replace(result, engine="", stats=stats, warnings=warnings), "M")
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("coverage", [False, True])
 @pytest.mark.parametrize(
     ("failure", "resumes"),

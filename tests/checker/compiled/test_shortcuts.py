@@ -28,6 +28,7 @@ Empties == []<>(Size = 0)
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -130,6 +131,7 @@ Mapped == [][Total(log, n).v >= 14 => UNCHANGED <<Len(log) > 0, n + Len(log)>>]_
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -210,6 +212,7 @@ Refined == [][%s]_<<values, %s>>
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("action", "more", "verdict"),
     [

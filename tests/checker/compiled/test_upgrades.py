@@ -123,6 +123,7 @@ def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Unit, "translation", reversed_translation)
 
 
+@pytest.mark.pinned
 def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     save("compiled", locks(), tmp_path / "new", COUNTING)
     shutil.copy(FILES / "format-3-coverage.checkpoint", tmp_path / FILE)

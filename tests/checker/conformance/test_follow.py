@@ -42,6 +42,7 @@ def follow(text: str, *arguments: str) -> Result:
     return CliRunner().invoke(main, command, input=text, catch_exceptions=False)
 
 
+@pytest.mark.pinned
 @settings(max_examples=sample_size(60), deadline=None)
 @given(st.lists(st.sampled_from([OPEN, SHUT, SEND, DELIVER]), min_size=1, max_size=9), st.sampled_from(MAPPINGS))
 def test_the_verdict_equals_that_of_the_finished_trace(events: list[dict[str, object]], mapping: str) -> None:

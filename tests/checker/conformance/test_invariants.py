@@ -107,6 +107,7 @@ def random_changes(random: Random, kinds: str) -> Iterator[Change]:
             yield lambda state, node=node, kept=kept, older=older: (*state[:3], written(state[3], node, kept, older))
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(12)
 @pytest.mark.parametrize("seed", range(12))
 def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:

@@ -122,6 +122,7 @@ def sizes(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return found
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("seed", range(12))
 def test_a_late_refusal_is_confirmed_in_short_segments(seed: int, tmp_path: Path, sizes: list[int]) -> None:
     random = Random(seed)

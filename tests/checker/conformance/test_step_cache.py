@@ -34,6 +34,7 @@ def reference(setup, lines):
     return count
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(8)
 @pytest.mark.parametrize("seed", range(80))
 def test_the_cache_reaches_the_states_of_the_reference(seed, tmp_path, monkeypatch):

@@ -70,6 +70,7 @@ def random_entries(random, functions, values, initial):
             yield call | apply(call)
 
 
+@pytest.mark.pinned("0")
 @pytest.mark.parametrize("first", range(0, 1000, BATCH))
 def test_pruning_changes_no_verdict_of_a_generated_history(first, tmp_path, monkeypatch):
     dropped = []

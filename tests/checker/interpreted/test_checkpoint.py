@@ -41,6 +41,7 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
     assert resumed >= 1 or size >= whole.stats.distinct
 
 
+@pytest.mark.pinned
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     model = walk(tmp_path, "INVARIANTS Few Low")
     options = Options(keep_going=True)

@@ -2,6 +2,8 @@
 
 from itertools import product
 
+import pytest
+
 from ..codegen.support import assert_same, expression_cases, interpreted, plain
 
 VALUES = r"""-1; 0; 1; 2; 3; TRUE; FALSE; "s"; a; t_1; {}; {1}; {1, 3}; {"s"}; {{0}}; 1..300; <<>>; <<1>>; <<1, 2>>;
@@ -15,6 +17,7 @@ OPERATORS = ("=", "#", "<", ">", "<=", ">=", "+", "-", "*", r"\cup", r"\in", "<=
 OTHERS = ("u", "u'", "1", '"s"', "TRUE", "{n - n + 1}", "<<n - n + 1>>", "IF n % 2 = 0 THEN 1 ELSE u")
 
 
+@pytest.mark.pinned
 def test_operands_of_every_type(tmp_path):
     expressions = [rf"u \in ({values.strip()})" for values in SETS.split(";")]
     for operator, other in product(OPERATORS, OTHERS):

@@ -122,6 +122,7 @@ def _taking_two(function: Callable[..., object], arity: int) -> Callable[..., ob
     return lambda a, b: function(*(a, b, a)[:arity])
 
 
+@pytest.mark.pinned
 @settings(max_examples=sample_size(60), deadline=None)
 @given(st.tuples(_inner, _inner), st.lists(st.integers(0, 5), min_size=3, max_size=3), st.integers(1, 5))
 def test_results_do_not_depend_on_earlier_evaluations(

@@ -38,6 +38,7 @@ def test_formulas_that_tlc_handles(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=False)
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(8)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:

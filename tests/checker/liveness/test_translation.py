@@ -24,6 +24,7 @@ def checked(folder, formula):
     return check(folder, MODULE + formula, "SPECIFICATION Spec PROPERTY Property")
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("holds", "fails"),
     [

@@ -321,7 +321,6 @@ def edit_while_exploring(page, expect, ring):
     expect(page.locator("#stale")).to_be_empty()
 
 
-@pytest.mark.pinned
 @needs("playwright")
 def test_the_pages_in_a_browser(ring):
     from playwright.sync_api import expect

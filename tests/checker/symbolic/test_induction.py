@@ -93,6 +93,7 @@ Reset(n) == IF n = 0 THEN x' = n ELSE Reset(n - 1)
 """
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES)
 def test_answer(prove, case):
     *spec, answer = CASES[case]

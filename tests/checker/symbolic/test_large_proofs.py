@@ -94,6 +94,7 @@ def test_a_lemma_alone_does_not_prove_the_invariant(prove):
         prove(lemmas=["Z"])
 
 
+@pytest.mark.pinned
 def test_the_cache_answers_only_the_same_query(prove, tmp_path):
     first, again = (prove("ASSUME K >= 0").details for _ in range(2))
     assert first["cached"] < again["cached"] == again["queries"] and again["verdict"] == "proved"

@@ -96,6 +96,7 @@ def open_goals(proof):
     return {(one["goal"], one["action"]) for one in found if one["answer"] != "proved" and one["lemma"] != "A!One"}
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [

@@ -194,6 +194,7 @@ PLACES = {
 }
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("unit", ["", "HIDE DEF Late", "HIDE DEF Count"], ids=["open", "call", "argument"])
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("lazy", LAZY)

@@ -130,6 +130,7 @@ def written(folder, claim, is_sampled):
     return folder / "Claim.tla"
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
 def test_only_the_true_version_is_proved(tmp_path, claim):
     for group, is_true in ((r"\1", True), (r"\2", False)):

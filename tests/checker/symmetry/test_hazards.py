@@ -52,6 +52,7 @@ def check(folder, parts, config="", symmetry="auto"):
     return comitia.check(write_model(folder, config, module), engine="interpreted", symmetry=symmetry)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("place", "formula"),
     [
@@ -112,6 +113,7 @@ def changing(before, after, claim):
     return {"BEFORE": before, "AFTER": after, "FILLABLE": "TRUE", "INVARIANT": rf"\E n \in Node : {claim}"}
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("before", "after", "claim"),
     [

@@ -185,6 +185,7 @@ def test_only_an_old_suite_may_have_the_counts_of_a_dropped_symmetry(tmp_path, h
     assert result.exit_code == exit_code, result.output
 
 
+@pytest.mark.pinned
 def test_a_named_value_drops_its_set_although_the_sample_shows_nothing(tmp_path):
     module = r"""---- MODULE Late ----
 EXTENDS Naturals, TLC

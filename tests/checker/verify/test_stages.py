@@ -57,7 +57,6 @@ def test_each_protocol_passes_all_stages(protocol):
     assert result and not result.warnings
 
 
-@pytest.mark.pinned
 def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
     shrink(model_states=600)
     report = json.loads(command("hotstuff", "--json", "-").stdout)
@@ -107,7 +106,6 @@ def test_a_model_that_does_not_fit_the_core_does_not_hide_a_later_finding(shrink
     assert [stage["outcome"] for stage in result.stages] == ["incomplete", "finding"]
 
 
-@pytest.mark.pinned
 def test_a_core_with_endless_states_passes_and_names_the_incomplete_model(shrink):
     shrink(model_states=70)
     result = comitia.verify("pbft", core=Counting)

@@ -98,6 +98,7 @@ def test_a_command_may_be_added_after_a_crash(tmp_path, top, members):
     run(lambda: pay_crash_and_edit(tmp_path, top, members))
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("name", HARMFUL)
 def test_an_added_command_hides_no_other_edit(tmp_path, name):
     with pytest.raises(WrongCode, match=f"the code has changed .*{name}"):

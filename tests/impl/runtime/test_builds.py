@@ -287,6 +287,7 @@ def test_members_with_different_periods_share_the_longer_one(monkeypatch):
     assert 4 < len(taken[8]) < len(taken[2]) and set(taken[8]) < set(taken[2])
 
 
+@pytest.mark.pinned
 @pytest.mark.usefixtures("same_text")
 def test_a_wrong_replay_outvotes_nobody(tmp_path, monkeypatch):
     """Two members of three are started with an undeclared edit, and never get to the end of their replay."""
@@ -391,6 +392,7 @@ def test_after_a_clean_stop_other_code_replays_nothing(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("is_edited", [False, True])
 @pytest.mark.parametrize("files_of_comitia", [[], [1234]])
 def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, files_of_comitia):
@@ -411,7 +413,6 @@ def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, 
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_large_pbft_state_needs_no_previous_version_after_its_next_checkpoint(tmp_path):
     alone = version(2)(type("Fee", (Fee,), {}))
 

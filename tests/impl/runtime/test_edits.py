@@ -141,7 +141,7 @@ def make_lenient(cluster):
         replica._admission.history.store_versions()
 
 
-@pytest.mark.pinned("Till-Till-raft", "Configured-Configured-multipaxos")
+@pytest.mark.pinned("Till-Till-raft")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos"])
 @pytest.mark.parametrize(("first", "edited"), [(Till, ChargingAndClearing), (Configured, Configured)])
 def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, monkeypatch, protocol, first, edited):
@@ -200,7 +200,7 @@ def test_a_follower_without_a_forecast_is_held_to_the_state_of_the_leader(tmp_pa
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("True-Till")
 @pytest.mark.parametrize(("is_lenient", "edited"), [(False, Sorting), (True, Corrected)])
 def test_a_rolling_edit_of_a_query_or_in_an_earlier_cluster_keeps_serving(tmp_path, is_lenient, edited, caplog):
     async def main():
@@ -286,6 +286,7 @@ def test_a_class_whose_state_cannot_be_saved_may_be_corrected(tmp_path):
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_clean_stop_does_not_make_up_for_a_crash_before_the_member_has_caught_up(tmp_path, monkeypatch):
     monkeypatch.setattr(Records, "add_if_due", lambda _: None)
 
@@ -327,7 +328,7 @@ class Tenfold(Counter):
         return super().apply(command + b"0")
 
 
-@pytest.mark.pinned("raft", "tendermint")
+@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_an_edited_machine_of_bytes_starts_from_its_last_clean_stop(tmp_path, protocol):
     async def main():
@@ -451,7 +452,7 @@ class ChargingAfterConversion(Pooled):
 ChargingAfterConversion.__name__ = Till.__name__
 
 
-@pytest.mark.pinned("edit-timeout", "recover-waiting", "start-waiting")
+@pytest.mark.pinned("start-waiting")
 @pytest.mark.parametrize("means", ["waiting", "timeout"])
 @pytest.mark.parametrize("then", ["start", "edit", "recover"])
 def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):
@@ -529,6 +530,7 @@ def test_a_class_that_is_not_deterministic_keeps_its_state(tmp_path, size):
     run(main)
 
 
+@pytest.mark.pinned
 def test_recovery_does_not_choose_between_different_saved_states(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Unsteady) as cluster:

@@ -158,7 +158,7 @@ def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path
     run(main)
 
 
-@pytest.mark.pinned
+@pytest.mark.pinned("raft-Adding-True", "raft-RefusesUsed-False", "tendermint-Adding-False", "paxos-Adding-True")
 @pytest.mark.parametrize("is_of_0_4_0", [False, True])
 @pytest.mark.parametrize(
     ("protocol", "machine"),
@@ -188,6 +188,7 @@ def test_a_second_start_loads_into_a_new_machine(tmp_path, monkeypatch, protocol
     run(main)
 
 
+@pytest.mark.pinned
 def test_no_new_process_loses_what_save_omits_in_a_cluster_of_0_4_0(tmp_path):
     async def main():
         CAN_RESTART.set(True)

@@ -129,6 +129,7 @@ def test_going_back_to_0_5_0_with_an_edit_keeps_the_state_of_a_clean_stop(tmp_pa
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_member_that_joins_a_cluster_of_0_5_0_can_go_back(tmp_path, release):
     async def main():
         cluster = Deployment(tmp_path, "raft", size=2)
@@ -152,6 +153,7 @@ def test_a_member_that_joins_a_cluster_of_0_5_0_can_go_back(tmp_path, release):
     run(main)
 
 
+@pytest.mark.pinned
 def test_a_member_can_go_back_to_0_5_0_until_the_upgrade_is_final(tmp_path, release):
     async def start_released(cluster, name):
         replica = release.runtime.open_replica(cluster.file, name, Counter())

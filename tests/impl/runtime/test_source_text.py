@@ -143,6 +143,7 @@ def text_before_and_after_a_command(folder, case, edited, unused):
     return text
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_only_an_edit_that_a_command_can_see_changes_the_text(tmp_path, case):
     first = text_before_and_after_a_command(tmp_path / "first", case, "0", "a")

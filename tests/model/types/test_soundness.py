@@ -70,6 +70,7 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
     return wrong
 
 
+@pytest.mark.pinned
 @pytest.mark.sampled(4)
 @pytest.mark.parametrize("seed", range(4))
 def test_random_expressions(seed: int, tmp_path: Path) -> None:

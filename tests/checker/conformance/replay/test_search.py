@@ -66,6 +66,7 @@ def plain(state):
     return (x, *(f[f[0][node]] for node in "ab"))
 
 
+@pytest.mark.pinned
 def test_the_search_finds_the_longest_prefix_and_its_states(validator, runs):
     for trace, answer, verdict in runs:
         searches = []

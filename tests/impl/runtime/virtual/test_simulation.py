@@ -90,6 +90,7 @@ def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
 
 
+@pytest.mark.pinned("2dbf04e")
 @pytest.mark.parametrize("commit", PREVIOUS_COMMITS)
 def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--upgrade", commit)
