@@ -12,6 +12,8 @@ The core keeps parts of its state in other modules:
 - `log`, `membership`, `roles`: the entries, the quorums, and the changes of role
 - `contexts`: the proposals that await their outcome; reads wait in `comitia.impl.common.reads`
 - `state`, `config`: the durable state and the settings
+
+`legacy` has the rules for peers and disks of releases up to 0.5.0.
 """
 
 from ..replication import Compaction, Proposal, Read, Receipt, Tick

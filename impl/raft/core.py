@@ -31,11 +31,11 @@ Terms and votes change in three places only (`_start_election`, `_adopt_term`, `
 
 The class has three parts:
 
-  figure 2       the whole basic algorithm, in the order of section 5: state, terms, elections, replication, commitment
+  figure 2       the basic algorithm, in the order of section 5: state, terms, elections, replication, commitment
   interface      the methods that a driver calls, refusals, and the way from an input to its handler
   extensions     membership, snapshots and reads (sections 6 to 8), the thesis's refinements, and joining
 
-On a first reading, skip each line of the first part that concerns an extension or one of the terms below.
+The first part also has the lines by which the extensions enter it. `paper.py` has figure 2 without them.
 
 Terms that the paper lacks:
 
@@ -58,6 +58,7 @@ from ..common.printing import describe_core
 from ..common.reads import Reads
 from ..common.transfers import Hold, waits_for
 from ..replication import Compaction, Proposal, Read, Receipt, Tick, wrong_input
+from . import legacy
 from .config import Config
 from .contexts import Contexts
 from .effects import Effects, MachineSnapshot, Outcome, Persist, Position, Refusal
@@ -852,6 +853,7 @@ class RaftCore:
         elif isinstance(message, JoinRequest):
             self._on_join_request(message)
         elif not self._ignores(message):
+            self._infer_admission(message)
             self._accept_message(message)
         return None
 
@@ -907,8 +909,6 @@ class RaftCore:
             case AppendResponse():
                 self._on_append_response(message)
             case AppendRequest():
-                if self.nonce is None:
-                    self._infer_admission(message)
                 self._on_append_request(message)
             case HeartbeatRequest():
                 self._on_heartbeat_request(message)
@@ -1093,7 +1093,7 @@ class RaftCore:
         This also resends an unanswered part: each heartbeat leads here, and `flow.part_timer` says when it is due.
         """
         if flow.snapshot is None:
-            flow.begin_snapshot(self._repair_membership(latest), self._ticks)
+            flow.begin_snapshot(legacy.repair_membership(latest, self.log), self._ticks)
         snapshot = flow.snapshot or latest
         if not flow.part_timer.is_due(self._ticks):
             return
@@ -1121,13 +1121,6 @@ class RaftCore:
             )
         )
         self._act("SendSnapshot", j=peer, n=snapshot.index)
-
-    def _repair_membership(self, snapshot: MachineSnapshot) -> MachineSnapshot:
-        """Repair a snapshot that 0.3.0 or earlier took without a membership. The first change shows the voters."""
-        if snapshot.membership.voters:
-            return snapshot
-        first_change = self.log.memberships_after(snapshot.index)[1]
-        return replace(snapshot, membership=Membership(first_change.outgoing or first_change.voters))
 
     def restart_transfers(self) -> None:
         """Start all snapshot transfers again with the latest snapshot, because the driver has lost an older one."""
@@ -1391,8 +1384,7 @@ class RaftCore:
     #
     # From then on it supports only candidates whose log reaches that position, itself included.
     #
-    # The releases up to 0.5.0 drop the incarnations from messages and memberships. Only names can be compared then.
-    # A server without a nonce has no incarnation either: it skips these steps, and trusts the first leader it hears.
+    # `legacy` has the rules for the releases up to 0.5.0, which know no incarnations.
 
     @classmethod
     def joining(
@@ -1437,7 +1429,7 @@ class RaftCore:
     def _is_admitted_by(self, last_index: int, last_term: int) -> bool:
         """Return True if a log that ends there reaches this server's admission, so that its membership may count it.
 
-        The admission's term is 0 if it is unknown; see `_infer_admission`. Then only the indexes are compared.
+        The admission's term is 0 if it is unknown; see `legacy`. Then only the indexes are compared.
         """
         entry = self.admitted_at
         if entry is None:
@@ -1560,32 +1552,17 @@ class RaftCore:
             self.nonce = None
             self._act("SkipAdmission")
 
-    def _infer_admission(self, request: AppendRequest) -> None:
-        """Keep a server without a nonce from acting on the memberships from before it was added.
-
-        The leader that added it names that entry in every request. Under a later leader the commit index stands in,
-        with the term 0 for "unknown". Any other entry could be lost, and then no candidate would ever reach it.
-        """
-        admission = Position(0, 0) if self.is_empty else self.admitted_at
-        if admission is None:
+    def _infer_admission(self, message: Message) -> None:
+        """Give a server that has joined without a nonce the admission that a leader's request shows."""
+        if self.nonce is not None or not isinstance(message, AppendRequest):
             return
-        if request.joined_at and (request.term, request.joined_at) > (admission.term, admission.index):
-            admission = Position(request.joined_at, request.term)
-        elif not admission.term and request.commit_index > max(admission.index, self.log.last_index):
-            admission = Position(request.commit_index, 0)
-        self.admitted_at = admission
+        admission = legacy.UNKNOWN_ADMISSION if self.is_empty else self.admitted_at
+        if admission is not None:
+            self.admitted_at = legacy.infer_admission(admission, message, self.log.last_index)
 
     def _is_known_by_name(self, request: Message) -> bool:
-        """Return True if a request for an earlier incarnation means this server all the same.
-
-        That is so if its sender has the entry that admitted this server. An earlier release then left out the number.
-        """
-        admission = self.admitted_at
-        if admission is None:
-            return False
-        joined_at = request.joined_at if isinstance(request, AppendRequest | SnapshotRequest) else 0
-        is_unlisted = not self.is_joining and self.membership.incarnation_of(self.node_id) < admission.index
-        return (request.term, joined_at) >= (admission.term, admission.index) or is_unlisted
+        listed_incarnation = None if self.is_joining else self.membership.incarnation_of(self.node_id)
+        return legacy.is_known_by_name(request, self.admitted_at, listed_incarnation)
 
 
 def _split_early_messages(
