@@ -9,7 +9,7 @@ from typing import Any
 
 from ...impl import raft
 from ...impl.common.paper_cores import is_paper_core
-from ...impl.raft.tracing import crash_event, derive_events, make_header, restart_event
+from ...impl.raft.tracing import PAPER_MESSAGE_TYPES, crash_event, derive_events, make_header, restart_event
 from ...impl.replication import Proposal, Receipt, Tick
 from ...impl.simulator.adapters import PaperRaftAdapter
 from ...impl.trace import Header
@@ -27,7 +27,7 @@ class PaperRaftDriver(CrashTolerantDriver):
     """Such a core returns no contexts, so the driver finds a call by the position of its entry."""
 
     protocols = "raft"
-    message_types = raft.VoteRequest, raft.VoteResponse, raft.AppendRequest, raft.AppendResponse
+    message_types = PAPER_MESSAGE_TYPES
     unsupported = "read", "compact", "join", "change"
 
     def __init__(self, setup: Setup) -> None:

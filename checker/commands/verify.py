@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     type=click.Choice([BREADTH_FIRST, HUNT]),
     help="Run only this search. `hunt` takes random walks, by default for a minute, and never passes.",
 )
-@click.option("--core", metavar="FILE.py:CLASS", help="Check this subclass of the protocol's core instead.")
+@click.option("--core", metavar="FILE.py:CLASS", help="Check this subclass of a core, or copy of a paper.py.")
 @click.option("--seed", type=click.IntRange(min=0), metavar="N", help="The seed of a hunt.  [default: 0]")
 @click.option("--save", metavar="FILE", help="Write the counterexample's steps to FILE, for --replay.")
 @click.option("--replay", type=click.Path(path_type=Path), metavar="FILE", help="Take saved steps, and do not search.")

@@ -28,8 +28,8 @@ def verify(
     """Search all states of a system, as `comitia verify` does. With `replay`, take the steps in that file instead.
 
     The name of a bundled protocol, without `search` or a limit, runs all stages: its models, validated simulations and
-    a hunt. `core` is a subclass of that protocol's core to check instead, or its name as `FILE.py:CLASS`. The folder
-    of a copy that `comitia new --from` has written runs the same stages against that copy.
+    a hunt. `core` is a subclass of that protocol's core or a copy of its paper core, or the name of either as
+    `FILE.py:CLASS`. The folder of a copy that `comitia new --from` has written runs the same stages against that copy.
 
     `search="hunt"` takes the random walks of `seed` instead, for a minute or for `max_states` states. The result is
     truthy only for a pass. Raise SpecError if the target is unknown, or its code cannot be searched.

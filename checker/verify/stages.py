@@ -8,8 +8,7 @@ The complete searches leave out `raft/paper`, and the models that find no known 
 protocol gets those too, because its specification may be wrong. After a pass, `bounds`, `unreached` and `untaken`
 describe the model `small`.
 
-A paper core gets the models, mixes and hunt that need no extension. Raft's has no test alone, which reads the private
-state of `RaftCore`.
+A paper core gets the models, mixes and hunt that need no extension.
 """
 
 from __future__ import annotations

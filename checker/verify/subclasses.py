@@ -21,8 +21,8 @@ from ...impl.raft import RaftCore
 from ...impl.tendermint import TendermintCore
 from ...impl.zab import ZabCore
 from ...model.diagnostics import InputError, did_you_mean
-from .errors import function_span
-from .targets import variables_of
+from .errors import function_span, short_path
+from .targets import import_again, variables_of
 
 BASES: dict[str, tuple[type, ...]] = {
     "raft": (RaftCore,),
@@ -74,7 +74,9 @@ class Subclass:
     @property
     def summary(self) -> str:
         if self.is_paper:
-            return f"{self.name} is a core of the paper's algorithm, so no stage uses an extension"
+            file = getattr(inspect.getmodule(self.core), "__file__", None)
+            place = short_path(file) if file else self.core.__module__
+            return f"{self.name} in {place} is a core of the paper's algorithm, so no stage uses an extension"
         inherited = (name for name, _ in self._methods if hasattr(self._base, name))
         overridden = [name for name in inherited if getattr(self.core, name) is not getattr(self._base, name)]
         return f"{self.name} overrides {', '.join(dict.fromkeys(overridden)) or 'no method'}"
@@ -141,7 +143,29 @@ def _named_class(text: str) -> type:
     place, _, name = text.rpartition(":")
     if not place:
         raise InputError(f"cannot find the core `{text}`", expected="FILE.py:CLASS or MODULE:CLASS")
+    core = _class_in(place, name)
+    if not is_paper_core(core) or _is_bundled(place):
+        return core
+
+    # A copy is edited between two checks, so each check reads it again, with the files that build on it.
+    modules = [owner.__module__ for owner in reversed(core.__mro__) if is_paper_core(owner)]
+    modules.append(variables_of(place, Path())["__name__"])
+    for module in dict.fromkeys(modules):
+        if not _is_bundled(module):
+            import_again(module)
+    core = _class_in(place, name)
+    # A copy has the name of the original, so an import can put the original in its place.
+    if _is_bundled(core.__module__):
+        raise InputError(f"`{name}` in {place} is the bundled class", expected="a class of your own")
+    return core
+
+
+def _class_in(place: str, name: str) -> type:
     classes = {key: value for key, value in variables_of(place, Path()).items() if isinstance(value, type)}
     if name not in classes:
         raise InputError(f"{place} has no class named `{name}`", hint=did_you_mean(name, classes))
     return classes[name]
+
+
+def _is_bundled(module: str) -> bool:
+    return module.startswith("comitia.impl.")

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import importlib
+import importlib.util
+import linecache
 import os
 import pkgutil
 import re
@@ -13,13 +15,14 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
+from ...impl.common.paper_cores import MARKER
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import read_data
 from ..targets.catalog import CatalogSearch, find_entry, names_near, other_command_hint
 from ..targets.code_models import ALONE, code_models, models_of, stage_sizes, wide_models
 from ..targets.other_commands import command_hint
 from ..targets.protocol_folders import ProtocolFolder, find_protocol_folder
-from .errors import call_user_code
+from .errors import call_user_code, short_path
 from .system import System
 
 _FOLDERS: set[Path] = set()
@@ -94,10 +97,16 @@ def _unknown_target(target: str, models: Iterable[str] = ()) -> InputError:
 
 
 def _system_hint(file: str) -> str | None:
-    """Suggest the first `NAME = System(...)` of a Python file. Only read the file: a hint must not run a script."""
+    """Suggest the first paper core or `NAME = System(...)` of a Python file.
+
+    Only read the file: a hint must not run a script.
+    """
     if not (file.endswith(".py") and os.path.isfile(file)):
         return None
-    assignment = re.search(rb"(?m)^(\w+) *= *(?:comitia\.)?System\(", read_data(Path(file)))
+    source = read_data(Path(file))
+    if core := re.search(rb'(?m)^class (\w+).*\n(?:(?: .*)?\n)*? +%b = "(\w+)"' % MARKER.encode(), source):
+        return command_hint(f"verify {core[2].decode()} --core {{}}", f"{file}:{core[1].decode()}")
+    assignment = re.search(rb"(?m)^(\w+) *= *(?:comitia\.)?System\(", source)
     return command_hint("verify {}", f"{file}:{assignment[1].decode()}") if assignment else None
 
 
@@ -137,12 +146,32 @@ def variables_of(place: str, base: Path) -> dict[str, Any]:
     return vars(call_user_code(f"importing {place}", _import_target, place, base))
 
 
+def import_again(name: str) -> None:
+    """Replace an imported module by a new run of its source file. Raise SpecError if that fails.
+
+    An import can give older code than the file has: Python keeps modules, and its cached bytecode misses an edit that
+    keeps the file's size within the same second. The main program, and a module without a source file, stay.
+    """
+    spec = getattr(sys.modules.get(name), "__spec__", None)
+    if name == "__main__" or spec is None or not str(spec.origin).endswith(".py"):
+        return
+    source = read_data(Path(spec.origin))
+    linecache.checkcache(spec.origin)
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
+
+    def run() -> None:
+        exec(compile(source, spec.origin, "exec", dont_inherit=True), vars(module))
+
+    call_user_code(f"importing {short_path(spec.origin)}", run)
+
+
 def _named_system(target: str, base: Path) -> System:
     place, _, name = target.rpartition(":")
     variables = variables_of(place, base)
     if not isinstance(variables.get(name), System):
         systems = [key for key, value in variables.items() if isinstance(value, System)]
-        raise InputError(f"{place} has no comitia.System named `{name}`", expected=", ".join(systems) or None)
+        problem = f"{place} has no comitia.System named `{name}`"
+        raise InputError(problem, expected=", ".join(systems) or None, hint=None if systems else _system_hint(place))
     return variables[name]
 
 

@@ -11,11 +11,18 @@ A server does no I/O and has no clock. Its driver calls `tick` at regular interv
     send       send the messages. The network may lose, repeat, delay and reorder them
     apply      give the newly committed entries to the state machine
 
+Each message has the fields `source`, `dest` and `term`, and then:
+
+    VoteRequest      last_log_index, last_log_term                          the arguments of RequestVote
+    VoteResponse     vote_granted                                           its results
+    AppendRequest    prev_log_index, prev_log_term, entries, commit_index   the arguments of AppendEntries
+    AppendResponse   success, index                                         its results
+
 Three things differ from figure 2, and are marked "Not in figure 2":
 
 - A response is a message of its own, and is not paired with its request. So an `AppendResponse` names an index.
 - A late message never lowers `commit_index` or `match_index`.
-- A new leader appends an entry without a command, the no-op of section 8.
+- A new leader appends an entry without a command: `NOOP`, which is None (section 8).
 
 Left out are membership changes (section 6), snapshots (section 7), reads and client sessions (section 8), and all
 optimisations. `RaftCore` has the same messages and effects, and adds these, except for the sessions. Their settings,
@@ -94,11 +101,9 @@ class PaperRaft:
         # The one timer: a leader's runs until its next heartbeat, and any other server's until its next election.
         self._ticks_left = draw_timeout_ticks()
 
-        # What the driver has yet to send, and what it has on its disk.
+        # The messages that the driver has yet to send, and the state on its disk.
         self._outbox: list[Message] = []
-        self._stored_term_and_vote = (self.current_term, self.voted_for)
-        self._stored_length = len(self.log)
-        self._truncate_from: int | None = None
+        self._stored = (durable.term, durable.voted_for, durable.entries)
 
     def _term_at(self, index: int) -> int:
         """Return the term of an entry. Index 0 stands for the empty log, and has term 0 [TermAt]."""
@@ -132,7 +137,7 @@ class PaperRaft:
             # 3. Delete an entry of another term, and all after it (section 5.3) [Merged]. Delete nothing else: the
             #    request may be a late one, and this server may have acknowledged further entries since.
             if index <= len(self.log) and self._term_at(index) != entry.term:
-                self._delete_from(index)
+                del self.log[index - 1 :]
             # 4. Append the entries that the log lacks.
             if index > len(self.log):
                 self.log.append(entry)
@@ -171,10 +176,8 @@ class PaperRaft:
 
     # All servers (section 5.1) ---------------------------------------------------------------------------------------
 
-    def step(self, message: object) -> Effects:
+    def step(self, message: Message) -> Effects:
         """Handle a message. If it is not one of figure 2 from a peer, `Effects.refused` says so."""
-        if not isinstance(message, AppendRequest | AppendResponse | VoteRequest | VoteResponse):
-            return Effects(refused=Refusal.UNSUPPORTED)
         if refusal := self._find_refusal(message):
             return Effects(refused=refusal)
 
@@ -323,29 +326,30 @@ class PaperRaft:
 
     # The paper ends here. The rest serves the driver. ================================================================
 
-    def _delete_from(self, index: int) -> None:
-        """Delete the entries from `index` on, and note that the disk must lose them too."""
-        del self.log[index - 1 :]
-        self._truncate_from = index
-        self._stored_length = index - 1
-
     def _effects(self, position: Position | None = None) -> Effects:
-        """Return the work that this input has caused. Each change of the persistent state is part of it."""
-        term_and_vote = (self.current_term, self.voted_for)
-        new_entries = tuple(self.log[self._stored_length :])
-        persist = None
-        if term_and_vote != self._stored_term_and_vote or self._truncate_from or new_entries:
-            persist = Persist(self.current_term, self.voted_for, self._truncate_from, new_entries)
-        self._stored_term_and_vote = term_and_vote
-        self._stored_length = len(self.log)
-        self._truncate_from = None
-
+        """Return the work that this input has caused."""
         send = tuple(self._outbox)
         self._outbox.clear()
-        return Effects(persist, send, self._take_committed(), position)
+        return Effects(self._take_changes(), send, self._take_committed(), position)
+
+    def _take_changes(self) -> Persist | None:
+        """Return the difference between the persistent state and the disk. The time for that grows with the log."""
+        log = tuple(self.log)
+        state = (self.current_term, self.voted_for, log)
+        if state == self._stored:
+            return None
+        _, _, stored_log = self._stored
+        self._stored = state
+        kept = min(len(log), len(stored_log))
+        while log[:kept] != stored_log[:kept]:
+            kept -= 1
+        truncate_from = kept + 1 if kept < len(stored_log) else None
+        return Persist(self.current_term, self.voted_for, truncate_from, log[kept:])
 
     def _find_refusal(self, message: Message) -> Refusal | None:
         """Return the reason why a message does not belong to this server's cluster, or None."""
+        if not isinstance(message, AppendRequest | AppendResponse | VoteRequest | VoteResponse):
+            return Refusal.UNSUPPORTED
         if message.dest != self.node_id:
             return Refusal.WRONG_DESTINATION
         if message.source not in self.peers:

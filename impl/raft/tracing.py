@@ -47,7 +47,7 @@ from .messages import (
     incarnations_in,
 )
 from .roles import Role
-from .state import Snapshot
+from .state import DurableState, Snapshot
 
 SPEC = "Raft"
 NIL = "Nil"
@@ -75,6 +75,7 @@ _HANDLERS: dict[type, str] = {
     AppendRequest: "HandleAppendRequest",
     AppendResponse: "HandleAppendResponse",
 }
+PAPER_MESSAGE_TYPES = tuple(_HANDLERS)
 
 # The variables that each action may change, as far as they are the node's own.
 _WRITES: dict[str, tuple[str, ...]] = {
@@ -465,7 +466,22 @@ def crash_event(node: str) -> Event:
 
 def restart_event(node: str, after: Snapshot) -> Event:
     """Return the event for a restart from the durable state."""
-    return Event(node, "Restart", {"i": node}, _observe(node, after, _VARIABLES))
+    return Event(node, "Restart", {"i": node}, observe_all(node, after))
+
+
+def observe_all(node: str, state: Snapshot) -> dict[str, Value]:
+    """Return the observations of all variables of `node` in Raft.tla."""
+    return _observe(node, state, _VARIABLES)
+
+
+def message_record(message: Message) -> dict[str, Value]:
+    """Return one of `PAPER_MESSAGE_TYPES` as a record of Raft.tla."""
+    return _message_record(message, _FIELDS, _entry)
+
+
+def disk_record(disk: DurableState) -> dict[str, Value]:
+    """Return the term, the vote and the log of a disk as values of Raft.tla."""
+    return {"term": disk.term, "vote": disk.voted_for or NIL, "log": [_entry(entry) for entry in disk.entries]}
 
 
 def _infer_actions(
@@ -481,7 +497,7 @@ def _infer_actions(
         case Receipt(message) if isinstance(message, Message):
             handler = _HANDLERS[type(message)]
             if isinstance(message, VoteRequest | AppendRequest) or _has_changed(_WRITES[handler], before, after):
-                actions.append((handler, {"i": node, "m": _message_record(message, _FIELDS, _entry)}))
+                actions.append((handler, {"i": node, "m": message_record(message)}))
 
     if after.role is Role.LEADER:
         if before.role is not Role.LEADER:

@@ -2,7 +2,7 @@
 
     python -m tests.campaigns.branches [PROTOCOL ...] --count 500
 
-A core is all of `impl/PROTOCOL/` except `tracing.py`. The exit code is 1 if a core stays below the target.
+A core is all of `impl/PROTOCOL/` except the files `NO_CORE`. The exit code is 1 if a core stays below the target.
 """
 
 from __future__ import annotations
@@ -21,10 +21,11 @@ from comitia.impl.simulator.registry import SIMULATORS
 from ..protocols.runs import run_seeds
 
 TARGET_PERCENT = 97
+NO_CORE = "tracing.py", "paper.py"
 
 
 def core_files(protocol: str) -> list[Path]:
-    return [path for path in (Path(impl.__path__[0]) / protocol).rglob("*.py") if path.name != "tracing.py"]
+    return [path for path in (Path(impl.__path__[0]) / protocol).rglob("*.py") if path.name not in NO_CORE]
 
 
 def measure(protocol: str, seeds: range) -> tuple[int, dict[str, list[list[int]]]]:

@@ -34,6 +34,8 @@ class Harness(ABC):
     MODULE: ClassVar[str]
     """The module in this folder that judges the events. It extends the one that the core follows, and defines
     `AloneNext`. The mapping is that of the followed module, without its invariants, which speak of a whole cluster."""
+    FOLLOWED: ClassVar[str | None] = None
+    """The module that the core follows, if it is not that of the protocol's full core."""
     RULES: ClassVar[Mapping[str, str]]
     """The rules that `require` checks outside the specification, each with a sentence that states it."""
     MOVES: ClassVar[int]
@@ -54,6 +56,11 @@ class Harness(ABC):
     @abstractmethod
     def draw_start(cls, rng: Random) -> Json:
         """Make up the settings and the disk."""
+
+    @classmethod
+    def knows_start(cls, start: Json) -> bool:
+        """Return False for a saved start of the protocol's other harness, if it has two."""
+        return True
 
     @abstractmethod
     def header(self) -> Header:

@@ -21,7 +21,7 @@ from ...targets.protocol_folders import FOLLOWED_MODULES, ProtocolFolder, bundle
 from ..contract import BrokenRule
 from ..errors import CodeError
 from ..recorded_runs import UnknownStep, validate_lines
-from .harness import Unsupported
+from .harness import Harness, Unsupported
 from .runs import Run
 
 
@@ -37,13 +37,13 @@ class Finding(NamedTuple):
 class Judge:
     """Validates runs against a module of this folder. Raises Unsupported if that cannot extend a user's copy."""
 
-    def __init__(self, folder: ProtocolFolder, module_name: str, warn: Warn | None = None) -> None:
+    def __init__(self, folder: ProtocolFolder, harness_class: type[Harness], warn: Warn | None = None) -> None:
         self._warn = warn
-        self.followed = FOLLOWED_MODULES[folder.protocol]
+        self.followed = harness_class.FOLLOWED or FOLLOWED_MODULES[folder.protocol]
         self.actions = Counter[str]()
         """The steps of each action, in the runs that conform."""
         path = self.followed_path = folder.module(self.followed)
-        self._path = Path(__file__).with_name(f"{module_name}.tla")
+        self._path = Path(__file__).with_name(f"{harness_class.MODULE}.tla")
         self._module = self._extend_copy(folder, path) if folder.is_copy else load_module(self._path, [folder.path])
         self._mapping = replace(
             read_mapping(path.with_suffix(SUFFIX)),

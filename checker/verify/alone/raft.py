@@ -93,6 +93,10 @@ class RaftHarness(Harness):
     def draw_start(cls, rng: Random) -> Json:
         return draw_start(rng)
 
+    @classmethod
+    def knows_start(cls, start: Json) -> bool:
+        return "settings" in start
+
     def draw(self, rng: Random) -> Json:
         return draw_move(rng, self._core, self._theme)
 

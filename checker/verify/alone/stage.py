@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace as with_fields
 from typing import Any
 
-from ....model.diagnostics import place_object
+from ....model.diagnostics import TraceError, place_object
 from ....model.gc_pause import gc_paused
 from ....model.source import Span
 from ....model.structs import replace, values_of
@@ -29,12 +29,14 @@ from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
 from .harness import Harness, Json
 from .judge import Finding, Judge
+from .paper_raft import PaperRaftHarness
 from .pbft.harness import PbftHarness
 from .raft import RaftHarness
 from .runs import Run, draw_run, repeat_run
 from .shrinking import Shrinker
 
 HARNESSES: dict[str, type[Harness]] = {"raft": RaftHarness, "pbft": PbftHarness}
+PAPER_HARNESSES = HARNESSES | {"raft": PaperRaftHarness}
 MADE_UP = (
     "The starting state and the inputs were made up; no cluster has run. See docs/reference/python-systems.md.",
     "`--save FILE` keeps this run for `--replay FILE`.",
@@ -55,9 +57,10 @@ class Alone(Report):
     def __init__(self, folder: ProtocolFolder, subclass: Subclass | None) -> None:
         super().__init__(f"{folder.name}/{ALONE}")
         self._protocol = folder.protocol
-        self._harness_class = HARNESSES[folder.protocol]
+        is_paper = subclass is not None and subclass.is_paper
+        self._harness_class = (PAPER_HARNESSES if is_paper else HARNESSES)[folder.protocol]
         self._make_core = subclass.make_core if subclass else None
-        self._judge = Judge(folder, self._harness_class.MODULE, self._warn)
+        self._judge = Judge(folder, self._harness_class, self._warn)
         self._refused_at: Span | None = None
         """The formula that refuses a step, or else the first line of its module. The text has its own excerpts."""
         bound = f"one core among made-up peers; steps in a run: {self._harness_class.MOVES}"
@@ -96,7 +99,9 @@ class Alone(Report):
         self._explanation = "This is a test with random inputs, and no proof."
 
     def follow(self, saved: dict[str, Any]) -> None:
-        """Repeat a saved run."""
+        """Repeat a saved run. Raise TraceError if it is of another kind of core."""
+        if not self._harness_class.knows_start(saved["start"]):
+            raise TraceError("a core of the paper and a full core cannot repeat each other's runs of one core alone")
         self._report(saved["start"], saved["moves"])
         count = len(self._shown.steps) if self._shown else 0
         self.result = replace(self.result, stats=Stats(count, count, count), engine="replay")

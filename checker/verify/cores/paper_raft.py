@@ -89,7 +89,7 @@ class PaperRaftNode(CoreNode[PaperRaft]):
         self._read_log()
 
     def forget_time(self) -> None:
-        self.core.leader = None
+        """Reset nothing. A copy's rules may read any attribute, and the search must run them as they are."""
 
     def status(self) -> dict[str, object]:
         state = self.core.snapshot()

@@ -1,6 +1,9 @@
 """Tests `PaperRaft`: its simulated runs, alone and beside `RaftCore`, and what it refuses."""
 
+import inspect
+import re
 from dataclasses import fields, replace
+from importlib.resources import files
 
 import comitia
 import pytest
@@ -37,6 +40,7 @@ def ticks_until_it_sends(core):
     return next(ticks for ticks in range(1, 100) if core.tick().send)
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("mix", MIXES)
 def test_its_runs_conform(mix):
     run = simulate(0, mix, make_core=PaperRaft)
@@ -44,6 +48,7 @@ def test_its_runs_conform(mix):
     assert comitia.validate(run.recorder, "raft")
 
 
+@pytest.mark.pinned
 def test_it_works_in_one_cluster_with_the_full_core():
     def make_core(name, *arguments):
         return (PaperRaft if name == "n1" else RaftCore)(name, *arguments)
@@ -52,6 +57,14 @@ def test_it_works_in_one_cluster_with_the_full_core():
     leaders = {event.node for event in run.recorder.events if event.action == "BecomeLeader"}
     assert "n1" in leaders and len(leaders) > 1
     assert comitia.validate(run.recorder, "raft")
+
+
+def test_it_names_each_action_of_the_specification_and_only_true_names():
+    specification = files("comitia.specs").joinpath("raft/Raft.tla").read_text(encoding="utf-8")
+    named = set(re.findall(r" \[([A-Z]\w+)\]", inspect.getsource(PaperRaft)))
+    assert named <= set(re.findall(r"(?m)^(\w+)(?:\(.*\))? +==", specification))
+    actions = set(re.findall(r":\s+(\w+)\(", specification.split("\nNext ==")[1].split("\n\n")[0]))
+    assert actions - named == {"Crash", "Lose"}
 
 
 def test_a_cluster_of_one_commits_by_itself():
