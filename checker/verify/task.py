@@ -14,7 +14,7 @@ from .errors import CodeError
 from .report import Report
 from .saved_runs import ALONE_FORMAT, SIMULATION_FORMAT, read_saved
 from .system import System
-from .targets import CoreTarget, find_core_target, paper_core_error
+from .targets import CoreTarget, find_core_target
 from .verification import Verification
 
 
@@ -98,8 +98,6 @@ class Task:
             raise InputError(f"{folder.protocol} has no test of one core alone", expected=" or ".join(HARNESSES))
         is_paper = self._subclass is not None and self._subclass.is_paper
         runs = (paper_stage_sizes if is_paper else stage_sizes)(folder.protocol).alone_runs
-        if not runs:
-            raise paper_core_error(folder, f"{folder.name}/{ALONE}")
         try:
             alone = Alone(folder, self._subclass)
             self.report = alone
