@@ -1,8 +1,8 @@
 """Runs one check: loads the model, chooses the engine, and searches.
 
 Further searches may follow if nothing is violated: one for each *goal*, which is a predicate of `--reachable`, and the
-*hunts* of a suite's model, which are random walks in larger configurations (`hunts.py`). If only a lemma is violated,
-the check goes on without the lemmas (`lemmas.py`). In a copy of a bundled protocol, both aim at the edits (`edits/`).
+*hunts* of a suite's model, which are random walks in larger configurations (`hunts/`). If only a lemma is violated,
+the check goes on without the lemmas. In a copy of a bundled protocol, both aim at the edits.
 
 The commands and the Python API both call `run_check`. Checks run one at a time, because the order of strings, which
 decides how sets are enumerated, is process-wide.
@@ -41,7 +41,7 @@ from .targets.catalog import Target, specs_folder
 from .targets.expected_warnings import expected_among, newer_than
 
 if TYPE_CHECKING:
-    from .hunts import Hunts
+    from .hunts.sampling import Hunts
     from .runs.run import Engine
     from .targets.loading import LoadedModules
 
@@ -88,7 +88,7 @@ def run_check(
         loaded(problem)
         hunts = _hunts_of(target, request)
         if target.model is not None and target.lemmas:
-            from .lemmas import require_defined
+            from .hunts.lemmas import require_defined
 
             require_defined(target.model, problem)
 
@@ -124,7 +124,7 @@ def _follow(
     loaded: Callable[[Problem], None],
 ) -> CheckResult:
     """Run the hunts after a search that has passed. From the part in which a lemma fails, go on without lemmas."""
-    from .lemmas import look_for_harm, with_violated_lemmas
+    from .hunts.lemmas import look_for_harm, with_violated_lemmas
 
     result = with_violated_lemmas(searched, target)
     if hunts is not None and searched.verdict is Verdict.PASS and not searched.is_interrupted:
@@ -153,7 +153,7 @@ def _search_without_lemmas(
     failed: CheckResult, target: Target, request: Request, observer: Observer | None, loaded: Callable[[Problem], None]
 ) -> CheckResult:
     """Repeat the main search without lemmas. The user's checkpoint and reports belong to the first search."""
-    from .lemmas import limits_without_lemmas, without_lemmas
+    from .hunts.lemmas import limits_without_lemmas, without_lemmas
 
     if isinstance(observer, StageObserver):
         observer.stage(f"the lemma {failed.violated} is violated; without lemmas")
@@ -172,12 +172,12 @@ def _hunts_of(target: Target, request: Request) -> Hunts | None:
         return None
     if not request.hunts or request.simulation or request.engine == SYMBOLIC or request.options.search == HUNT:
         return None
-    from .hunts import Hunts
+    from .hunts.sampling import Hunts
 
     load = partial(_load, request=replace(request, reachable=()))
     copy = None
     if request.aims_at_edits and model.hunts and model.root != specs_folder():
-        from .edits.aiming import CopyCheck
+        from .hunts.edits.aiming import CopyCheck
 
         copy = CopyCheck.of(target, has_own_seed=request.seed is not None)
     return Hunts(target, request.engine, request.workers, request.options.memory_bytes, load, copy)

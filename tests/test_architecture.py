@@ -50,8 +50,6 @@ LAYERS = (
     ("checker/symbolic",),
     ("checker/report",),
     ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation", "checker/verify"),
-    ("checker/lemmas", "checker/edits"),
-    ("checker/hunts_ahead",),
     ("checker/hunts",),
     ("checker/checking",),
     ("checker/api", "checker/hosts"),

@@ -310,7 +310,7 @@ class NewStep(Struct, eq=True):
 
 
 class Comparison(Struct, eq=True):
-    """The differences between a protocol's copy and its original; see `checker/edits/`."""
+    """The differences between a protocol's copy and its original; see `checker/hunts/edits/`."""
 
     original: str | None
     """The name of the bundled protocol, or None if the copy was not made from the installed one."""

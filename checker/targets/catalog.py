@@ -171,13 +171,13 @@ class CatalogModel(Struct, eq=True):
     check_default: bool = False
     """True if a check of the suite takes this model. Commands that need a small one take that with `default`."""
     hunts: tuple[CatalogHunt, ...] = ()
-    """The larger configurations that a check samples by random walks; see `checker/hunts.py`."""
+    """The larger configurations that a check samples by random walks; see `checker/hunts/sampling.py`."""
     scope: dict[str, str] = field(default_factory=dict)
     """For each noun that describes a configuration, the TLA+ expression that gives its number or its presence."""
     symmetry: str = CHECK
     """The value of `--symmetry`."""
     lemmas: tuple[str, ...] = ()
-    """The names of the formulas that are no safety properties; see `checker/lemmas.py`."""
+    """The names of the formulas that are no safety properties; see `checker/hunts/lemmas.py`."""
     warnings_version: int = WARNINGS_VERSION
     """That of the model's suite."""
 

@@ -4,8 +4,8 @@ import shutil
 
 import comitia
 import pytest
-from comitia.checker import lemmas
 from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
+from comitia.checker.hunts import lemmas
 from comitia.checker.targets.catalog import find_target, specs_folder
 from comitia.checker.targets.loading import load_problem
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES

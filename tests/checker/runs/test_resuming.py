@@ -202,7 +202,7 @@ def test_a_complete_search_is_saved_before_its_hunts(kind, monkeypatch):
     Path("models.toml").write_text(
         '[[model]]\nname = "m"\nmodule = "M.tla"\nhunts = [{ steps = 9, constants = { N = 20 } }]'
     )
-    monkeypatch.setattr("comitia.checker.hunts.Hunts.follow", interrupt)
+    monkeypatch.setattr("comitia.checker.hunts.sampling.Hunts.follow", interrupt)
     with on_disk(12) if kind == "disk" else nullcontext():
         assert check("./m --checkpoint saved", engine)["verdict"] == "incomplete"
     assert "is now in saved/M" in check("./m --checkpoint saved --max-states 1")["stderr"]

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ...model.diagnostics import SpecError
-from ...model.files import is_file
-from ...model.problem import NamedExpr, Problem
-from ...model.semantics.levels import Levels
-from ...model.structs import replace
-from ..targets.catalog import Target
-from ..targets.loading import LoadedModules, load_problem
+from ....model.diagnostics import SpecError
+from ....model.files import is_file
+from ....model.problem import NamedExpr, Problem
+from ....model.semantics.levels import Levels
+from ....model.structs import replace
+from ...targets.catalog import Target
+from ...targets.loading import LoadedModules, load_problem
 
 ORIGINAL = "the original"
 """The name of both properties. No formula of a configuration can have it."""

@@ -7,9 +7,10 @@ from pathlib import Path
 
 import comitia
 import pytest
-from comitia.checker import checking, lemmas
+from comitia.checker import checking
+from comitia.checker.hunts import lemmas
 
-from ..support import run
+from ...support import run
 
 MODULE = r"""---- MODULE Tank ----
 EXTENDS Naturals

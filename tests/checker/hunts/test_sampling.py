@@ -10,7 +10,6 @@ from types import SimpleNamespace
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker import hunts, hunts_ahead
 from comitia.checker.api import Request, run_check
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver import hunt as hunt_driver
@@ -18,6 +17,8 @@ from comitia.checker.compiled.toolchain.compilers import CompilerMissing
 from comitia.checker.control import forks
 from comitia.checker.control.forks import Finished, run_one
 from comitia.checker.control.interface import Interrupted
+from comitia.checker.hunts import ahead as hunts_ahead
+from comitia.checker.hunts import sampling
 from comitia.checker.report import progress
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.targets import loading
@@ -166,7 +167,7 @@ def test_a_strict_check_fails_without_a_compiler(monkeypatch):
     def find_none():
         raise CompilerMissing
 
-    monkeypatch.setattr(hunts, "find_compiler", find_none)
+    monkeypatch.setattr(sampling, "find_compiler", find_none)
     assert "  left out: 4 nodes, no ties (a hunt needs a C++ compiler)" in run("check", "vote").stdout
     assert run("check", "vote", "--strict").exit_code == 1
     assert run("test", "vote", "--record").exit_code == 0
@@ -199,8 +200,8 @@ def test_hunts_at_the_same_time_give_the_result_of_hunts_in_turn(
 ):
     add_hunts("a", "a, b, c, d", "a, b")
     hunted = []
-    hunt = hunts.Hunts._hunt
-    monkeypatch.setattr(hunts.Hunts, "_hunt", lambda *args: hunted.append(args) or hunt(*args))
+    hunt = sampling.Hunts._hunt
+    monkeypatch.setattr(sampling.Hunts, "_hunt", lambda *args: hunted.append(args) or hunt(*args))
 
     def outcome(workers):
         hunted.clear()
@@ -289,7 +290,7 @@ def slow_first_hunt(compiler, monkeypatch):
     """Let the second of two hunts find a violation. Return a function that sets how the wait for the first ends."""
     add_hunts("a", "a, b, c, d")
     Path("vote/Vote.cfg").write_text(CONFIG.replace("Margin = 1", "Margin = 0"))
-    monkeypatch.setattr(hunts.Hunts, "_may_fork", lambda self: True)
+    monkeypatch.setattr(sampling.Hunts, "_may_fork", lambda self: True)
 
     def end_with(ending):
         def run_second(checks, *arguments, **options):
@@ -322,7 +323,7 @@ def test_a_stop_reports_a_violation_whose_watched_value_is_infinite(slow_first_h
 def test_a_lack_of_memory_keeps_the_violation_of_a_later_hunt(slow_first_hunt, monkeypatch):
     def die():
         exhausted = CheckResult(Verdict.ERROR, Stats(), "compiled", error=MemoryExhausted())
-        monkeypatch.setattr(hunts.CompiledEngine, "check", lambda *_: exhausted)
+        monkeypatch.setattr(sampling.CompiledEngine, "check", lambda *_: exhausted)
         return Finished(None, 0.0)
 
     slow_first_hunt(die)
@@ -348,7 +349,7 @@ def test_a_stop_names_a_later_hunt_that_has_failed(monkeypatch):
         raise KeyboardInterrupt
 
     add_hunts("a", "a, b")
-    monkeypatch.setattr(hunts.Hunts, "_may_fork", lambda self: True)
+    monkeypatch.setattr(sampling.Hunts, "_may_fork", lambda self: True)
     monkeypatch.setattr(hunts_ahead, "run_each", stop_after_a_failure_of_the_second)
     with pytest.raises(Interrupted) as interrupt:
         run_check(find_target("vote/wide"), Request(workers=2))

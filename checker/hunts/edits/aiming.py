@@ -12,18 +12,18 @@ from collections.abc import Callable
 from math import ceil
 from pathlib import Path
 
-from ...model.files import is_file
-from ...model.problem import Problem
-from ...model.semantics.resolved import ResolvedModule
-from ...model.structs import Struct, replace
-from ...model.warning_kinds import Notice
-from ..control.interface import Aim
-from ..results.check_result import CheckResult, Comparison, NewStep
-from ..results.signs import Signs
-from ..targets.catalog import CatalogHunt, Suite, Target, bundled_suite, specs_folder
-from ..targets.hunt_configuration import Configuration
-from ..targets.installed import installed_name
-from ..targets.loading import LoadedModules
+from ....model.files import is_file
+from ....model.problem import Problem
+from ....model.semantics.resolved import ResolvedModule
+from ....model.structs import Struct, replace
+from ....model.warning_kinds import Notice
+from ...control.interface import Aim
+from ...results.check_result import CheckResult, Comparison, NewStep
+from ...results.signs import Signs
+from ...targets.catalog import CatalogHunt, Suite, Target, bundled_suite, specs_folder
+from ...targets.hunt_configuration import Configuration
+from ...targets.installed import installed_name
+from ...targets.loading import LoadedModules
 from .differences import config_words, copied_protocol, differences, stems_from
 from .original import ORIGINAL, NotComparable, in_original, with_original
 from .proofs import NOT_PROVED, Outcome, larger_constants, run_quick_proofs

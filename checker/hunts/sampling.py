@@ -18,18 +18,18 @@ from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Protocol
 
-from ..model.diagnostics import ConfigError, SpecError, UnsupportedError, quantity
-from ..model.gc_pause import gc_paused
-from ..model.platforms import IS_POSIX, needs_posix
-from ..model.problem import Problem
-from ..model.structs import Struct, replace
-from ..model.values import FALSE, TRUE, show
-from ..model.values.order import current_order
-from ..model.warning_kinds import Notice, WarningKind, old_warning, warning_tuple
-from .compiled.external.ranks import JOINED
-from .compiled.toolchain.compilers import CompilerMissing, find_compiler
-from .compiled.toolchain.shared_parts import has_runtime
-from .control.interface import (
+from ...model.diagnostics import ConfigError, SpecError, UnsupportedError, quantity
+from ...model.gc_pause import gc_paused
+from ...model.platforms import IS_POSIX, needs_posix
+from ...model.problem import Problem
+from ...model.structs import Struct, replace
+from ...model.values import FALSE, TRUE, show
+from ...model.values.order import current_order
+from ...model.warning_kinds import Notice, WarningKind, old_warning, warning_tuple
+from ..compiled.external.ranks import JOINED
+from ..compiled.toolchain.compilers import CompilerMissing, find_compiler
+from ..compiled.toolchain.shared_parts import has_runtime
+from ..control.interface import (
     HUNT,
     INTERPRETED,
     Aim,
@@ -41,20 +41,20 @@ from .control.interface import (
     SearchPassObserver,
     StageObserver,
 )
-from .interactive.session import Session
+from ..interactive.session import Session
+from ..report.checked import SAFETY_ONLY, UNDESCRIBED_SCOPE, size_of, specifications_of
+from ..results.check_result import Checked, CheckResult, Stats, Verdict
+from ..runs.compiled import CompiledEngine
+from ..runs.hunted import refutes
+from ..targets.catalog import CatalogHunt, CatalogModel, Suite, Target
+from ..targets.expected_warnings import newer_than
+from ..targets.hunt_configuration import Configuration
+from ..targets.loading import LoadedModules
 from .lemmas import with_violated_lemmas, without_lemmas
-from .report.checked import SAFETY_ONLY, UNDESCRIBED_SCOPE, size_of, specifications_of
-from .results.check_result import Checked, CheckResult, Stats, Verdict
-from .runs.compiled import CompiledEngine
-from .runs.hunted import refutes
-from .targets.catalog import CatalogHunt, CatalogModel, Suite, Target
-from .targets.expected_warnings import newer_than
-from .targets.hunt_configuration import Configuration
-from .targets.loading import LoadedModules
 
 if TYPE_CHECKING:
+    from .ahead import HuntsAhead
     from .edits.aiming import CopyCheck, Visit
-    from .hunts_ahead import HuntsAhead
 
 
 class Load(Protocol):
@@ -267,9 +267,9 @@ class Hunts:
 
     def _ahead(self, observer: Observer | None, checks_lemmas: bool) -> HuntsAhead[Sample]:
         """Prepare to run the remaining hunts in other processes."""
-        from .hunts_ahead import Finding, HuntsAhead
+        from .ahead import Finding, HuntsAhead
 
-        for name in (".runs.general_code", ".compiled.generate.general_unit"):
+        for name in ("..runs.general_code", "..compiled.generate.general_unit"):
             import_module(name, __package__)  # once, and not in each child
 
         hunts = [hunt for hunt, _ in self._queue]

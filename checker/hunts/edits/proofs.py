@@ -9,14 +9,14 @@ from collections.abc import Collection, Sequence
 from functools import partial
 from importlib.util import find_spec
 
-from ...model.diagnostics import SpecError
-from ...model.modules.closure import load_closure
-from ...model.modules.library import Library
-from ...model.problem import Problem
-from ...model.structs import Struct
-from ...model.warning_kinds import Notice, WarningKind
-from ..control.forks import run_each
-from ..targets.catalog import CatalogProof, assignment
+from ....model.diagnostics import SpecError
+from ....model.modules.closure import load_closure
+from ....model.modules.library import Library
+from ....model.problem import Problem
+from ....model.structs import Struct
+from ....model.warning_kinds import Notice, WarningKind
+from ...control.forks import run_each
+from ...targets.catalog import CatalogProof, assignment
 
 QUICK_SECONDS = 6
 """The greatest `seconds` in the entry of a quick proof."""
@@ -68,9 +68,9 @@ def _reads_any(proof: CatalogProof, files: Collection[str]) -> bool:
 
 
 def _run(proof: CatalogProof) -> Outcome:
-    from ..report.proof import headline
-    from ..symbolic.checks.requests import ProofRequest, run_proof
-    from ..symbolic.results import Answer, Goal
+    from ...report.proof import headline
+    from ...symbolic.checks.requests import ProofRequest, run_proof
+    from ...symbolic.results import Answer, Goal
 
     try:
         result = run_proof(proof.target(), ProofRequest(()))

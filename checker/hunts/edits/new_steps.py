@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from ...model.problem import Problem
-from ...model.values.order import current_order, rank_of
-from ..compiled.notation import Reader
-from ..explain.inner_actions import ActionFinder
-from ..interpreted.open_model import OpenModel
-from ..report.steps import called
-from ..results.check_result import UNNAMED_ACTION, NewStep, Step
-from ..results.difference import state_changes
-from ..results.signs import Signs
+from ....model.problem import Problem
+from ....model.values.order import current_order, rank_of
+from ...compiled.notation import Reader
+from ...explain.inner_actions import ActionFinder
+from ...interpreted.open_model import OpenModel
+from ...report.steps import called
+from ...results.check_result import UNNAMED_ACTION, NewStep, Step
+from ...results.difference import state_changes
+from ...results.signs import Signs
 
 
 def new_step_of(problem: Problem, signs: Signs, scope: str) -> NewStep:

@@ -12,15 +12,15 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from ..model.diagnostics import ConfigError, did_you_mean
-from ..model.files import read_data
-from ..model.problem import NamedExpr, Problem
-from ..model.structs import replace
-from ..model.values.order import current_order
-from .control.interface import Interrupted, Limits
-from .report.headlines import headline
-from .results.check_result import CheckResult, LemmaFailure, Verdict
-from .targets.catalog import CatalogModel, Suite, Target
+from ...model.diagnostics import ConfigError, did_you_mean
+from ...model.files import read_data
+from ...model.problem import NamedExpr, Problem
+from ...model.structs import replace
+from ...model.values.order import current_order
+from ..control.interface import Interrupted, Limits
+from ..report.headlines import headline
+from ..results.check_result import CheckResult, LemmaFailure, Verdict
+from ..targets.catalog import CatalogModel, Suite, Target
 
 GROWTH = 3
 LEAST_STATES = 300_000

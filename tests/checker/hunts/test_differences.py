@@ -1,7 +1,7 @@
 """Tests which definitions of a copy count as edited, and which copies have a known original."""
 
 import pytest
-from comitia.checker.edits.differences import ORIGIN, differences, origin_text, stems_from
+from comitia.checker.hunts.edits.differences import ORIGIN, differences, origin_text, stems_from
 from comitia.checker.targets.catalog import specs_folder
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 

@@ -9,13 +9,13 @@ from __future__ import annotations
 from hashlib import sha256
 from pathlib import Path
 
-from ...model.config.tokens import tokens_of
-from ...model.diagnostics import SpecError
-from ...model.files import is_file, read_data, read_source
-from ...model.pluscal.reading import read_module
-from ...model.structs import names_of
-from ...model.syntax import tree
-from ..targets.protocol_folders import FOLLOWED_MODULES
+from ....model.config.tokens import tokens_of
+from ....model.diagnostics import SpecError
+from ....model.files import is_file, read_data, read_source
+from ....model.pluscal.reading import read_module
+from ....model.structs import names_of
+from ....model.syntax import tree
+from ...targets.protocol_folders import FOLLOWED_MODULES
 
 ORIGIN = "origin.toml"
 WHOLE_MODULE = "the whole module"

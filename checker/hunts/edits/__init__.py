@@ -14,5 +14,5 @@ differences: recognises a copy, and lists the definitions that differ.
 original: adds the original's Init and Next to a model of the copy.
 new_steps: describes a new step for the report.
 proofs: runs the quick proofs that read an edited module.
-aiming: decides which hunts get how many steps, and gathers what they have met. `checker/hunts.py` calls it.
+aiming: decides which hunts get how many steps, and gathers what they have met. `hunts/sampling.py` calls it.
 """

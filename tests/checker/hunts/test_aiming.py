@@ -5,7 +5,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from comitia.checker.edits import aiming, proofs
+from comitia.checker.hunts.edits import aiming, proofs
 from comitia.checker.targets.catalog import Suite
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
