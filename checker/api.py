@@ -36,6 +36,7 @@ from .control.interrupts import keeping_interrupts
 from .control.workers import AUTO, processors
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .results.plain_values import Converter
+from .results.strictness import with_warnings
 from .targets.catalog import CONSTANT, Settings, Target, assignment, find_target, name_to_check, seeded_bug
 
 __all__ = [
@@ -86,6 +87,7 @@ class SweepOptions(TypedDict, total=False):
     search: str
     reachable: Iterable[str]
     symmetry: str | None
+    strict: bool
 
 
 def check(
@@ -107,13 +109,15 @@ def check(
     search: str = BREADTH_FIRST,
     reachable: Iterable[str] = (),
     symmetry: str | None = None,
+    strict: bool = False,
 ) -> Result:
     """Check all reachable states of a model, as `comitia check` does. docs/check/from-python.md has examples.
 
     `target` is a .tla file or a name from `comitia list`. Raise SpecError if the model cannot be loaded, and TypeError
     or ValueError for a bad argument. Violations and errors during the search are in the result.
 
-    `constants={"Limit": "<- Small"}` replaces a definition. `engine="symbolic"` needs `max_depth`.
+    `constants={"Limit": "<- Small"}` replaces a definition. `engine="symbolic"` needs `max_depth`. With `strict`,
+    an unexpected warning makes the result false.
     """
     _require_optional_integer("max_states", max_states)
     _require_optional_integer("max_depth", max_depth)
@@ -139,7 +143,7 @@ def check(
     request = replace(request, limits=Limits(max_states, max_depth), options=options, seed=seed, aims_at_edits=True)
     name = name_to_check(os.fspath(target), config)
     model = _find_model(name, config, constants, library, invariants, properties, cinit=cinit, deadlock=deadlock)
-    return _run_plain(model, request)
+    return _run_plain(model, request, is_strict=strict)
 
 
 def simulate(
@@ -480,7 +484,7 @@ def scenarios(
     return Scenarios(model, _optional_path(mapping), tuple(without))
 
 
-def _run_plain(target: Target, request: Request) -> Result:
+def _run_plain(target: Target, request: Request, *, is_strict: bool = False) -> Result:
     """Run a check, and convert its result to plain Python values before another check can start."""
     from .report.explanation_json import explanation_object
     from .report.terminal import print_result
@@ -494,11 +498,12 @@ def _run_plain(target: Target, request: Request) -> Result:
         print_result(
             text, result, target.name, bug=seeded_bug(target.name), seconds=time.monotonic() - started, errors=text
         )
-        return replace(
+        plain = replace(
             plain_result(result, Converter(problems[-1].model_values)),
             explanation=None if result.explanation is None else explanation_object(result.explanation),
             report=text.getvalue(),
         )
+    return with_warnings(plain, target.name, result.unexpected_warnings, result.strict_warnings if is_strict else ())
 
 
 # --- arguments from Python --------------------------------------------------------------------------------------------

@@ -113,7 +113,7 @@ def _check(model: NamedModel, parsed: CheckOptions, page: _Page | None) -> int:
         STOP_REQUESTS.report()
         _report(result, name, parsed)
         code = _exit_code(result, parsed.expect)
-        strict_failure = shared.strict_failure(code, set(result.unexpected_warnings) - set(result.newer_warnings))
+        strict_failure = shared.strict_failure(code, result.strict_warnings)
         if strict_failure:
             code = exit_codes.REFUTED
         _write_files(result, name, parsed, code)

@@ -14,12 +14,11 @@ from typing import Any
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import quantity
 from ...model.structs import Struct
-from ...model.warning_kinds import WarningKind, kind_of
 from ..control.interface import Interruption
 from ..control.interrupts import STOP_REQUESTS, Stopped
 from ..results.outcome import Outcome
+from ..results.strictness import strict_refusal
 from .ci_options import ci_options, write_ci_reports
 from .conventions import OUT_OF_TIME, json_option
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
@@ -102,11 +101,10 @@ class VerdictOptions(Struct, eq=True):
 
     def strict_failure(self, code: int, warnings: Iterable[str]) -> str | None:
         """Print and return the reason why `--strict` fails a command that would otherwise succeed, if it does."""
-        # That a search was not compiled depends on the machine, so that warning does not count.
-        count = len({warning for warning in warnings if kind_of(warning) is not WarningKind.FALLBACK})
-        if not self.is_strict or code != exit_codes.SUCCESS or not count:
+        refusal = strict_refusal(code, warnings) if self.is_strict else None
+        if refusal is None:
             return None
-        reason = f"--strict: failed because of {quantity(count, 'warning')}"
+        reason = f"--strict: {refusal}"
         sys.stdout.flush()
         click.echo(reason, err=True)
         return reason

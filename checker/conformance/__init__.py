@@ -43,6 +43,7 @@ Other files
   batch.py           validates many runs for the commands and the API; `recorded.py` takes a run that is in memory
   judgement.py       the outcome of a run as plain data, which the processes of `workers.py` send back
   pytest_hooks.py    the pytest plugin, which `pytest_plugin.py` loads
+  pytest_warnings.py its list of the warnings of `check` and `verify`
   trace_schema.py    checks the lines of Comitia's own trace format
   conditions.py      finds the fields of an event that a `where` condition reads
   unused_keys.py     warns of the keys of a mapping that have no effect

@@ -25,6 +25,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from .pytest_warnings import WarningList
+
 if TYPE_CHECKING:
     from ..results.exercised import Exercised
     from .batch import Judge
@@ -88,6 +90,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", MARKER_HELP)
     config.stash[JUDGES] = {}
+    config.pluginmanager.register(WarningList(config), "comitia-warnings")
     # Only the workers of pytest-xdist have `workerinput`. The totals are kept by the process that controls them.
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(_Totals(), "comitia-totals")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
+from ...model.exit_codes import REFUTED
 from ...model.source import Span
 from ...model.structs import Struct, field
 from .check_result import Checked, CheckResult, LemmaFailure, Step, Verdict
@@ -125,8 +126,8 @@ class Result(_Reported, eq=True):
 
     @property
     def passed(self) -> bool:
-        """True if the search was complete and found nothing wrong."""
-        return self.verdict == Verdict.PASS.value
+        """True if the search was complete and found nothing wrong, and `strict` has refused no warning."""
+        return self.verdict == Verdict.PASS.value and self.exit_code != REFUTED
 
     def __bool__(self) -> bool:
         """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""

@@ -437,6 +437,11 @@ class CheckResult(Struct, eq=True):
         return tuple(warning for warning in self.warnings if warning not in self.expected_warnings)
 
     @property
+    def strict_warnings(self) -> tuple[Notice, ...]:
+        """The warnings that the model's suite does not excuse from `--strict`."""
+        return tuple(warning for warning in self.unexpected_warnings if warning not in self.newer_warnings)
+
+    @property
     def explanation(self) -> Explanation | None:
         """The explanation of `counterexample` or of a FALSE assumption, or None if there is none."""
         return self.violations[0].explanation if self.violations and self.error is None else self.why_assumption

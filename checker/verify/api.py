@@ -7,6 +7,7 @@ from pathlib import Path
 
 from ...model.values.order import isolated
 from ..control.interface import BREADTH_FIRST, HUNT, Limits
+from ..results.strictness import with_warnings
 from .handlers import Context
 from .report import Verified
 from .system import Byzantine, Spec, System
@@ -24,6 +25,7 @@ def verify(
     search: str | None = None,
     seed: int | None = None,
     core: type | str | None = None,
+    strict: bool = False,
 ) -> Verified:
     """Search all states of a system, as `comitia verify` does. With `replay`, take the steps in that file instead.
 
@@ -32,7 +34,8 @@ def verify(
     `FILE.py:CLASS`. The folder of a copy that `comitia new --from` has written runs the same stages against that copy.
 
     `search="hunt"` takes the random walks of `seed` instead, for a minute or for `max_states` states. The result is
-    truthy only for a pass. Raise SpecError if the target is unknown, or its code cannot be searched.
+    truthy only for a pass, and with `strict` only for one without a warning. Raise SpecError if the target is unknown,
+    or its code cannot be searched.
     """
     if isinstance(target, os.PathLike):
         target = os.path.join(os.curdir, target)  # A missing folder `raft` must not select the bundled protocol.
@@ -50,4 +53,6 @@ def verify(
     with isolated():
         task = Task(target, core, search, Limits(max_states, max_depth), None if replay is None else Path(replay))
         task.run(seed=seed or 0)
-        return task.report.plain()
+        verified = task.report.plain()
+    warnings = task.report.result.warnings
+    return with_warnings(verified, task.report.name, warnings, warnings if strict else ())
