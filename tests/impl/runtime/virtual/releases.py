@@ -16,6 +16,7 @@ from comitia.impl.runtime.logs import LOGGER
 
 PREVIOUS_COMMITS = "2dbf04e", "47da3c2", "2df03b3"
 PREVIOUS_PACKAGE = "comitia_previous"
+_ROOT_PACKAGE = "model/comitia/"
 _ROOT = Path(__file__).parents[4]
 
 
@@ -44,14 +45,14 @@ def load_previous(folder: Path, commit: str) -> Release | None:
     """Unpack the release `commit` into `folder` and import it. Return None if the history does not have it."""
     package = f"{PREVIOUS_PACKAGE}_{commit}"
     try:
-        command = ["git", "archive", commit, "impl"]
+        command = ["git", "archive", commit, "impl", _ROOT_PACKAGE]
         archive = subprocess.run(command, cwd=_ROOT, capture_output=True, check=True).stdout
     except (OSError, subprocess.CalledProcessError):
         return None
     with tarfile.open(fileobj=io.BytesIO(archive)) as files:
         for member in files:
             if member.isfile():
-                path = folder / package / member.name
+                path = folder / package / member.name.removeprefix(_ROOT_PACKAGE)
                 path.parent.mkdir(parents=True, exist_ok=True)
                 source = files.extractfile(member).read()
                 path.write_bytes(source.replace(b'f"comitia.impl.', f'f"{package}.impl.'.encode()))
