@@ -66,7 +66,7 @@ def restore(source: Path, file: Path, in_place: bool, nodes: tuple[str, ...]) ->
         from .. import runtime
 
         new = run(runtime.restore(source, file, in_place=in_place, nodes=addresses or None))
-    _print_next_steps(file, new, "start all members")
+    _print_next_steps(file, new, "start all members", "Those that are running must connect again.")
 
 
 @click.command(short_help="Recover a cluster that has lost its majority.")
@@ -105,7 +105,7 @@ def recover(
             click.echo("Nothing has changed. To recover, run the command again with --accept-loss.")
             ctx.exit(ANSWER_IS_NO)
         new = run(runtime.recover(survey))
-    _print_next_steps(file, new, "start all members")
+    _print_next_steps(file, new, "start all members", "Those that are running must connect again.")
 
 
 @click.command(short_help="Replace a member of a running cluster by an empty one.")
@@ -150,11 +150,12 @@ def replace(
         return
     if new.public_keys:
         click.echo(f"{name} has a new key: copy {file.parent / 'keys' / name} to its machine.")
-    _print_next_steps(file, new, f"start {name}; a running `comitia node` starts again by itself")
+    start = f"start {name}; a running `comitia node` starts again by itself"
+    _print_next_steps(file, new, start, "Those that are running follow once they have it.")
 
 
-def _print_next_steps(file: Path, new: Cluster, start: str) -> None:
+def _print_next_steps(file: Path, new: Cluster, start: str, running_clients: str) -> None:
     record(file=str(file), cluster=new.cluster, nodes=dict(new.nodes), backup=str(file.parent / new.backup))
     click.echo(f"{file} describes the new cluster {new.cluster}, with the members {', '.join(new.nodes)}.")
     click.echo(f"Give it and {file.parent / new.backup} to every member, and {start}.")
-    click.echo("Clients need the new cluster file too.")
+    click.echo(f"Clients need the new cluster file too. {running_clients}")

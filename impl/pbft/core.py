@@ -145,6 +145,8 @@ class PbftCore:
         self._persisted = self._durable_fields()
         # The view for which `abandon_view` was last called, or -1.
         self._abandoned_view = -1
+        # True from a call of `pause_timer` until the next tick.
+        self._is_timer_paused = False
         self._vote_again(durable.view_change)
         # True until the first tick, if the log has batches to execute again for a checkpoint.
         self._owes_checkpoint = self.executed < self._last_checkpoint
@@ -177,6 +179,13 @@ class PbftCore:
     def is_primary(self) -> bool:
         return self.primary == self.replica_id
 
+    @property
+    def is_waiting_for_quorum(self) -> bool:
+        """True if this replica has left its view, and no quorum has followed. It votes no more until one does."""
+        # A VIEW-CHANGE for a later view counts too, because it has replaced its sender's message for this view.
+        followers = sum(view >= self.view for view in self._view_changes.views().values())
+        return not self.is_active and followers < self._view_changes_needed()
+
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def tick(self, slow_peers: frozenset[str] = frozenset()) -> Effects:
@@ -186,6 +195,8 @@ class PbftCore:
         lengthen a timeout by at most a factor of 6, and only if they include the primary or a correct replica.
         """
         self._require_no_execution()
+        is_paused = self._is_timer_paused
+        self._is_timer_paused = False
         is_waiting = self.primary in slow_peers or len(slow_peers) >= self.config.witness
         is_recovering = self._is_recovering()
         if not is_recovering and self._hold.skips(is_waiting):
@@ -199,10 +210,10 @@ class PbftCore:
             self._execute_next()
             return self._effects()
 
-        if self._is_timer_running():
-            self._elapsed_ticks += 1
-        else:
+        if not self._is_timer_running():
             self._elapsed_ticks = 0
+        elif not is_paused:
+            self._elapsed_ticks += 1
         if self._elapsed_ticks >= self.timeout_ticks or self._abandoned_view == self.view:
             # The primary has had its time, so try the next one (section 4.4).
             self._start_view_change(self.view + 1)
@@ -213,6 +224,10 @@ class PbftCore:
     def abandon_view(self) -> None:
         """Let the timer of the current view expire at the next tick, because its primary is known to be stopping."""
         self._abandoned_view = self.view
+
+    def pause_timer(self) -> None:
+        """Keep the next tick from advancing the view-change timer, because no quorum could follow this replica."""
+        self._is_timer_paused = True
 
     def step(self, message: object) -> Effects:
         """Handle a received message. An invalid message never raises an exception; it sets `Effects.refused`."""
@@ -913,8 +928,7 @@ class PbftCore:
             # A view change would not help: nothing can be executed until the checkpoint's state arrives.
             return False
         if not self.is_active:
-            # A VIEW-CHANGE for a later view counts too, because it has replaced its sender's message for this view.
-            return sum(view >= self.view for view in self._view_changes.views().values()) >= self._view_changes_needed()
+            return not self.is_waiting_for_quorum
         has_accepted = any(slot.sequence > self.executed and slot.digest is not None for slot in self.log)
         return has_accepted or bool(self.clients.pending)
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from .byzantine_client import ByzantineClient
 from .client import TIMEOUT_SECONDS
 from .faults import ByzantineFaults, FaultModel
+from .following import FindOther, find_no_other
 from .keys import Credentials
 from .machine import StateMachine
 from .members.agreement_member import AgreementMember
@@ -107,6 +108,7 @@ def make_client(
     tls: Tls | None,
     timeout: float = TIMEOUT_SECONDS,
     borrow: Callable[[], Sequence[Credentials]] = tuple,
+    find_other: FindOther = find_no_other,
 ) -> ByzantineClient:
     """Return a client that signs with the credentials `own`."""
     return ByzantineClient(
@@ -119,4 +121,5 @@ def make_client(
         tls=tls,
         timeout=timeout,
         borrow=borrow,
+        find_other=find_other,
     )

@@ -3,16 +3,20 @@
 `_request` puts a call into the queue of the `Bundler`. One task, `_dispatch`, fetches clock readings if necessary, and
 gives the waiting calls to a free `_Requester`, which stands for one key. `_order` sends its request and hands out the
 results, while `_tick` retransmits. `members.operations` has the format of operations and results.
+
+While a replica is unreachable, `_check_cluster` looks for a successor in the cluster file; see `following`.
 """
 
 from __future__ import annotations
 
 import asyncio
+import math
 import os
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 from types import TracebackType
 from typing import Any, TypeVar
@@ -27,6 +31,7 @@ from .client import IS_URGENT, TIMEOUT_SECONDS, client_identity, enters_new_loop
 from .clock import NOT_UPGRADED, Need
 from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ResultTooLarge, ServiceError, reason_of
 from .exports import announce_marker, download
+from .following import FindOther, OtherCluster, find_no_other
 from .keys import Credentials
 from .limits import Limit
 from .logs import Log
@@ -49,6 +54,7 @@ from .network.caller import Caller
 from .network.handshake import OLD_VERSION
 from .network.link import Link
 from .network.requests import Kind, Status
+from .network.routes import REREAD_SECONDS
 from .network.tls import Tls
 
 TICK_SECONDS = 0.05
@@ -101,9 +107,8 @@ class _Requester:
         if self.result is not None and not self.result.done():
             self.result.set_result(result)
 
-    def begin(self, operation: bytes, calls: list[Call]) -> ClientEffects:
+    def begin(self, operation: bytes) -> ClientEffects:
         """Start a request. The previous one has its result, or its callers have given up."""
-        self.calls = calls
         self.knows_timestamp = False
         # A core has one request at a time, so an abandoned request needs a new core.
         if self.core.is_waiting:
@@ -150,7 +155,7 @@ class ByzantineClient:
     Commands that wait at the same time share one request. Each of its `credentials` can have one request in flight;
     more than one is used only if the commands do not fit, or if some member has not been upgraded. The replicas run the
     protocol `title`. With `asks_all`, requests go to all of them at once. After a fork, `borrow` gives the child other
-    credentials.
+    credentials. With `find_other`, the client follows a replacement.
     """
 
     def __init__(
@@ -165,6 +170,7 @@ class ByzantineClient:
         tls: Tls | None = None,
         timeout: float = TIMEOUT_SECONDS,
         borrow: Callable[[], Sequence[Credentials]] = tuple,
+        find_other: FindOther = find_no_other,
     ) -> None:
         self.nodes = dict(nodes)
         self.timeout = timeout
@@ -173,13 +179,19 @@ class ByzantineClient:
         self._config = config
         self._asks_all = asks_all
         self._borrow = borrow
+        self._find_other = find_other
+        # The result of `find_other` at the last reading of the cluster file, and the time of that reading.
+        self._other: OtherCluster | None = None
+        self._read_at = -math.inf
+        # The public keys of the successor that the client has followed. A replaced member has a new key.
+        self._successor_keys: Mapping[str, bytes] | None = None
         self._process = os.getpid()
         self._clock_seconds = CONNECT_SECONDS
         self._context = tls.connecting() if tls else None
         self._use(credentials)
         self._bundler = Bundler(config)
         self._has_ended = asyncio.Event()
-        self._is_dispatching = False
+        self._dispatcher: asyncio.Task[None] | None = None
         self._tasks: set[asyncio.Task[None]] = set()
         self._links: dict[str, Link[_Replica]] = {}
         self._has_waited = False
@@ -188,6 +200,8 @@ class ByzantineClient:
         self._loop: asyncio.AbstractEventLoop | None = None
 
     def _use(self, credentials: Sequence[Credentials]) -> None:
+        if self._successor_keys is not None:
+            credentials = [replace(key, public_keys=self._successor_keys) for key in credentials]
         self._credentials = credentials
         cluster = self.identity.cluster
         self._requesters = {key.name: _Requester(key, self._config, cluster, self._asks_all) for key in credentials}
@@ -259,6 +273,7 @@ class ByzantineClient:
             async with asyncio.timeout(deadline - time.monotonic()):
                 while link.connection is None:
                     await link.ready.wait()
+                    link = self._links[name]  # The client may have followed a replacement.
                 return await link.connection.request(kind, body, deadline)
         except OSError as error:
             reason = reason_of(error) if link.connection else link.reason
@@ -325,7 +340,7 @@ class ByzantineClient:
         if IS_URGENT.get():
             self._bundler.urgent.add(call)
         self._enqueue(call)
-        self._fail_if_replaced()
+        self._check_cluster()
         timer = self._loop.call_later(timeout, _time_out, call)
         try:
             return await call.result
@@ -341,42 +356,44 @@ class ByzantineClient:
     def _enqueue(self, *calls: Call) -> None:
         """Queue these calls, and make sure that the queue is served."""
         self._bundler.queue.extend(calls)
-        if self._bundler.queue and not self._is_dispatching:
-            self._is_dispatching = True
-            self._spawn(self._dispatch())
+        if self._bundler.queue and (self._dispatcher is None or self._dispatcher.done()):
+            self._dispatcher = self._spawn(self._dispatch())
 
     async def _dispatch(self) -> None:
         """Turn the queued calls into requests, until none is left."""
         bundler = self._bundler
-        try:
-            await self._await_connections()
-            while bundler.has_calls():
-                # While a request is in flight, calls gather for the next. Use a second key only if they overflow it.
-                is_idle = len(self._free) == len(self._requesters)
-                if not (is_idle or (self._free and bundler.overflows)):
-                    self._has_ended.clear()
-                    await self._has_ended.wait()
-                    continue
+        await self._await_connections()
+        while bundler.has_calls():
+            # While a request is in flight, calls gather for the next. Use a second key only if they overflow it.
+            is_idle = len(self._free) == len(self._requesters)
+            if not (is_idle or (self._free and bundler.overflows)):
+                self._has_ended.clear()
+                await self._has_ended.wait()
+                continue
 
-                requester = self._free[-1]
-                if not requester.knows_timestamp:
-                    await self._learn_timestamp(requester)
-                if bundler.wants_readings:
-                    await self._read_clocks()
-                if not bundler.has_calls():
-                    break
-                if bundler.lacks_time(bundler.queue[0]):
-                    await asyncio.sleep(TICK_SECONDS)
-                    continue
-                self._free.remove(requester)
-                self._spawn(self._order(requester, *bundler.take()))
-        finally:
-            self._is_dispatching = False
+            requester = self._free[-1]
+            if not requester.knows_timestamp:
+                await self._learn_timestamp(requester)
+            if bundler.wants_readings:
+                await self._read_clocks()
+            # A command that goes to a replaced cluster ends with OutcomeUnknown, so look for a successor first.
+            if self._check_cluster(is_urgent=self._count_connections() < self._config.quorum):
+                return  # The new bundler has a task of its own.
+            if not bundler.has_calls():
+                break
+            if bundler.lacks_time(bundler.queue[0]):
+                await asyncio.sleep(TICK_SECONDS)
+                continue
+            self._free.remove(requester)
+            operation, requester.calls = bundler.take()
+            self._spawn(self._order(requester, operation, requester.calls))
 
     async def _order(self, requester: _Requester, operation: bytes, calls: list[Call]) -> None:
         """Have one request executed, and give its calls their results."""
+        # `_follow` replaces the list, and must not get this requester back.
+        free = self._free
         try:
-            self._send(requester.begin(operation, calls))
+            self._send(requester.begin(operation))
             assert requester.result is not None
             answer = await requester.result
             if answer is None:
@@ -395,7 +412,7 @@ class ByzantineClient:
             self._enqueue()
         finally:
             requester.calls = []
-            self._free.append(requester)
+            free.append(requester)
             self._has_ended.set()
 
     async def _read_clocks(self) -> None:
@@ -518,7 +535,8 @@ class ByzantineClient:
         connections: dict[str, _Replica | None] = {}
         while True:
             await asyncio.sleep(TICK_SECONDS)
-            self._fail_if_replaced()
+            if self._check_cluster():
+                return  # The new links have a task of their own.
             reconnected = [name for name, link in self._links.items() if link.connection is not connections.get(name)]
             connections = {name: link.connection for name, link in self._links.items()}
             for requester in self._requesters.values():
@@ -529,19 +547,71 @@ class ByzantineClient:
                     self._send(requester.core.send_again(name))
                 self._send(requester.core.tick())
 
-    def _fail_if_replaced(self) -> None:
-        """End all calls if f + 1 replicas say that another cluster has taken the place of this one."""
-        reasons = [link.reason for link in self._links.values() if link.is_superseded]
-        if len(reasons) < self._config.witness:
-            return
-        # A command that was sent may have been executed. A query or an unsent call has changed nothing.
+    def _check_cluster(self, *, is_urgent: bool = False) -> bool:
+        """Follow a successor, or end all calls if the client cannot follow it. Return True if it follows.
+
+        A successor that the cluster file lacks counts once f + 1 replicas say that it has replaced this cluster.
+        """
+        if self._count_connections() == len(self.nodes):
+            self._other = None
+            return False
+        refusals = [link.reason for link in self._links.values() if link.is_superseded]
+        is_refused = len(refusals) >= self._config.witness
+        # No call may fail for the lack of a file that has arrived since the last reading.
+        would_fail = is_refused and any(not call.result.done() for call in (*self._sent_calls(), *self._bundler.queue))
+        if is_urgent or would_fail or time.monotonic() - self._read_at >= REREAD_SECONDS:
+            self._read_at = time.monotonic()
+            self._other = self._find_other(self.identity.cluster)
+
+        other = self._other
+        if other is not None and other.may_follow:
+            self._follow(other)
+            return True
+        if other is not None and other.is_successor:
+            self._fail_calls(other.error)
+        elif is_refused:
+            self._fail_calls(partial(ClusterReplaced, refusals[0]))
+        return False
+
+    def _count_connections(self) -> int:
+        return sum(link.connection is not None for link in self._links.values())
+
+    def _take_repeatable_calls(self, reason: str) -> list[Call]:
+        """End the commands that the replaced cluster may have executed. Return the queries and the unsent calls."""
         sent = self._sent_calls()
         for call in sent:
             if not (call.result.done() or call.operation.startswith(QUERY)):
-                call.result.set_exception(OutcomeUnknown(reasons[0]))
-        for call in (*sent, *self._bundler.queue):
-            if not call.result.done():
-                call.result.set_exception(ClusterReplaced(reasons[0]))
+                call.result.set_exception(OutcomeUnknown(reason))
+        # A call of a request that has just been answered may be back in the queue too.
+        return [call for call in dict.fromkeys((*sent, *self._bundler.queue)) if not call.result.done()]
+
+    def _fail_calls(self, make_error: Callable[[], ClusterReplaced]) -> None:
+        for call in self._take_repeatable_calls(str(make_error())):
+            call.result.set_exception(make_error())
+
+    def _follow(self, successor: OtherCluster) -> None:
+        """Begin again as a client of `successor`, with the calls that have changed nothing."""
+        self._log.info("following a replacement", extra={"cluster": successor.name})
+        calls = self._take_repeatable_calls(str(successor.error()))
+        for task in self._tasks:
+            task.cancel()
+        for link in self._links.values():
+            link.abandon()
+
+        self.nodes = dict(successor.nodes)
+        self.identity = replace(self.identity, cluster=successor.name)
+        self._other = None
+        self._successor_keys = successor.public_keys
+        self._use(self._credentials)
+        # The old cluster's clock readings are void.
+        urgent = self._bundler.urgent
+        self._bundler = Bundler(self._config)
+        self._bundler.urgent = urgent
+        self._links = {}
+        self._has_waited = False
+        self._dispatcher = None
+        self._connect()
+        self._enqueue(*calls)
 
     def _sent_calls(self) -> list[Call]:
         return [call for requester in self._requesters.values() for call in requester.calls]
@@ -570,7 +640,7 @@ class ByzantineClient:
             self._links = {}
             self._tasks = set()
             self._has_waited = False
-            self._is_dispatching = False
+            self._dispatcher = None
             self._free = list(self._requesters.values())
             self._has_ended = asyncio.Event()
             self._bundler.queue.clear()
@@ -578,12 +648,14 @@ class ByzantineClient:
                 requester.calls = []
                 requester.result = None
 
-    def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
+    def _spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+        return task
 
     def _explain_silence(self) -> str:
         """Return the likely reason for a missing answer."""
         missing = {name: link.reason for name, link in self._links.items() if link.connection is None}
-        return ", ".join(f"{name}: {reason}" for name, reason in missing.items()) or "all replicas are connected"
+        reasons = ", ".join(f"{name}: {reason}" for name, reason in missing.items()) or "all replicas are connected"
+        return reasons if self._other is None else f"{reasons}; {self._other.advice}"

@@ -12,14 +12,16 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Generator, Mapping
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from dataclasses import replace
 from types import TracebackType
 from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .delivery import PATIENCE_SECONDS, PAUSE_SECONDS, Delivery, SessionOver, patience_before
-from .errors import NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .errors import ClusterReplaced, NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .exports import BARRIER, download
+from .following import FindOther, find_no_other
 from .limits import Limit
 from .members.sessions import ENVELOPE, MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope, farewell
 from .network.caller import Caller, Local, LocalCaller, Overdue, Reply
@@ -56,11 +58,12 @@ class _Session:
 
     The numbers begin at a random value. After a restore from a backup, the replicas may give the session's name to
     another client. With disjoint numbers, neither gets the other's results: the one with the lower numbers is told that
-    its session has expired, and opens a new one.
+    its session has expired, and opens a new one. A session is valid only in its `cluster`.
     """
 
-    def __init__(self, name: int) -> None:
+    def __init__(self, name: int, cluster: str) -> None:
         self.name = name
+        self.cluster = cluster
         # All commands up to this number have ended. Each envelope says so, and the members then drop their results.
         self._answered = secrets.randbits(62)
         self._next = self._answered + 1
@@ -145,7 +148,8 @@ class Client:
             result = await client.submit(b"command")
 
     Many commands may be in flight. Each is applied once, however often it is sent. `timeout`, in seconds, is the
-    default for all calls. After a fork, the child gets a session of its own.
+    default for all calls. After a fork, the child gets a session of its own. `open_client` sets `find_other`, with
+    which the client follows a replacement.
 
     A call raises NotLeader if no leader has answered in time and nothing was changed, OutcomeUnknown if something may
     have been changed, CommandFailed if the state machine raised, and ServiceError if the replicas refuse.
@@ -159,12 +163,13 @@ class Client:
         tls: Tls | None = None,
         timeout: float = TIMEOUT_SECONDS,
         local: Local | None = None,
+        find_other: FindOther = find_no_other,
     ) -> None:
         if not nodes:
             raise ValueError("a client needs at least one node")
         self.nodes = {name: parse_address(address) for name, address in nodes.items()}
         self.timeout = timeout
-        self._routes = Routes(self.nodes, client_identity(cluster, tls), local)
+        self._routes = Routes(self.nodes, client_identity(cluster, tls), local, find_other)
         self._process = os.getpid()
         self._session: _Session | None = None
         self._opening = asyncio.Lock()
@@ -197,7 +202,7 @@ class Client:
                 await _before(deadline, session.wait_for_room(), f"{MAX_UNANSWERED} earlier commands are unanswered")
             number, body = session.begin(command)
             try:
-                return await self._deliver(_SUBMIT, body, deadline)
+                return await self._deliver(_SUBMIT, body, deadline, only_in=session.cluster)
             # The loop sends the command again in a new session, unless a copy from the old one may have been applied.
             except SessionOver as over:
                 if self._session is session:
@@ -289,7 +294,7 @@ class Client:
         if name not in self.nodes:
             raise ServiceError(f"{name!r} is none of the nodes {', '.join(self.nodes)}")
         try:
-            caller = self._routes.connected(name) or await self._routes.dial(name, deadline)
+            caller = self._routes.connected(name) or await self._dial_following(name, deadline)
             status, body = await caller.call(Kind.STATUS, b"", deadline, deadline)
         except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
@@ -340,12 +345,33 @@ class Client:
         """Begin again in a forked process, whose commands would otherwise have the same numbers as its parent's."""
         keep_inherited(self._routes)
         identity = self._routes.identity
-        read = self._routes.read_nodes
-        self._routes = Routes(self.nodes, client_identity(identity.cluster, identity.tls), None)
-        self._routes.read_nodes = read
+        self._routes = self._routes.renewed(client_identity(identity.cluster, identity.tls))
         self._process = os.getpid()
         self._loop = None
         self._session = None
+
+    def _follow(self, routes: Routes) -> bool:
+        """Leave `routes` for the successor of their cluster, unless another call has. Return False if there is none."""
+        successor = routes.successor
+        if routes is self._routes:
+            if successor is None or not successor.may_follow:
+                return False
+            self._routes = routes.renewed(replace(routes.identity, cluster=successor.name))
+            self._session = None
+            routes.log.info("following a replacement", extra={"cluster": successor.name})
+        routes.close()
+        return True
+
+    async def _dial_following(self, name: str, deadline: float) -> Caller:
+        """Return a connection to `name`, which may have moved to a successor. Raises as `Routes.dial`."""
+        routes = self._routes
+        try:
+            return await routes.dial(name, deadline)
+        except (OSError, ServiceError):
+            routes.reread(is_urgent=True)
+            if not self._follow(routes):
+                raise
+        return await self._dial_following(name, deadline)
 
     def _deadline(self, timeout: float | None) -> float:
         """Begin a call, and return the time at which it must end."""
@@ -355,9 +381,11 @@ class Client:
     async def _open_session(self, deadline: float) -> _Session:
         await _before(deadline, self._opening.acquire(), "an earlier call is still opening the session")
         try:
-            if self._session is None:
-                name = await self._deliver(Kind.SUBMIT, NEW_SESSION, deadline, changes=False)
-                self._session = _Session(int(name))
+            while self._session is None:
+                cluster = self._routes.identity.cluster
+                with suppress(SessionOver):  # The client has followed a replacement meanwhile.
+                    name = await self._deliver(Kind.SUBMIT, NEW_SESSION, deadline, changes=False, only_in=cluster)
+                    self._session = _Session(int(name), cluster)
             return self._session
         finally:
             self._opening.release()
@@ -396,9 +424,16 @@ class Client:
             await asyncio.sleep(PAUSE_SECONDS)
         raise OutcomeUnknown(refusals.get(name, lag))
 
-    async def _deliver(self, kind: Kind, body: bytes, deadline: float, *, changes: bool = True) -> bytes:
-        """Return the leader's answer to a request. The usual case is handled here, and all others by a `Delivery`."""
+    async def _deliver(
+        self, kind: Kind, body: bytes, deadline: float, *, changes: bool = True, only_in: str | None = None
+    ) -> bytes:
+        """Return the leader's answer to a request. The usual case is handled here, and all others by a `Delivery`.
+
+        A request that is valid `only_in` one cluster raises SessionOver once the client has left that cluster.
+        """
         routes = self._routes
+        if only_in is not None and only_in != routes.identity.cluster:
+            raise SessionOver(may_be_taken=False)
         caller = routes.connected(routes.leader)
         first = None
         if caller is not None:
@@ -413,7 +448,12 @@ class Client:
             except OSError as error:
                 reply = error.late if isinstance(error, Overdue) else reply
             first = caller, reply
-        return await Delivery(routes, kind, body, deadline, changes=changes).run(first)
+        try:
+            return await Delivery(routes, kind, body, deadline, changes=changes).run(first)
+        except ClusterReplaced:
+            if not self._follow(routes):
+                raise
+        return await self._deliver(kind, body, deadline, changes=changes, only_in=only_in)
 
     def add_node(self, name: str, address: str) -> None:
         """Use `address` for the member `name` from now on. The membership does not change."""

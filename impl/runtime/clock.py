@@ -130,13 +130,16 @@ class AgreedClock:
             self._store.protocol = protocol
 
     @property
+    def has_timers(self) -> bool:
+        return self._store is not None and self._store.has_timers
+
+    @property
     def writable_protocol(self) -> int:
         """The latest wire protocol whose entries this member may write.
 
         The state may show more than the other members have reported, because no older member could have loaded it.
         """
-        has_timers = self._store is not None and self._store.has_timers
-        if has_timers:
+        if self.has_timers:
             shown = Since.TIMERS
         elif self.microseconds:
             shown = Since.AGREED_TIME

@@ -17,6 +17,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from .client import TIMEOUT_SECONDS, Client
 from .errors import ServiceError, reason_of
+from .following import FindOther, OtherCluster, find_no_other
 from .machine import StateMachine
 from .network.handshake import parse_address
 from .network.tls import Tls
@@ -214,32 +215,78 @@ def open_client(
 ) -> ServiceClient:
     """Return a client of the cluster in `file`. If clients sign, it borrows up to `parallel` keys.
 
-    Raises ServiceError if the file or a key is invalid.
+    The client follows `replace_member` once `file` has the new cluster, but never a restore or a recovery. Raises
+    ServiceError if the file or a key is invalid.
     """
     file = Path(file)
     cluster = read_cluster(file)
+    find_other = partial(_find_other, working_folder() / file, cluster)
+    return client_of(file, cluster, tls, timeout, parallel, find_other)
+
+
+def client_of(
+    file: Path,
+    cluster: Cluster,
+    tls: Tls | None,
+    timeout: float,
+    parallel: int = 1,
+    find_other: FindOther = find_no_other,
+) -> ServiceClient:
+    """Return a client of `cluster`, which was read from `file`. Without `find_other`, it follows no successor."""
     if cluster.protocol not in BYZANTINE:
-        client = Client(cluster.nodes, cluster=cluster.cluster, tls=tls, timeout=timeout)
-        client.follow_nodes(partial(_changed_nodes, working_folder() / file, cluster.cluster, dict(cluster.nodes)))
+        client = Client(cluster.nodes, cluster=cluster.cluster, tls=tls, timeout=timeout, find_other=find_other)
+        client.follow_nodes(partial(_changed_nodes, working_folder() / file, cluster, dict(cluster.nodes)))
         return client
     from .byzantine import make_client
     from .keys import borrow_credentials
 
     borrow = partial(borrow_credentials, file.parent / KEYS_FOLDER, cluster.clients, public_keys_of(cluster), parallel)
     return make_client(
-        cluster.protocol, cluster.nodes, cluster.clients, borrow(), cluster.cluster, tls, timeout, borrow
+        cluster.protocol, cluster.nodes, cluster.clients, borrow(), cluster.cluster, tls, timeout, borrow, find_other
     )
 
 
-def _changed_nodes(file: Path, name: str, known: dict[str, str]) -> dict[str, str]:
-    """Return the addresses in the file of the cluster `name` that are not `known`, and add them to those."""
+def _read_again(file: Path) -> Cluster | None:
     try:
-        cluster = read_cluster(file)
+        return read_cluster(file)
     except ServiceError:  # The file is being replaced, or was only needed at the start.
+        return None
+
+
+def _changed_nodes(file: Path, first: Cluster, known: dict[str, str]) -> dict[str, str]:
+    """Return the addresses in `file` that are not `known` to a client of `first`, and add them to those."""
+    cluster = _read_again(file)
+    if cluster is None or not (cluster.cluster == first.cluster or _continues(cluster, first)):
         return {}
-    changed = dict(cluster.nodes.items() - known.items()) if cluster.cluster == name else {}
+    changed = dict(cluster.nodes.items() - known.items())
     known.update(changed)
     return dict(sorted(changed.items()))
+
+
+def _find_other(file: Path, first: Cluster, name: str) -> OtherCluster | None:
+    """Return the cluster in `file`, unless that is `name`, the current cluster of a client that began with `first`."""
+    cluster = _read_again(file)
+    if cluster is None or cluster.cluster == name:
+        return None
+    is_successor = name in cluster.replaces
+    may_follow = is_successor and _continues(cluster, first)
+    return OtherCluster(file, cluster.cluster, cluster.nodes, public_keys_of(cluster), is_successor, may_follow)
+
+
+def _continues(later: Cluster, earlier: Cluster) -> bool:
+    """Return True if only replacements of members lead from `earlier` to `later`.
+
+    In every release, a restore or recovery raises `first_revision`, and a replacement keeps it. So one loss anywhere in
+    a chain of successors shows. The other conditions exclude a file that was written by hand, as around an export.
+    """
+    return (
+        earlier.cluster in later.replaces
+        and later.first_revision == earlier.first_revision
+        and bool(later.backup)
+        and later.protocol == earlier.protocol
+        and later.nodes.keys() == earlier.nodes.keys()
+        and all(later.public_keys.get(client) == earlier.public_keys.get(client) for client in earlier.clients)
+    )
 
 
 def _byzantine(file: Path, cluster: Cluster, name: str, trace: Path | None) -> Consensus:

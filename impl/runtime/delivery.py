@@ -93,6 +93,7 @@ class Delivery:
                 answer = self._take_answers()
                 if answer is not None:
                     return answer
+                self._require_no_successor()
                 now = time.monotonic()
                 if now >= self._deadline:
                     raise self._failure()
@@ -104,6 +105,19 @@ class Delivery:
             for future in self._pending:
                 if not future.cancel() and not future.cancelled():
                     future.exception()  # Another member has settled the request, so this outcome does not matter.
+
+    def _require_no_successor(self) -> None:
+        """Raise ClusterReplaced or OutcomeUnknown if the cluster file has a successor."""
+        routes = self._routes
+        # The operator may have put the old file back.
+        if routes.successor is not None and not routes.successor.may_follow:
+            routes.reread()
+        if routes.successor is not None:
+            raise self._unless_taken(routes.successor.error())
+
+    def _unless_taken(self, error: ClusterReplaced) -> ServiceError:
+        is_repeatable = self._kind is Kind.READ or not self._may_be_taken
+        return error if is_repeatable else OutcomeUnknown(str(error))
 
     async def _wait(self, seconds: float) -> None:
         """Wait for a connection or an answer, for at most `seconds`."""
@@ -166,9 +180,9 @@ class Delivery:
             try:
                 caller = self._dialling.pop(name).result()
             except Superseded as error:
-                if self._may_be_taken:
-                    raise OutcomeUnknown(str(error)) from None
-                raise ClusterReplaced(str(error)) from None
+                self._routes.reread(is_urgent=True)
+                self._require_no_successor()
+                raise self._unless_taken(ClusterReplaced(str(error))) from None
             except (OSError, ServiceError, ValueError) as error:
                 self._note_failure(name, error)
             else:
@@ -240,6 +254,8 @@ class Delivery:
     def _failure(self) -> ServiceError:
         reasons = dict.fromkeys(self._dialling, "timed out") | self._reasons | dict.fromkeys(self._sent, "timed out")
         answers = ", ".join(f"{name}: {reason}" for name, reason in sorted(reasons.items()))
+        if self._routes.other is not None:
+            answers += f"; {self._routes.other.advice}"
         if self._may_be_taken:
             return OutcomeUnknown(f"no answer in time ({answers})")
         return NotLeader(self._routes.leader, answers)

@@ -44,7 +44,13 @@ class NotLeader(ServiceError):
 
 
 class ClusterReplaced(NotLeader):
-    """Another cluster has taken the place of this one, so a retry is useless. Nothing was changed."""
+    """Another cluster has taken the place of this one, and the client has not followed. Nothing was changed.
+
+    If it `is_final`, the new cluster may lack acknowledged writes, and the program must connect again. Otherwise a
+    retry is useless until the client has the new cluster file.
+    """
+
+    is_final = False
 
     def __init__(self, answers: str) -> None:
         super().__init__(None, answers)

@@ -209,9 +209,15 @@ class Replica(Receiver):
     async def check_health(self, timeout: float | None = None) -> None:
         """Raise ServiceError unless this replica takes part and a quorum serves; see `Client.check_health`.
 
-        It also fails if other members disagree with its results or its state, and no majority agrees.
+        It also fails if other members disagree with its results or its state, and no majority agrees. A PBFT replica
+        that has left its view alone takes no part.
         """
         await self._probe(timeout)
+        if self._member.is_stranded:
+            raise ServiceError(
+                f"{self.name} is stranded: it has left the view alone, and takes no part until the next view change."
+                " Stop the primary cleanly, and start it again; see docs/run/troubleshoot.md"
+            )
         if dispute := self._dispute():
             raise ServiceError(dispute)
 
@@ -279,6 +285,8 @@ class Replica(Receiver):
             status["refuses"] = self._peers.refusals
         if self._peers.not_upgraded:
             status["not_upgraded"] = self._peers.not_upgraded
+        if self._member.is_stranded:
+            status["stranded"] = True
         if self._seal.is_set:
             status["sealed"] = True
         return status

@@ -318,8 +318,15 @@ class AsyncStore:
         try:
             # A later answer is worthless, and a short limit makes the client leave a hung member sooner.
             is_renewed = await self.send(wire.Renew(lease), bool, timeout=min(ttl, MAX_RENEWAL_SECONDS))
+        except ClusterReplaced as error:
+            # Until the new cluster file arrives, it is unknown whether a restore has released the lease's locks.
+            tenure.until = min(tenure.until, sent_at)
+            if not error.is_final:
+                await asyncio.sleep(LAST_POLL_SECONDS)
+            return not error.is_final
         except ServiceError as error:
-            return isinstance(error, NotLeader | OutcomeUnknown) and not isinstance(error, ClusterReplaced)
+            # A successor has no leases until its members have met.
+            return isinstance(error, NotLeader | OutcomeUnknown | NotUpgraded)
         if is_renewed:
             tenure.until = sent_at + ttl
         return is_renewed
@@ -395,7 +402,8 @@ class Watch:
 
     It starts when it is awaited or first iterated. `revision` is that of the last change that it returned. Iteration
     raises HistoryGone if it has fallen too far behind, and TimeoutError if no change comes within `timeout` seconds.
-    It raises ClusterReplaced if it needs a new cluster file. Tasks may share it: each change goes to one of them.
+    It raises ClusterReplaced if its client cannot follow a new cluster, and may be iterated again once the client can.
+    Tasks may share it: each change goes to one of them.
     """
 
     def __init__(self, store: AsyncStore, prefix: str, after: int | None, timeout: float | None) -> None:

@@ -21,7 +21,7 @@ from typing import Any
 from ...protocols import BYZANTINE
 from ...quorum import majority, tolerated_byzantine_faults
 from ..client import Client
-from ..cluster import KEYS_FOLDER, Cluster, check_nodes, open_client, public_keys_of, read_cluster, write_cluster
+from ..cluster import KEYS_FOLDER, Cluster, check_nodes, client_of, public_keys_of, read_cluster, write_cluster
 from ..errors import ServiceError, reason_of
 from ..exports import ask_each, ask_one
 from ..keyvalue import STORE_CLASS
@@ -47,7 +47,7 @@ async def replace_member(
     """Replace the member `name` of the running cluster in `file` by a new one, at `address` or the same address.
 
     With Raft, the new member must be running, with an empty folder and `is_joining`. With the other protocols the
-    cluster stops serving and `file` gets its successor, with which all members and clients must start again.
+    cluster stops serving and `file` gets its successor, with which all members must start again. Clients follow.
 
     Return the cluster that `file` now describes. Raises ServiceError.
     """
@@ -61,7 +61,8 @@ async def replace_member(
     except ValueError as error:
         raise ServiceError(str(error)) from error
 
-    client = open_client(file, tls=tls, timeout=timeout)
+    # This client must not follow another replacement, or it would seal and export the wrong cluster.
+    client = client_of(file, old, tls, timeout)
     try:
         if old.protocol == "raft":
             return await _rejoin(file, client, moved, name, tls, timeout)
@@ -77,7 +78,7 @@ async def cancel_replacement(file: str | Path, *, tls: Tls | None = None, timeou
     """
     file = Path(file)
     cluster = read_cluster(file)
-    client = open_client(file, tls=tls, timeout=timeout)
+    client = client_of(file, cluster, tls, timeout)
     try:
         running, problems = await ask_each(client.ask, cluster.nodes, Kind.SEAL, b"", time.monotonic() + timeout, 1)
         request = SealRequest((), is_forced=True, abandoned=_abandon_drafts(file))

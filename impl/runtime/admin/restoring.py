@@ -10,8 +10,8 @@ from ..cluster import (
     KEYS_FOLDER,
     Cluster,
     check_nodes,
+    client_of,
     make_cluster,
-    open_client,
     parse_cluster,
     read_cluster,
     write_cluster,
@@ -42,7 +42,7 @@ async def back_up(
         raise ServiceError(f"{out}: it exists already, and a backup overwrites nothing")
     if not out.parent.is_dir():
         raise ServiceError(f"{out.parent}: there is no such folder")
-    client = open_client(file, tls=tls, timeout=timeout)
+    client = client_of(file, cluster, tls, timeout)
     try:
         backup = make_backup(cluster, await client.export())
     finally:

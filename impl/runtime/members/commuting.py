@@ -80,7 +80,9 @@ class CommutingSessions(Sessions):
         return [b"s%d" % (name % KEY_BUCKETS), *(b"k%d" % bucket for bucket in keys)]
 
     def stamp(self, enveloped: bytes) -> bytes:
-        awaits_first_stamp = self.clock.need is Need.OPTIONAL and not self.clock.microseconds
+        clock = self.clock
+        # Timers show that the cluster's predecessor had the time. A command without a stamp would end the watches.
+        awaits_first_stamp = clock.need is Need.OPTIONAL and not (clock.microseconds or clock.has_timers)
         if awaits_first_stamp and not self._needs_first_stamp(enveloped):
             return enveloped
         return super().stamp(enveloped)

@@ -111,6 +111,11 @@ class Member(ABC):
         """The member that clients should ask, as far as this one knows."""
 
     @property
+    def is_stranded(self) -> bool:
+        """True if this member has left its view alone, and takes no part until the others change the view too."""
+        return False
+
+    @property
     @abstractmethod
     def waiting(self) -> int:
         """The number of queued inputs."""

@@ -5,6 +5,9 @@ the `Round` named `done`. Then `_take_record` returns the round's one write to t
 
 PBFT's own checkpoints are states on which the replicas vote; `Increments` saves them. The checkpoint on disk is this
 member's whole durable state, which includes the last stable one of those.
+
+A replica that leaves its view votes no more until the next view change. If it leaves alone, it is *stranded*. So the
+view-change timer pauses while the member hears no quorum, as when it starts before its peers or is cut off from them.
 """
 
 from __future__ import annotations
@@ -30,6 +33,8 @@ from .operations import Executor
 CHECKPOINT_FORMAT = 3
 """Format 1 is a bare `DurableState`. Format 2 is a tuple: this number, the number of records so far, and the state.
 Format 3 adds `view_change` to the state."""
+CONTACT_STATUSES = 2
+"""After a quorum was heard, the timer runs for this many status intervals. That leaves half a timeout to catch up."""
 
 
 def restore(recovered: Recovered) -> tuple[int, DurableState]:
@@ -84,6 +89,11 @@ class PbftMember(ByzantineMember):
             self._increments.load(self._durable.state.service)
         self.core = PbftCore(name, config, authentication, self._durable)
         self._persists: list[Persist] = []
+        # The peers that were heard since the last quorum, and the ticks for which that quorum lets the timer run.
+        self._heard: set[str] = set()
+        self._contact_ticks = 0
+        # The ticks since this member has left its view without a quorum.
+        self._lone_ticks = 0
         self._trace: TracedCore | None = None
         if trace is not None:
             self._trace = TracedCore(self.core, trace, is_first_start=recovered == Recovered(), records=self._records)
@@ -92,10 +102,36 @@ class PbftMember(ByzantineMember):
     def leader(self) -> str | None:
         return self.core.primary if self.core.is_active else None
 
+    @property
+    def is_stranded(self) -> bool:
+        # Every view change begins with one replica, so the others get a timeout to follow.
+        return self._lone_ticks >= self.core.config.request_timeout_ticks
+
+    def message_received(self, sender: str, frame: bytes) -> None:
+        super().message_received(sender, frame)
+        if sender in self.core.others:
+            self._heard.add(sender)
+
     # Rounds ----------------------------------------------------------------------------------------------------------
 
     def _tick(self, done: Round) -> None:
+        self._pause_timer_without_quorum()
         self._carry_out(self._give(Tick(self.slow_peers)), done)
+        self._lone_ticks = self._lone_ticks + 1 if self.core.is_waiting_for_quorum else 0
+
+    def _pause_timer_without_quorum(self) -> None:
+        """Pause the timer for this tick, unless a quorum was heard recently.
+
+        Correct peers keep sending their status. However rarely they do, each quorum of them lets the timer advance.
+        """
+        config = self.core.config
+        if len(self._heard) + 1 >= config.quorum:
+            self._heard.clear()
+            self._contact_ticks = CONTACT_STATUSES * config.status_ticks
+        if self._contact_ticks:
+            self._contact_ticks -= 1
+        elif not self.slow_peers:  # A status may wait behind a large message, for which the core has its own limit.
+            self.core.pause_timer()
 
     def _take(self, message: Message, done: Round) -> None:
         self._carry_out(self._give(Receipt(message)), done)

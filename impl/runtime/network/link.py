@@ -90,6 +90,13 @@ class Link(Generic[Kind]):
         if self.connection is not None:
             self.connection.close()
 
+    def abandon(self) -> None:
+        """Close the link without a wait, and wake those that wait for it, because another link has taken its place."""
+        self._task.cancel()
+        if self.connection is not None:
+            self.connection.close()
+        self.ready.set()
+
     async def _keep_connected(self) -> None:
         delay = FIRST_DELAY_SECONDS
         logged_reasons: dict[str, str] = {}

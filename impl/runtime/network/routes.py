@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from ..errors import ServiceError
+from ..following import FindOther, OtherCluster
 from ..logs import Log
 from .caller import Caller, Local, LocalCaller
 from .handshake import Identity, dial, parse_address
@@ -25,12 +26,18 @@ class Routes:
 
     The address at which the members know each other may not work for this client, as behind published ports. So it
     never replaces the client's own address, and is only tried besides. `read_nodes` returns the current node list.
+
+    Routes belong to one cluster. `other` is the result of `find_other` at the last reading of the cluster file.
     """
 
-    def __init__(self, nodes: dict[str, tuple[str, int]], identity: Identity, local: Local | None) -> None:
+    def __init__(
+        self, nodes: dict[str, tuple[str, int]], identity: Identity, local: Local | None, find_other: FindOther
+    ) -> None:
         self.nodes = nodes
         self.identity = identity
         self.read_nodes: Callable[[], Mapping[str, str]] = dict
+        self.other: OtherCluster | None = None
+        self._find_other = find_other
         # The addresses that members have named, and the members that are in `nodes` only for that reason.
         self._advertised: dict[str, tuple[str, int]] = {}
         self._unlisted: set[str] = set()
@@ -41,6 +48,17 @@ class Routes:
         self._context = identity.tls.connecting() if identity.tls else None
         self._local = local
         self.forget_connections()
+
+    def renewed(self, identity: Identity) -> Routes:
+        """Return routes with the same addresses and cluster file, but another identity and no connections."""
+        routes = Routes(self.nodes, identity, None, self._find_other)
+        routes.read_nodes = self.read_nodes
+        return routes
+
+    @property
+    def successor(self) -> OtherCluster | None:
+        """The cluster that has replaced this one, according to the cluster file."""
+        return self.other if self.other is not None and self.other.is_successor else None
 
     def forget_connections(self) -> None:
         """Drop all that belongs to an earlier event loop."""
@@ -125,10 +143,11 @@ class Routes:
         self.nodes[name] = parse_address(address)
         self._unlisted.discard(name)
 
-    def reread(self) -> None:
-        """Take the current node list, because a member cannot be reached."""
-        if time.monotonic() - self._read_at >= REREAD_SECONDS:
+    def reread(self, *, is_urgent: bool = False) -> None:
+        """Take the current cluster and node list from the file, because a member cannot be reached."""
+        if is_urgent or time.monotonic() - self._read_at >= REREAD_SECONDS:
             self._read_at = time.monotonic()
+            self.other = self._find_other(self.identity.cluster)
             for name, address in self.read_nodes().items():
                 self.set_address(name, address)
 

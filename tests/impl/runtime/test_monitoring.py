@@ -12,6 +12,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 import trustme
+from click.testing import CliRunner
+from comitia.checker.commands import cli
 from comitia.impl.commands import common
 from comitia.impl.runtime import (
     Client,
@@ -85,6 +87,39 @@ def test_health_says_whether_a_quorum_serves(tmp_path, protocol, monkeypatch, ca
 
     run(main)
     assert "the state machine raised" not in caplog.text
+
+
+@pytest.mark.pinned
+def test_a_stranded_replica_says_so_until_the_primary_hands_over(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "pbft", started=["n1"], trace=tmp_path / "n1.ndjson") as cluster:
+            for name in cluster.names[1:]:
+                await cluster.start(name, trace=tmp_path / f"{name}.ndjson")
+            await cluster.client.submit(b"1")
+            await cluster.level(1)
+            primary = await cluster.client.find_leader()
+            backup = cluster.replicas[max(set(cluster.names) - {primary})]
+            backup._member.core.abandon_view()  # As if its timer had expired under overload.
+            await until(lambda: backup.status().get("stranded"), PATIENCE_SECONDS)
+            assert [one.name for one in cluster.replicas.values() if "stranded" in one.status()] == [backup.name]
+            with pages_of(backup) as get:
+                status, text = await get("/health")
+                assert status == 503 and "Stop the primary cleanly" in text
+                assert await cluster.replicas[primary].hand_over(PATIENCE_SECONDS)
+                await cluster.stop(primary)
+                await cluster.start(primary, trace=tmp_path / f"{primary}.ndjson")
+                await cluster.client.submit(b"1")
+                await cluster.level(2)
+                assert "stranded" not in backup.status() and (await get("/health"))[0] == 200
+
+    run(main)
+    merged = str(tmp_path / "run")
+    for line in (
+        ["merge", *map(str, tmp_path.glob("*.ndjson")), "--out", merged],
+        ["validate", merged, "--spec", "pbft"],
+    ):
+        result = CliRunner().invoke(cli.main, line)
+        assert result.exit_code == 0, result.output
 
 
 class Lottery:

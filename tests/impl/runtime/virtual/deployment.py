@@ -97,6 +97,11 @@ class Deployment:
                 key.unlink()
         return folder / self.file.name
 
+    def inform_clients(self) -> None:
+        """Give the operator's cluster file to all clients, which keep running."""
+        for folder in self.world.folder.glob("client-*"):
+            shutil.copy(self.file, folder)
+
     async def await_contact(self) -> None:
         """Wait until all members have met, as the manual asks of a new cluster or member."""
 

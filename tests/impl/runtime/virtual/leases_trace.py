@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import contextvars
 import math
+from bisect import insort_left
 from collections import defaultdict
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from operator import itemgetter
 
 from comitia.checker.virtual.loop import CURRENT
 from comitia.impl.runtime import coordination as wire
@@ -123,8 +125,7 @@ class LeasesRecorder:
     # Holders ---------------------------------------------------------------------------------------------------------
 
     async def _send(self, send, store, request, *arguments, **options):
-        client = store._service
-        trace = self._traces[getattr(client, "_routes", client).identity.cluster]
+        trace = self._trace_of(store)
         if isinstance(request, wire.Revoke):
             self._note(trace, "Release", l=request.lease)
         elif isinstance(request, wire.Grant | wire.Renew):
@@ -132,11 +133,25 @@ class LeasesRecorder:
         result = await send(store, request, *arguments, **options)
         if isinstance(request, wire.Grant):
             _ASKED.get()[1]["l"] = result
+        if isinstance(request, wire.Grant | wire.Renew) and self._trace_of(store) is not trace:
+            self._move_question(self._trace_of(store))
         return result
 
+    def _trace_of(self, store) -> _Trace:
+        client = store._service
+        return self._traces[getattr(client, "_routes", client).identity.cluster]
+
+    def _move_question(self, successor: _Trace) -> None:
+        """Move the task's last grant or renewal to the trace of the successor that has answered it."""
+        trace, asked = _ASKED.get()
+        position = next(position for position, event in enumerate(trace.events) if event[2] is asked)
+        insort_left(successor.events, trace.events.pop(position), key=itemgetter(0))
+        _ASKED.set((successor, asked))
+
     def _trust(self, assign, tenure, name: str, value) -> None:
+        is_extended = name == "until" and value > getattr(tenure, name, 0)
         assign(tenure, name, value)
-        if name == "until" and value:
+        if is_extended:
             trace, asked = _ASKED.get()
             seconds = (value - holder_clock()) / self._world.clocks.rates[CURRENT.get().host]
             self._note(trace, "Confirm", l=asked["l"], time=max(0, int(seconds * 1000)))
@@ -145,8 +160,8 @@ class LeasesRecorder:
     async def _lock(self, lock, store, name: str, *arguments, **options):
         async with lock(store, name, *arguments, **options) as token:
             if name == LOCK:
-                trace, asked = _ASKED.get()
-                self._note(trace, "Enter", l=asked["l"])
+                _, asked = _ASKED.get()
+                self._note(self._trace_of(store), "Enter", l=asked["l"])
             yield token
 
     # Writing ---------------------------------------------------------------------------------------------------------

@@ -1,16 +1,29 @@
-"""Fixed cases for the promises of sessions, leases and watches. The seed selects the case, and decides the rest."""
+"""Fixed cases for the promises of clients and members. The seed selects the case, and decides the rest."""
 
 from __future__ import annotations
 
 import asyncio
+import shutil
 import time
 from collections.abc import Awaitable
 from contextlib import AsyncExitStack, suppress
 
 from comitia.checker.virtual.loop import CURRENT, Process
-from comitia.impl.runtime import AsyncStore, LeaseExpired, NotLeader, OutcomeUnknown, open_client
+from comitia.impl.runtime import (
+    AsyncStore,
+    ClusterReplaced,
+    LeaseExpired,
+    NotLeader,
+    OutcomeUnknown,
+    ServiceError,
+    back_up,
+    open_client,
+    replace_member,
+    restore,
+)
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.machine import CheckedMachine
+from comitia.impl.runtime.network.routes import REREAD_SECONDS
 
 from .coordination import LOCK
 from .deployment import Deployment
@@ -41,6 +54,13 @@ class Promises:
             assert not errors, f"no {errors[0].__name__}"
         return self._loop.now - began
 
+    async def _refusal_of(self, call: Awaitable) -> ClusterReplaced:
+        try:
+            await call
+        except ClusterReplaced as error:
+            return error
+        raise AssertionError("the client has followed")
+
     def _pause(self, hosts: list[Host], seconds: float) -> None:
         for host in hosts:
             host.process.is_paused = True
@@ -55,6 +75,36 @@ class Promises:
             host.kill()
         self._cluster.end_faults()
         await self._cluster.await_contact()
+
+    async def _replace(self, host: Host) -> None:
+        """Replace a member. Except with Raft, the others stay sealed until `_start_successor`."""
+        await host.stop()
+        host.swap_folder(None, host.home / "lost")
+        if self._cluster.protocol == "raft":
+            host.options["is_joining"] = True
+            host.start()
+        await replace_member(self._cluster.file, host.name)
+
+    async def _start_successor(self, hosts: list[Host]) -> None:
+        """Stop all members, give them the operator's cluster file, and start `hosts`."""
+        await asyncio.gather(*[host.stop() for host in self._hosts])
+        for host in self._hosts:
+            shutil.copytree(self._cluster.file.parent, host.home, dirs_exist_ok=True)
+            host.options = dict(self._cluster.options)
+        for host in hosts:
+            host.start()
+
+    async def _write(self, store: AsyncStore) -> None:
+        for number in range(3):
+            await store.put("k", str(number))
+
+    async def _require_all_to_take_part(self, store: AsyncStore) -> None:
+        await store.put("k", "last")
+        await asyncio.sleep(3)
+        statuses = [host.status() for host in self._hosts]
+        assert all(host.machine._table.values.get("k") == b"last" for host in self._hosts), statuses
+        for host in self._hosts:
+            await self._loop.spawn(host.process, host.replica.check_health())
 
     # Sessions --------------------------------------------------------------------------------------------------------
 
@@ -242,6 +292,118 @@ class Promises:
         seconds = await self._seconds_of(waiting)
         assert self._cluster.is_byzantine or (seconds < 0.3 and len(requests) <= 4), (seconds, len(requests))
         await block.__aexit__(None, None, None)
+
+    # Successors ------------------------------------------------------------------------------------------------------
+
+    async def calls_watches_and_locks_follow_replacements(self) -> None:
+        holder, waiter, idle = await self._store(), await self._store(), await self._store()
+        changes, block = await waiter.watch("k"), waiter.lock(LOCK, 30)
+        watching = asyncio.gather(*[anext(changes) for _ in range(4)])
+        async with holder.lock(LOCK, 30) as token:
+            waiting = asyncio.ensure_future(block.__aenter__())
+            await asyncio.sleep(2)
+            for number, host in enumerate(self._hosts[:2]):
+                await holder.put(f"k{number} before", "")
+                await self._replace(host)
+                self._cluster.inform_clients()
+                # A signed command that still goes to the sealed members would end with OutcomeUnknown.
+                await asyncio.sleep(1.1 * REREAD_SECONDS)
+                writing = asyncio.ensure_future(holder.put(f"k{number} during", ""))
+                await asyncio.sleep(2)
+                # The new member comes late, so the successor has a bare quorum at first.
+                await self._start_successor([other for other in self._hosts if other is not host])
+                await writing
+                await asyncio.sleep(12)
+                host.start()
+                await self._cluster.await_contact()
+            await asyncio.sleep(10)
+            assert holder.holds(token) and not waiting.done()
+        assert await waiting > token
+        await block.__aexit__(None, None, None)
+        keys = ["k0 before", "k0 during", "k1 before", "k1 during"]
+        assert [change.key for change in await watching] == await idle.keys("k") == keys
+
+    async def a_client_follows_when_its_file_comes_late(self) -> None:
+        store = await self._store()
+        changes = await store.watch("k")
+        async with store.lock(LOCK, 15) as token:
+            await store.put("k", "")
+            await self._replace(self._hosts[0])
+            await self._start_successor(self._hosts)
+            await asyncio.sleep(8)
+            if self._cluster.protocol != "raft":
+                error = await self._refusal_of(anext(changes))
+                # For all that the client knows, this successor comes from a restore.
+                assert "use the new cluster file" in str(error) and not error.is_final and not store.holds(token)
+            self._cluster.inform_clients()
+            assert (await anext(changes)).key == "k"
+            await asyncio.sleep(3)
+            assert store.holds(token)
+
+    async def no_client_follows_a_loss_of_writes(self) -> None:
+        """Restore a backup, and then replace a member. One client sees both cluster files, and one only the last."""
+
+        async def require_refusal(store: AsyncStore) -> None:
+            for call in (store.get("k"), store.put("k", "stray"), anext(changes), store.grant(1)):
+                error = await self._refusal_of(call)
+                assert "connect again" in str(error) and error.is_final, error
+
+        file, backup = self._cluster.file, self._world.folder / "backup"
+        early, late = await self._store(), await self._store()
+        changes, block = await early.watch("other"), early.lock(LOCK, 20)
+        token = await block.__aenter__()
+        await early.put("k", "kept")
+        await back_up(file, backup)
+        await early.put("k", "lost")
+        await self._start_successor([])
+        await restore(backup, file, in_place=True)
+        await self._start_successor(self._hosts)
+        await self._cluster.await_contact()
+        await self._refusal_of(late.get("k"))
+        self._cluster.inform_clients()
+        await require_refusal(early)
+
+        await self._replace(self._hosts[0])
+        await self._start_successor(self._hosts)
+        self._cluster.inform_clients()
+        await asyncio.sleep(8)
+        assert await (await self._store()).get("k") == "kept" and not early.holds(token)
+        await require_refusal(early)
+        await require_refusal(late)
+        await self._seconds_of(block.__aexit__(None, None, None), LeaseExpired)
+
+    # Members ---------------------------------------------------------------------------------------------------------
+
+    async def a_member_that_starts_first_takes_part(self) -> None:
+        store = await self._store()
+        for first in self._hosts[1:3]:
+            await self._write(store)
+            for host in self._hosts:
+                host.kill()
+            first.start()
+            await asyncio.sleep(5)
+            self._cluster.end_faults()
+            await self._require_all_to_take_part(store)
+
+    async def a_member_that_was_cut_off_takes_part(self) -> None:
+        """Cut a follower off from the members, but not from the clients, whose requests then wait there."""
+        store = await self._store()
+        away = next(host for host in self._hosts if host is not self._cluster.leader())
+        others = [host for host in self._hosts if host is not away]
+        self._world.network.partition([away.name], [host.name for host in others])
+        probe = self._loop.spawn(away.process, self._seconds_of(away.replica.check_health(4), ServiceError))
+        await self._write(store)
+        await probe
+        self._world.network.heal()
+        await asyncio.sleep(5)
+        await self._require_all_to_take_part(store)
+
+    async def a_dead_leader_is_replaced_in_time(self) -> None:
+        store = await self._store()
+        await asyncio.sleep(5)
+        self._cluster.hosts[self._hosts[0].status()["leader"] or "n1"].kill()
+        # PBFT needs its client's timeout of 0.6 s and its backups' of 1 s, so its timer must not pause here.
+        assert await self._seconds_of(store.put("k", "")) < (1.9 if self._cluster.protocol == "pbft" else 10)
 
 
 PROMISES = [name for name in vars(Promises) if not name.startswith("_")]

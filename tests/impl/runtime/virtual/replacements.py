@@ -1,6 +1,7 @@
 """Disturbs the replacement of a member under the protocols with fixed members, while the old clients keep writing.
 
-Each case ends with a successor in the operator's cluster file, which must have every acknowledged write.
+Each case ends with a successor in the operator's cluster file, which must have every acknowledged write. The
+old clients then get that file. They must follow, unless the successor comes from a recovery.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from comitia.impl.runtime.keyvalue import KeyValueClient, KeyValueStore
 
 from .deployment import Deployment
 from .hosts import Failure, Host, until
-from .workload import OWN_PREFIX
+from .workload import OWN_PREFIX, PATIENCE_SECONDS
 
 
 class Replacement:
@@ -32,6 +33,7 @@ class Replacement:
         self._old = cluster.leader() or hosts[0]
         self._others = [host for host in hosts if host is not self._old]
         self._name = read_cluster(cluster.file).cluster
+        self._is_recovered = False
         # The cluster file on a second operator's computer.
         self._copy = shutil.copytree(cluster.file.parent, self._world.folder / "second") / cluster.file.name
 
@@ -43,9 +45,21 @@ class Replacement:
             await asyncio.sleep(1)
             await replace_member(self._cluster.file, self._old.name)
         await self._write()
-        self._cluster.workload.stop()
+        if self._draw.random() < 0.5:
+            self._cluster.inform_clients()
         await self._move([*self._others, self._old])
         await self._cluster.await_contact()
+        await self._check_clients()
+
+    async def _check_clients(self) -> None:
+        answered_at = self._cluster.workload.answered_at.values()
+        informed_at = self._world.loop.now
+        self._cluster.inform_clients()
+        if self._is_recovered:
+            if await until(lambda: max(answered_at) > informed_at, 3):
+                raise Failure("a client follows a recovery")
+        elif not await until(lambda: min(answered_at) > informed_at, PATIENCE_SECONDS):
+            raise Failure("a client does not follow a replacement")
 
     # Cases -----------------------------------------------------------------------------------------------------------
 
@@ -153,6 +167,7 @@ class Replacement:
         await replace_member(self._copy, self._old.name)
         await asyncio.gather(*[host.stop() for host in self._cluster.hosts.values()])
         await recover(await survey(self._cluster.file, KeyValueStore, [host.folder for host in self._others]))
+        self._is_recovered = True
 
     # Steps -----------------------------------------------------------------------------------------------------------
 

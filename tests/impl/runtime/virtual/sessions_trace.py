@@ -16,6 +16,7 @@ from comitia.impl.runtime.byzantine_client import _Requester
 from comitia.impl.runtime.members import sessions as sessions_module
 from comitia.impl.runtime.members.operations import Executor
 
+from .hosts import Failure
 from .traces import around, set_of, write_trace
 from .world import World
 
@@ -61,7 +62,7 @@ class SessionsRecorder:
         self._traces: dict[str, _Trace] = defaultdict(_Trace)
         self._numbers = itertools.count(1)
         self._executed: list[object] = []
-        self._executed_calls: set[int] = set()
+        self._executed_calls: dict[int, _Trace] = {}
         self._last_calls: dict[_Requester, _Call] = {}
         if is_signed:
             around(_Requester, "begin", self._sign)
@@ -80,7 +81,8 @@ class SessionsRecorder:
         if content in trace.requests and (content, position) not in trace.executions:
             trace.executions.add((content, position))
             trace.events.append(("Execute", {"r": trace.requests[content], "result": _digest(result)}))
-            self._executed_calls.add(trace.requests[content]["call"])
+            if self._executed_calls.setdefault(trace.requests[content]["call"], trace) is not trace:
+                self._world.loop.errors.append(Failure("a call is executed in a cluster and in its successor"))
 
     # Sessions --------------------------------------------------------------------------------------------------------
 
@@ -93,9 +95,9 @@ class SessionsRecorder:
         finally:
             call.end("GiveUp")
 
-    def _open(self, initialise, session, name: int) -> None:
-        initialise(session, name)
-        trace = _CALL.get().trace
+    def _open(self, initialise, session, name: int, cluster: str) -> None:
+        initialise(session, name, cluster)
+        trace = self._traces[cluster]
         trace.opened.add(name)
         trace.events.append(("Open", {"p": CURRENT.get().pid, "s": name}))
         if name in trace.ended:
@@ -103,8 +105,12 @@ class SessionsRecorder:
 
     def _begin(self, begin, session, command: bytes) -> tuple[int, bytes]:
         number, body = begin(session, command)
-        _CALL.get().end("Withdraw")
-        _CALL.get().send(body, CURRENT.get().pid, *sessions_module.ENVELOPE.unpack_from(body))
+        call = _CALL.get()
+        trace = self._traces[session.cluster]
+        # A client that follows a replacement leaves its session behind. `_note_execution` checks that step.
+        call.end("Withdraw" if trace is call.trace else "GiveUp")
+        call.trace = trace
+        call.send(body, CURRENT.get().pid, *sessions_module.ENVELOPE.unpack_from(body))
         return number, body
 
     def _note_outcome(self, make, *arguments):
@@ -136,8 +142,8 @@ class SessionsRecorder:
 
     # Signed requests -------------------------------------------------------------------------------------------------
 
-    def _sign(self, begin, requester, operation: bytes, calls):
-        effects = begin(requester, operation, calls)
+    def _sign(self, begin, requester, operation: bytes):
+        effects = begin(requester, operation)
         if requester in self._last_calls:
             self._last_calls[requester].end("GiveUp")
         core = requester.core

@@ -33,6 +33,11 @@ def simulate(out: Path, *words: str) -> list[dict]:
     return outcomes
 
 
+def seeds_between(first: str, last: str) -> tuple[str, ...]:
+    """Return the options that select the promises from `first` to `last`."""
+    return "--first", str(PROMISES.index(first)), "--count", str(PROMISES.index(last) - PROMISES.index(first) + 1)
+
+
 @pytest.mark.pinned
 def test_all_protocols_keep_their_promises(tmp_path):
     outcomes = simulate(tmp_path / "out", "--count", "2")
@@ -88,6 +93,20 @@ def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, s
 def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--promises", "--count", str(len(PROMISES)))
     assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
+
+
+@pytest.mark.pinned
+def test_clients_follow_only_a_successor_that_has_every_write(tmp_path):
+    promises = "calls_watches_and_locks_follow_replacements", "no_client_follows_a_loss_of_writes"
+    outcomes = simulate(tmp_path / "out", "pbft", "epaxos", "--promises", *seeds_between(*promises))
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 6
+
+
+@pytest.mark.pinned
+def test_a_pbft_replica_leaves_its_view_only_with_a_quorum(tmp_path):
+    promises = "a_member_that_starts_first_takes_part", "a_dead_leader_is_replaced_in_time"
+    outcomes = simulate(tmp_path / "out", "pbft", "--promises", *seeds_between(*promises))
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 3
 
 
 @pytest.mark.pinned("2dbf04e")

@@ -44,11 +44,13 @@ class Workload:
     """Clients that share a few keys, and write other keys once.
 
     `histories` has the operations on each shared key. `written` has the time at which each other key was acknowledged.
+    `answered_at` has the time of each client's last answer, by its cluster file.
     """
 
     def __init__(self, world: World) -> None:
         self.histories: dict[str, list[Operation]] = defaultdict(list)
         self.written: dict[str, float] = {}
+        self.answered_at: dict[Path, float] = {}
         self._world = world
         self._numbers = itertools.count()
         self._processes: list[Process] = []
@@ -91,6 +93,7 @@ class Workload:
         client = inherited or release.runtime.open_client(file, timeout=draw.choice((0.4, 1.5, 5)))
         if inherited is None:
             self._parents.append((CURRENT.get(), client, file, release))
+            self.answered_at[file] = 0.0
         store = release.keyvalue.KeyValueClient(client)
         errors = release.runtime.NotLeader, release.runtime.OutcomeUnknown
         seen: dict[str, bytes | None] = {}
@@ -110,6 +113,7 @@ class Workload:
                     await store.put(key, value * draw.choice((1, 1, 100)))
                     self.written[key] = self._world.loop.now
             self._world.counts["operation"] += 1
+            self.answered_at[file] = self._world.loop.now
 
         async def attempt() -> None:
             try:
