@@ -32,8 +32,8 @@ Place = tuple[str, int, int, int, int]
 """The source location of a node, in a form that sorts an enclosing node before the nodes inside it."""
 Recorded = tuple[Place, str | None, int, int]
 """The saved coverage of one expression: its source location, its action, and its TRUE and FALSE counts."""
-Exported = tuple["Point", tuple[Any, ...], list[int], bool, bool]
-"""A point, its kind, its counts, and whether it is in `Coverage.assigning` and in `Coverage.unchanged`."""
+Exported = tuple["Point", tuple[Any, ...], list[int], bool, bool, bool]
+"""A point, its kind, its counts, and whether it is in the `assigning`, `unchanged` and `computing` of a Coverage."""
 
 
 class Point(Struct, frozen=False):
@@ -74,6 +74,11 @@ class Coverage:
         """The (node id, action) pairs of conjuncts that assign a variable in some branch of the action.
 
         In another branch the same conjunct may be a test: `x' = e` only compares if x' already has a value.
+        """
+        self.computing: set[str | None] = set()
+        """The actions that are meant to change the state, since they compute the value of some variable.
+
+        The source decides that. The generated code must not, because the two engines simplify it differently.
         """
         self.unchanged: set[int] = set()
         """The ids of the IR nodes for the `x` in `UNCHANGED x`.
@@ -183,13 +188,15 @@ class Coverage:
         for (node_id, action, *kind), point in self.points.items():
             counts = hits[2 * point.index : 2 * point.index + 2]
             is_assigning = (node_id, action) in self.assigning
-            exported.append((point, tuple(kind), counts, is_assigning, node_id in self.unchanged))
+            exported.append(
+                (point, tuple(kind), counts, is_assigning, node_id in self.unchanged, action in self.computing)
+            )
         return exported
 
     def adopt(self, exported: Iterable[Exported]) -> list[int]:
         """Add the points that generating the same code gave in another run. Return their indices here."""
         indices: list[int] = []
-        for point, kind, hits, is_assigning, is_unchanged in exported:
+        for point, kind, hits, is_assigning, is_unchanged, is_computing in exported:
             index = self._point(point.node, point.action, *kind, is_counted=point.is_counted).index
             indices.append(index)
             self.hits[2 * index : 2 * index + len(hits)] = hits
@@ -197,6 +204,8 @@ class Coverage:
                 self.assigning.add((id(point.node), point.action))
             if is_unchanged:
                 self.unchanged.add(id(point.node))
+            if is_computing:
+                self.computing.add(point.action)
         return indices
 
     def recorded(self) -> list[Recorded]:

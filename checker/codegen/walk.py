@@ -374,9 +374,12 @@ class Walk(ABC, Generic[T]):
             return None
         return self.emitter.expand_name(node, context)
 
-    def assign(self, index: int, value: Expr, then: Continuation) -> None:
-        """Write code that gives a variable its next-state value, and runs `then`."""
-        if not is_current_word(value):
+    def assign(self, index: int, value: Expr, then: Continuation, *, is_copy: bool = False) -> None:
+        """Write code that gives a variable its next-state value, and runs `then`. `is_copy` marks the form `x' = y`."""
+        # A copy computes nothing, but can leave the constraints.
+        if self.coverage is not None and (not is_copy or self.emitter.program.problem.constraint_names):
+            self.coverage.computing.add(self.action_name)
+        if not (is_copy and is_current_word(value)):
             name = NextValue(index, self.suffix, self.next_type(index))
             self.declare(name, value)
             value = name
@@ -390,11 +393,12 @@ class Walk(ABC, Generic[T]):
         assert not isinstance(right, (ir.Lambda, ir.OperatorRef))
         if name == "=":
             self.record_step(node)
-            if not context.primed and self.find_variable(right, context) == index:  # x' = x is UNCHANGED x
+            copied = None if context.primed else self.find_variable(right, context)
+            if copied == index:  # x' = x is UNCHANGED x
                 self.assigned[index] = self.emitter.component(index, primed=False)
                 then.emit()
             else:
-                self.assign(index, self.next_value(index, right, context), then)
+                self.assign(index, self.next_value(index, right, context), then, is_copy=copied is not None)
         elif name == r"\in" and isinstance(right, ir.SetFilter) and self.is_once and not right.bound.is_tuple:
             self.walk_filtered_choice(node, index, right, context, then)
         else:
@@ -520,14 +524,14 @@ class Walk(ABC, Generic[T]):
 
         A branch that leaves every variable UNCHANGED is not tracked, because it is meant to stutter.
         """
-        computes = any(isinstance(value, NextValue) for value in self.assigned.values())
         if self.coverage is None or not self.is_step or self.action is None:
             return None
-        if not computes and self.emitter.program.problem.constraint_names:
-            # `x' = y` computes nothing, but can leave the constraints.
-            copies = {index: value for index, value in self.assigned.items() if is_current_word(value)}
-            computes = any(value != self.emitter.component(index, primed=False) for index, value in copies.items())
-        return self.coverage.change(self.action) if computes else None
+        may_change = any(
+            isinstance(value, NextValue)
+            or (is_current_word(value) and value != self.emitter.component(index, primed=False))
+            for index, value in self.assigned.items()
+        )
+        return self.coverage.change(self.action) if may_change else None
 
     def run(self, node: ir.Expr, context: Context) -> None:
         """Write the code that enumerates the states which satisfy a formula."""

@@ -93,7 +93,7 @@ def _is_pluscal_ending(program: Program, name: str) -> bool:
 
 
 def _changeless_actions(program: Program, coverage: Coverage, never_enabled: set[str]) -> Iterator[Notice]:
-    judged = {point.action for point in coverage.changes()} - never_enabled
+    judged = ({point.action for point in coverage.changes()} & coverage.computing) - never_enabled
     changing = {point.action for point in coverage.changes() if coverage.true(point)}
     for index in program.action_labels:
         label = program.labels[index]

@@ -93,6 +93,26 @@ TypeOK == x \\in 0..9
     assert engine.check(model).warnings == (f"the action Vote ({place}) never changed a variable",)
 
 
+@pytest.mark.pinned
+def test_how_an_engine_simplifies_an_assignment_does_not_decide_a_warning(tmp_path, engine):
+    """Only compiled code packs x and y. A warning in one engine would make `--strict` depend on the hand-over."""
+    module = r"""---- MODULE Changes ----
+EXTENDS Integers
+VARIABLES x, y, n
+Same(a) == a
+Init == x = 0 /\ y = 0 /\ n = 0
+Count == n' = (n + 1) % 3 /\ UNCHANGED <<x, y>>
+Blocked == n > 5 /\ x' = 7 /\ y' = 1 /\ n' = n
+Copy == x' = y /\ UNCHANGED <<y, n>>
+Compute == x' = Same(x) /\ UNCHANGED <<y, n>>
+CopyChanges == (n' = x \/ n' = n + 0) /\ UNCHANGED <<x, y>>
+Next == Count \/ Blocked \/ Copy \/ Compute \/ CopyChanges
+====
+"""
+    found = engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings
+    assert [warning.split()[2] for warning in found if "never changed" in warning] == ["Compute"]
+
+
 def test_coverage_and_why_do_not_change_the_warnings(tmp_path: Path) -> None:
     plain = warnings(tmp_path, "INVARIANTS Beyond Within Tried")
     for options in (Options(coverage=True), Options(why="Blocked"), Options(coverage=True, why="Inc")):

@@ -248,6 +248,9 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
             continue
         if run in REFERENCES or first.verdict == TIMEOUT:
             continue
+        plain = outcomes.get("interpreted", ours)
+        if run == "compiled" and ours.verdict == plain.verdict == "pass" and ours.warnings != plain.warnings:
+            found.append(Difference(run, "interpreted", "other warnings"))
         if run.endswith("#2"):
             if disagreement(ours, first) or ours.program != first.program:
                 subject = "the result" if disagreement(ours, first) else "the C++"
@@ -255,7 +258,6 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
         elif ours.verdict == INTERNAL:
             found.append(Difference(run, run, f"internal error: {summary}"))
         elif run == "varied":
-            plain = outcomes.get("interpreted", ours)
             if plain.verdict != TIMEOUT and (kind := disagreement(ours, plain)):
                 found.append(Difference(run, "interpreted", kind))
         elif run == "paths" and ours.verdict == "wrong":

@@ -26,9 +26,12 @@ class Outcome:
     """The hash of the generated C++."""
     evaluations: dict[str, int] | None = None
     """The number of lines that each probe has printed, if any; see `generator.folds`."""
+    warnings: str = ""
+    """One line for each warning. They decide the exit code under `--strict`, so both engines must agree on them."""
 
     def __str__(self) -> str:
         counts = f"{self.generated} generated, {self.distinct} distinct, depth {self.depth}, {self.steps} steps"
         if self.evaluations:
             counts += f", probes {sorted(self.evaluations.items())}"
-        return f"{self.verdict} {self.violated or ''} (exit code {self.exit_code}; {counts})\n{self.message}".strip()
+        heading = f"{self.verdict} {self.violated or ''} (exit code {self.exit_code}; {counts})"
+        return "\n".join(filter(None, [heading, self.message, self.warnings]))

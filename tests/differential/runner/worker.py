@@ -79,7 +79,12 @@ def error_fields(error: SpecError) -> Fields:
 
 def interpreted(folder: Path) -> Fields:
     """Check the spec with the interpreter."""
-    return fields_of(InterpretedEngine().check(problem_in(folder), LIMITS))
+    result = InterpretedEngine().check(problem_in(folder), LIMITS)
+    return fields_of(result) | {"warnings": warnings_of(result)}
+
+
+def warnings_of(result: CheckResult) -> str:
+    return "\n".join(sorted(result.warnings))
 
 
 def hash_of(text: str) -> str:
@@ -92,7 +97,7 @@ def compiled(folder: Path) -> Fields:
     with mock.patch.object(Compilation, "build", autospec=True, side_effect=Compilation.build) as built:
         result = CompiledEngine().check(problem_in(folder), LIMITS)
     program = hash_of(built.call_args_list[0].args[1].text) if built.called else ""
-    return fields_of(result) | {"program": program}
+    return fields_of(result) | {"program": program, "warnings": warnings_of(result)}
 
 
 def translated(folder: Path) -> Fields:
