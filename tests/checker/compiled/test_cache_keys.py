@@ -11,6 +11,7 @@ from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.plan import Plan
 from comitia.checker.runs.run import Run
+from comitia.model.structs import replace
 from comitia.model.verifying import VERIFY_VARIABLE
 
 from ..interpreted.models import problem
@@ -75,31 +76,36 @@ CHOICES = {
     "CONSTANT Gap": (None, "= 2"),
 }
 """The parts of a configuration. The first choices form the model that the cache holds."""
+OPTIONS = {"vacuity": True, "keep_going": True, "coverage": True, "record_graph": True, "fingerprint": "exact"}
 FIRST = {part: choices[0] for part, choices in CHOICES.items()}
 
 
 def variants():
-    """Yield changes to the configuration, the modules, and the optimisations."""
+    """Yield changes to the configuration, the modules, the options and the optimisations."""
     for part, choices in CHOICES.items():
         yield from ({"settings": FIRST | {part: choice}} for choice in choices[1:])
     yield {"base": BASE.replace("1", "2")}
     yield {"module": MODULE.replace("2 * n", "4 * n")}
     yield {"module": MODULE.replace("x, owner\n", "owner, x\n")}
+    yield from ({"changed_options": {name: value}} for name, value in OPTIONS.items())
     yield from ({"switch": switch} for switch in SWITCHES)
 
 
 @pytest.mark.parametrize(
-    "options", [Options(), Options(search=HUNT, vacuity=False, shares_code=True)], ids=["specialised", "general"]
+    "options",
+    [Options(vacuity=False), Options(search=HUNT, vacuity=False, shares_code=True)],
+    ids=["specialised", "general"],
 )
 def test_a_cached_translation_equals_a_new_one(tmp_path, monkeypatch, options):
     monkeypatch.delenv(VERIFY_VARIABLE)  # a verifying run uses no cache
     monkeypatch.setattr(build, "find_program", lambda digest, compiler: Path(digest))
 
-    def compilation(settings=FIRST, module=MODULE, base=BASE, switch=""):
+    def compilation(settings=FIRST, module=MODULE, base=BASE, changed_options=None, switch=""):
         monkeypatch.setenv(DISABLE_VARIABLE, switch)
         (tmp_path / "Base.tla").write_text(base)
         config = "\n".join(f"{part} {choice}" for part, choice in settings.items() if choice)
-        run = Run(problem(tmp_path, config, module), None, options, CompiledEngine().make_search)
+        own_options = replace(options, **changed_options or {})
+        run = Run(problem(tmp_path, config, module), None, own_options, CompiledEngine().make_search)
         return Compilation(run, Plan())
 
     def is_reused(variant):
