@@ -28,7 +28,7 @@ here in a simple form, after the line "The paper ends here".
 Left out, and found in `PbftCore`, which has the same messages and effects:
 
 - Grouping. This primary gives each request its own number. The messages carry a batch, so a backup accepts several.
-- Rate limits. A faulty replica can make the others resend their logs and states as often as it likes.
+- Rate limits. A faulty replica can make the others resend their logs as often as it likes.
 - Patience with slow links. `tick` takes no `slow_peers`, so only the doubling of the timeout makes room for them.
 - Small writes. Each `Persist` has the whole durable state.
 
@@ -41,7 +41,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import astuple, dataclass, field
 from typing import Any
 
 from comitia.impl.pbft import (
@@ -113,6 +113,7 @@ class Timers:
     waited_ticks: int = 0
     attempts: int = 0  # The view changes since the last progress.
     abandoned_view: int | None = None
+    states_sent: dict[str, tuple[int, int]] = field(default_factory=dict)  # By peer: the copies, and the next tick.
 
 
 class PaperPbft:
@@ -711,8 +712,14 @@ class PaperPbft:
         return None
 
     def _on_fetch_state(self, message: Signed[FetchState]) -> Refusal | None:
+        """Send the state. The pause doubles with each copy, so that copies do not pile up on a slow link."""
         if self.state is None or self.low < message.content.sequence:
             return Refusal.NOT_WANTED
+        copies, due_tick = self.timers.states_sent.get(message.sender, (0, 0))
+        if self.timers.ticks < due_tick:
+            return Refusal.TOO_OFTEN
+        pause_ticks = self.config.backoff_ticks(self.config.status_ticks, copies)
+        self.timers.states_sent[message.sender] = copies + 1, self.timers.ticks + pause_ticks
         self._send(StateBody(self.stable, self.state), message.sender)
         return None
 
@@ -767,10 +774,11 @@ class PaperPbft:
 
     @property
     def quorum_sizes(self) -> QuorumSizes:
-        return QuorumSizes(self.config.quorum, self.config.quorum, self.config.quorum)
+        """The quorums with which the tests demand progress. If you change one in the rules, change it here too."""
+        return QuorumSizes(prepare=self.config.quorum, commit=self.config.quorum, view_change=self.config.quorum)
 
     def can_serve(self, replicas: Collection[str]) -> bool:
-        return len(replicas) >= self.config.quorum
+        return len(replicas) >= max(self.config.quorum, *astuple(self.quorum_sizes))
 
     @property
     def held_states(self) -> list[ReplicaState]:

@@ -42,6 +42,11 @@ def test_each_mix_passes_and_conforms(scenario, make_core):
     assert conforming_run(3, scenario, make_core).served > 0
 
 
+@pytest.mark.parametrize("seed", [628, 835])
+def test_copies_of_a_large_state_do_not_pile_up_on_a_slow_link(seed):
+    assert any(refusal.name == "TOO_OFTEN" for refusal in simulate(seed, "random", make_core=PaperPbft).refusals)
+
+
 def test_with_real_signatures_the_run_is_the_same():
     def make_keyring(member, secrets):
         private = {name: hashlib.sha256(secret).digest() for name, secret in secrets.items()}

@@ -91,6 +91,12 @@ SAFE_EDITS = {
         "if not (self.is_primary and self.is_active and self.waiting):",
         "if not (self.is_primary and self.is_active and self.waiting and self.timers.ticks % 2 == 0):",
     ),
+    "waits_for_more_commits": (
+        "own.content.digest)) >= self.config.quorum",
+        "own.content.digest)) >= self.quorum_sizes.commit",
+        "return QuorumSizes(prepare=self.config.quorum, commit=self.config.quorum,",
+        "return QuorumSizes(prepare=self.config.quorum, commit=len(self.config.replicas) - self.config.faults,",
+    ),
     "relays_requests_to_all": ("self._send(message, self.primary)", "self._send(message, *self.others)"),
     "limits_answers_to_statuses": (
         "    abandoned_view: int | None = None\n",

@@ -1,5 +1,6 @@
 """Tests `comitia verify pbft` with edited copies of impl/pbft/paper.py."""
 
+from itertools import count
 from pathlib import Path
 
 import comitia
@@ -45,12 +46,14 @@ FINDINGS = {
 def verify_copy(tmp_path, monkeypatch):
     monkeypatch.setattr(shrinking, "MAX_REPEATED_MOVES", 0)
 
+    numbers = count()
+
     def verify(edit):
         source = Path(paper.__file__).read_text(encoding="utf-8")
         for old, new in zip(edit[::2], edit[1::2], strict=True):
             assert source.count(old) == 1, old
             source = source.replace(old, new)
-        copy = tmp_path / f"pbft_{tmp_path.name}.py"
+        copy = tmp_path / f"pbft_{tmp_path.name}_{next(numbers)}.py"
         copy.write_text(source, encoding="utf-8")
         return comitia.verify("pbft", core=f"{copy}:PaperPbft")
 
@@ -78,6 +81,14 @@ def test_a_sample_of_the_stages_passes_and_demands_progress_unless_a_timer_is_ne
     result = verify_copy(SAFE_EDITS.get(edit, ()))
     assert result and result.stages[0]["name"] == "pbft/alone", result.report
     assert ("no progress is demanded" in result.stages[-1]["summary"]) == (edit != "none")
+
+
+def test_the_duties_of_a_copy_follow_the_quorums_that_it_declares(verify_copy, shrink):
+    shrink(alone_runs=20)
+    waits = "own.content.digest)) >= self.config.quorum", "own.content.digest)) >= len(self.config.replicas)"
+    declares = "commit=self.config.quorum", "commit=len(self.config.replicas)"
+    assert verify_copy(waits).violated == "MustExecute"
+    assert verify_copy(waits + declares)
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,7 @@
 
 A safe core may delay a step, or drop a message and rely on its retransmission. So an open duty is no finding yet. The
 core first gets ticks and further copies of the messages. It may also leave its view, which ends all duties. The sizes
-of quorums and of the window are the core's own, or the paper's for a paper core. No duty rests on a member that has
-proved itself faulty (`liars`).
+of quorums and of the window are the core's own. No duty rests on a member that has proved itself faulty (`liars`).
 
 The core may wait for the batches and states that it has asked for, and need not vote while it fetches a state. A
 primary need not propose beyond a checkpoint that is not stable yet. Once a batch is committed, the core may drop the

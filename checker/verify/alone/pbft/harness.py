@@ -24,6 +24,7 @@ from .driver import Driver
 from .duties import PERIODIC_RULES, Duties, Duty
 from .keys import Keys
 from .moves import Chooser, Delivery, Kind, Move, make_message
+from .paper_rules import PaperRules
 from .peers import FORGED_OPERATION, OPERATIONS, Peers
 from .tampering import Tampering
 
@@ -107,11 +108,8 @@ class PbftHarness(Harness):
         start, config = self._start, self._config
         keys = Keys(config, self._replica, Scheme.AUTHENTICATORS if start["has_macs"] else Scheme.SIGNATURES)
         make_core = partial(self._make_core, self._replica, config, keys.of(self._replica))
-        rules = make_core(None)
-        if is_paper_core(rules):
-            # It has no rule methods, so it is held to the paper's rules, which are those of the unchanged full core.
-            rules = PbftCore(self._replica, config, keys.of(self._replica))
-        self._peers = Peers(rules, keys, start["seed"])
+        spare: Any = make_core(None)
+        self._peers = Peers(PaperRules(spare) if is_paper_core(spare) else spare, keys, start["seed"])
         checkpoint = start["checkpoints"] * config.checkpoint_interval
         disk = make_disk(self._peers, start["view"], checkpoint, start["proposals"])
         if start["has_executed"]:
