@@ -16,7 +16,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.order import StringOrder, set_string_order
-from ...model.values.steps import DeadlineExceeded, deadline
+from ...model.values.steps import TooCostly, step_limit
 from ..analysis.reachable import nodes_of
 from ..analysis.strings import Traits
 from ..operators import Effect, Row, Trait, native_of, row_of
@@ -25,8 +25,8 @@ from .program import Program, Values
 from .quantifiers import instances
 from .runtime import EVALUATION_FAILURES
 
-WARNING_SECONDS = 1.0
-"""The time for the assumptions in a command that only warns of them."""
+WARNING_STEPS = 2_000_000
+"""The evaluation steps for the assumptions in a command that only warns of them."""
 
 
 class OpenModel:
@@ -71,7 +71,7 @@ class OpenModel:
 
     def assumption_warnings(self) -> list[str]:
         """Warn of an ASSUME that does not hold. Slow ones and those with effects are left to a check."""
-        with self.active() as program, suppress(DeadlineExceeded), deadline(WARNING_SECONDS):
+        with self.active() as program, suppress(TooCostly), step_limit(WARNING_STEPS):
             for assumption in self.problem.module.assumptions:
                 try:
                     if not program.analysis.facts(assumption.expr).impure and false_assumption(program, [assumption]):

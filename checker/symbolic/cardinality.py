@@ -24,7 +24,8 @@ if TYPE_CHECKING:
 Term: TypeAlias = Any
 Formula: TypeAlias = Any
 
-TIMEOUT_MS = 60_000
+RESOURCES = 200_000_000
+"""The limit for one query, in z3's resource units. Unlike a time limit, it is the same under any load."""
 
 
 class Sizes:
@@ -96,7 +97,7 @@ def decide(statement: Statement) -> Decision:
 
     sizes = Sizes(statement.sets)
     solver = z3.Solver()
-    solver.set(timeout=TIMEOUT_MS, ctrl_c=False)  # z3's own handler would swallow the signal
+    solver.set(rlimit=RESOURCES, ctrl_c=False)  # z3's own handler would swallow the signal
     solver.add(*sizes.natural(), *statement.assumed(sizes))
     if (assumptions := solver.check()) != z3.sat:
         return Decision(Answer.VACUOUS if assumptions == z3.unsat else Answer.UNDECIDED)

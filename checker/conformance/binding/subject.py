@@ -22,6 +22,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache, cached_property, partial
+from math import inf
 from typing import NamedTuple
 
 from ....model.build import build_problem
@@ -379,6 +380,7 @@ class Subject(OpenModel):
         if not self._at_end:
             return []
         evaluator = Evaluator(self.program)
+        evaluator.renew(inf)  # these predicates decide `--strict`, so no time limit applies
         return [predicate for predicate in self._at_end.values() if not evaluator.truth(predicate.body, Scope(state))]
 
 
