@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from enum import Enum, unique
 
-SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2, "0.7.0": 3, "0.8.0": 4}
+SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2, "0.7.0": 3, "0.8.0": 4, "0.9.0": 5}
 """For each release that introduced kinds, the `warnings_version` of the suites that it writes."""
 
 
@@ -59,6 +59,8 @@ class WarningKind(Enum):
     """A proof that reads an edited module of a protocol's copy no longer holds."""
     NEWER_NAME = "newer_name", "0.8.0"
     """A user's module defines a name that a bundled protocol has gained."""
+    WALKS_LEFT_OUT = "walks_left_out", "0.9.0"
+    """A long search has passed without the walks that test its VIEW or SYMMETRY. This depends on the machine."""
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
     """A VIEW or SYMMETRY hides a counterexample from the complete search."""

@@ -226,12 +226,14 @@ class Trial:
     def _hunt_all(self, numbers: list[int], max_states: int, cpu_seconds: float, scratch: Path) -> dict[int, Summary]:
         """Hunt in some mutants and in the original, and return the kills."""
         hunts = {number: partial(self._hunt, number, max_states, scratch) for number in (ORIGINAL, *numbers)}
-        kills: dict[int, Summary] = {}
-        for number, (summary, _) in run_each(hunts, self._resources.workers, cpu_seconds):
-            if summary and summary.killer and not summary.error:
-                kills[number] = summary
+        summaries = {number: end.result for number, end in run_each(hunts, self._resources.workers, cpu_seconds)}
+        kills = {number: found for number, found in summaries.items() if found and found.killer and not found.error}
         if ORIGINAL in kills:  # its violation may be all that the mutants show
             self.warnings.append(f"a hunt finds that it fails without a mutation: {_describe_failure(kills[ORIGINAL])}")
+            return {}
+        problem = self._run.problem
+        if kills and summaries[ORIGINAL] is None and (problem.view or problem.symmetry):  # it may hide a violation
+            self.warnings.append(f"no hunt counts, since without a mutation {_describe_failure(None)}")
             return {}
         return kills
 

@@ -25,6 +25,7 @@ from ..control.notices import warn
 from ..interpreted.failures import deeper_stack
 from ..interpreted.search import Search
 from ..interpreted.search_record import SearchRecord
+from ..results.check_result import Stats
 from .plan import HandedOver, Plan
 from .run import Run
 
@@ -102,6 +103,13 @@ class CompilerHandover:
         self._polled_at = time.monotonic()
         self._advance(self._polled_at)
 
+    def search_passes(self, stats: Stats) -> None:
+        """Hand over a finished search whose verdict needs compiled walks, however fast the interpreter has been."""
+        if self._run.needs_walks(stats):
+            if self._forecast_at < inf and self._run.program.progress.seconds_left:
+                self._start()
+            self.poll()
+
     def watching(self) -> AbstractContextManager[None]:
         """Return a context in which the handover also happens during a long evaluation."""
         return watched_by(self._poll_if_stalled) if self._is_early else nullcontext()
@@ -159,15 +167,12 @@ class CompilerHandover:
     def _should_pause(self) -> bool:
         """Return whether to pause the interpreter while the C++ compiler runs.
 
-        A search that is nearly finished does not pause, unless memory is short.
+        A search that is nearly finished does not pause, unless memory is short or the verdict needs compiled walks.
         """
         search = self._run.traversal
         if not isinstance(search, Search) or self._run.is_interrupted or not search.program.progress.seconds_left:
             return False
-        from .side_hunt import LEAST_GENERATED
-
-        # Only compiled code takes the walks that test a reduction, and a slow compiler must not decide their verdict.
-        if self._is_short_of_memory() or (search.stats.generated >= LEAST_GENERATED and self._run.tests_reduction):
+        if self._is_short_of_memory() or self._run.needs_walks(search.stats):
             return True
         queued = len(search.states) - search.position
         is_nearly_finished = search.has_all_initial and queued * ENDING_RATIO <= search.position

@@ -5,6 +5,7 @@ a run never passes with a counterexample in hand.
 
 A complete search misses a violation only if fingerprints have collided, or if a VIEW or SYMMETRY is wrong. The
 machine's load must not decide such a verdict, so `reductions.py` and `side_hunt.BudgetedHunt` do fixed amounts of work.
+If the machine prevents a part of that work, a warning says so.
 """
 
 from __future__ import annotations
@@ -24,6 +25,10 @@ HIDDEN = (
 )
 """The end of a warning that begins with the names of the VIEW and SYMMETRY."""
 NOT_REPLAYED = "random walks found a counterexample, but its replay did not finish"
+
+
+def walks_left_out(reason: str) -> Notice:
+    return Notice(WarningKind.WALKS_LEFT_OUT, f"walks that test the VIEW or SYMMETRY were left out: {reason}")
 
 
 def refutes(result: CheckResult) -> bool:

@@ -60,6 +60,8 @@ class InterpretedSearch(EngineSearch):
             verdict = search.run()
         except EVALUATION_FAILURES as failure:
             raise run.locate(failure) from failure
+        if verdict is Verdict.PASS and self._handover is not None:
+            self._handover.search_passes(search.stats)
         if search.checkpoints is not None:
             run.warnings.extend(search.checkpoints.warnings)
 

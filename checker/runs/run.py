@@ -234,6 +234,8 @@ class Run(OpenModel):
     first_early_check = 20_000
     early_growth = 10
     """Temporal properties are checked during the search: first at 20,000 states, then at each tenfold increase."""
+    first_walks = 500_000
+    """A search gets random walks in compiled code (`side_hunt.py`) once it has generated this many states."""
 
     def __init__(
         self,
@@ -364,6 +366,10 @@ class Run(OpenModel):
         if not self.options.tests_reduction:
             return False
         return self.problem.view is not None or (self.symmetry.is_doubtful and self.options.symmetry != TRUST)
+
+    def needs_walks(self, stats: Stats) -> bool:
+        """Test whether a search is so long that walks must test its reduction. Only compiled code takes them."""
+        return stats.generated >= self.first_walks and self.tests_reduction and self.mode.allows(Feature.WALKS)
 
     def _prepare_hunt(self) -> None:
         """Record what a hunt does not check. Raise SpecError if it cannot check the model at all."""

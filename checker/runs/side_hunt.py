@@ -16,23 +16,22 @@ from functools import partial
 from ...model.diagnostics import SpecError
 from ...model.structs import replace
 from ..compiled.driver.answer import Answer
-from ..compiled.driver.budget import budget_of
+from ..compiled.driver.budget import budget_of, resident_bytes
 from ..compiled.driver.callbacks import HostCallbacks
 from ..compiled.driver.hunt import MOST_LEVELS, Hunt, HuntSettings
-from ..compiled.driver.process import EncodingOverflow
+from ..compiled.driver.process import EncodingOverflow, UnorderedString
 from ..compiled.driver.replay import EngineLimit
 from ..compiled.mode import Feature
 from ..control.interface import Limits, SearchFailed
 from ..interpreted.search_record import SearchRecord
 from ..results.check_result import CheckResult, Stats, Violation
 from .compilation import Built
-from .hunted import refutes
+from .hunted import refutes, walks_left_out
 from .results import with_display_states
 from .run import Run
 
-LEAST_GENERATED = 500_000
 LEAST_SECONDS = 1.0
-"""The walks start when the search has passed both."""
+"""The walks start when the search has passed both this time and `Run.first_walks`."""
 PERMILLE_PER_WORKER = 30
 """The walks' share of the processor time, in thousandths."""
 STATES_RATIO = 4
@@ -80,8 +79,9 @@ class SideHunt:
         self._settings = replace(settings, memoises=run.program.optimisations.memoisation)
 
         self._hunt: Hunt | None = None
-        self._is_possible = unit.mode.allows(Feature.WALKS) and memory >= LEAST_BYTES
-        self._is_wanted = self._is_possible and options.is_assisted and not run.hunted
+        self._is_allowed = unit.mode.allows(Feature.WALKS)
+        self._fits_beside = memory >= LEAST_BYTES
+        self._is_wanted = self._is_allowed and self._fits_beside and options.is_assisted and not run.hunted
         """True until the walks, or their current round, have ended."""
 
     def close(self) -> None:
@@ -101,7 +101,7 @@ class SideHunt:
             self._show(stats)
 
     def _advance(self, stats: Stats, seconds: float) -> None:
-        if stats.generated >= LEAST_GENERATED and stats.seconds >= LEAST_SECONDS:
+        if stats.generated >= self._run.first_walks and stats.seconds >= LEAST_SECONDS:
             self._wait(stats, seconds, workers=1, permille=PERMILLE_PER_WORKER * self._settings.workers)
 
     def finish(self, stats: Stats) -> bool:
@@ -137,7 +137,8 @@ class SideHunt:
         """Take all the walks that are due to a search that has stopped at its limit on states."""
         self.close()
         is_at_limit = self._limits.max_states is not None and stats.distinct >= self._limits.max_states
-        if self._is_wanted and is_at_limit and stats.generated >= LEAST_GENERATED and not self._run.is_interrupted:
+        is_long = stats.generated >= self._run.first_walks
+        if self._is_wanted and is_at_limit and is_long and not self._run.is_interrupted:
             self._wait(stats, CATCH_UP_SECONDS + CATCH_UP_SHARE * stats.seconds, workers=self._settings.workers)
 
     def _wait(self, stats: Stats, seconds: float, *, workers: int, permille: int = 0) -> None:
@@ -167,13 +168,14 @@ class BudgetedHunt(SideHunt):
     """The walks beside a search whose VIEW or SYMMETRY may hide a violation, so that they can decide its verdict.
 
     They go by counts instead of time. A round with its own seed is due whenever the generated states have doubled.
+    If memory is too small for both, all rounds follow the search.
     """
 
     def __init__(self, run: Run, built: Built, workers: int, limits: Limits, replay: Replay) -> None:
         super().__init__(run, built, workers, limits, replay)
         self._at_limit = SideHunt(run, built, workers, limits, replay)
         """Takes the ordinary walks of `catch_up`, whose settings the rounds must not change."""
-        self._due_at = LEAST_GENERATED
+        self._due_at = run.first_walks
         """The number of generated states at which the next round is due."""
         self._is_wanted = False
 
@@ -182,10 +184,19 @@ class BudgetedHunt(SideHunt):
         self._at_limit.close()
 
     def _advance(self, stats: Stats, seconds: float) -> None:
-        if self._has_round(stats):
+        if self._fits_beside and self._has_round(stats):
             self._wait(stats, seconds, workers=1)
 
+    def _report_end(self, stats: Stats, error: SpecError) -> None:
+        # A limit of the engine ends the same round on every machine. A lack of memory or a killed process does not.
+        if not isinstance(error, SearchFailed) or isinstance(error, EncodingOverflow | UnorderedString):
+            super()._report_end(stats, error)
+        elif (warning := walks_left_out(error.message)) not in self._run.warnings:
+            self._run.warnings.append(warning)
+
     def finish(self, stats: Stats) -> bool:
+        free_bytes = max(1, self._memory_bytes - resident_bytes())  # the search has ended; 0 would mean no limit
+        self._settings = replace(self._settings, memory_bytes=min(free_bytes, MOST_BYTES))
         while self._has_round(stats):
             if not (seconds := self._run.program.progress.seconds_left):
                 return False
@@ -198,7 +209,7 @@ class BudgetedHunt(SideHunt):
 
     def _has_round(self, stats: Stats) -> bool:
         """Begin the next round if the last has ended and another is due. Return whether a round is under way."""
-        if self._is_possible and not self._is_wanted and not self._run.hunted and stats.generated >= self._due_at:
+        if self._is_allowed and not self._is_wanted and not self._run.hunted and stats.generated >= self._due_at:
             depth = self._limits.max_depth or (VIEW_DEPTH if self._run.problem.view else None)
             limits = Limits(self._due_at // ROUND_RATIO, depth)
             self._settings = replace(self._settings, limits=limits, seed=self._settings.seed + 1)

@@ -28,6 +28,7 @@ from ..results.exercised import Exercised
 from ..results.outcome import Remark
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
 from ..targets.expected_warnings import (
+    UNRECORDABLE,
     count_topics,
     expected_among,
     is_retired_after,
@@ -149,8 +150,7 @@ def _describe_checks(model: CatalogModel, checked: Checked) -> str:
 
 def _compare_warnings(model: CatalogModel, result: CheckResult, verdict: str, *, records: bool) -> Finding:
     """Return the finding of a model that has the expected verdict. Only unexpected warnings are passed on."""
-    # If this warning were recorded, the model would pass without its hunts.
-    unrecordable = tuple(warning for warning in result.warnings if kind_of(warning) is WarningKind.HUNTS_LEFT_OUT)
+    unrecordable = tuple(warning for warning in result.warnings if kind_of(warning) in UNRECORDABLE)
     topics = count_topics(warning for warning in result.warnings if warning not in unrecordable)
     # Both sides count warnings by topic, so the difference holds those that the entry does not expect.
     modules = [name for kind, name in topics - model.warnings if kind == WarningKind.UNCHECKED_ALGORITHM.key]

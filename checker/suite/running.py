@@ -26,7 +26,7 @@ from ..control.forks import Stopped, run_each
 from ..results.check_result import Verdict
 from ..results.outcome import Outcome
 from ..targets.catalog import CatalogModel, CatalogProof, CatalogSearch, CatalogTrace, Entry
-from ..targets.expected_warnings import is_known_to
+from ..targets.expected_warnings import UNRECORDABLE, is_known_to
 from ..targets.loading import locate_in_suite
 from .cases import ADOPT_HINT, Case
 from .entry_checks import COUNTS, Finding, check_code, check_model, check_proof, check_traces
@@ -141,8 +141,8 @@ def _compare_with_record(case: Case, finding: Finding, options: RunOptions) -> s
 
     # A kind of warning that is newer than the suite does not fail it; see `targets/expected_warnings.py`.
     if options.is_strict and any(is_known_to(case.warnings_version, warning) for warning in finding.warnings):
-        lacks_hunts = WarningKind.HUNTS_LEFT_OUT in map(kind_of, finding.warnings)
-        can_record = "warnings" in finding.measured and case.suite is not None and not lacks_hunts
+        is_partial = any(kind_of(warning) in UNRECORDABLE for warning in finding.warnings)
+        can_record = "warnings" in finding.measured and case.suite is not None and not is_partial
         remedy = " (--record accepts these)" if can_record else ""
         return "\n".join([f"--strict allows no warning{remedy}", *finding.warnings])
     return None

@@ -39,10 +39,13 @@ RECORDED_AS = {
     WarningKind.SKIPPED_FORMULA: WarningKind.OTHER,
     WarningKind.NO_FINAL_CHECK: WarningKind.OTHER,
     WarningKind.HUNTS_LEFT_OUT: WarningKind.OTHER,
+    WarningKind.WALKS_LEFT_OUT: WarningKind.OTHER,
     WarningKind.FAILED_PROOF: WarningKind.OTHER,
     WarningKind.HIDDEN_BY_REDUCTION: WarningKind.OTHER,
 }
 """The kinds that have no key of their own in `models.toml`."""
+UNRECORDABLE = (WarningKind.HUNTS_LEFT_OUT, WarningKind.WALKS_LEFT_OUT)
+"""If an entry could expect these kinds, its model would pass without a part of its check."""
 KINDS = tuple(kind.key for kind in WarningKind if kind not in RECORDED_AS and kind is not WarningKind.OTHER)
 """The keys under which warnings are recorded by their subjects."""
 RECORDED_PART = {

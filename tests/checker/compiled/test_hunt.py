@@ -15,17 +15,21 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver import hunt, process
 from comitia.checker.compiled.driver.replay import EngineLimit
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.control.interface import HUNT, Interrupted, Limits, Options
 from comitia.checker.explain import violations
 from comitia.checker.interpreted import display
+from comitia.checker.mutation import trial
 from comitia.checker.report.progress import ProgressLine
 from comitia.checker.results.check_result import Verdict
-from comitia.checker.runs import compiled_attempt, reductions, side_hunt
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs import compiled_attempt, handover, reductions, side_hunt
+from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.hunted import NOT_REPLAYED, NOT_SHORTEST
+from comitia.checker.runs.run import Run
 from comitia.checker.targets.catalog import specs_folder
 from comitia.model import cache_limit
 from comitia.model.diagnostics import InputError
+from comitia.model.warning_kinds import WarningKind, kind_of
 
 from ..interpreted.models import behaviour, problem, write_model
 
@@ -55,6 +59,15 @@ Ends == <>(stage = 50)
 Never == FALSE
 Undefined == <<>>[1]
 Noise == noise
+====
+"""
+DOUBLING = r"""---- MODULE Counter ----
+EXTENDS Naturals
+VARIABLES x, y
+Init == x = 0 /\ y = 0
+Next == x < 3 /\ x' = x + 1 /\ y' \in {2 * y, 2 * y + 1}
+Small == x < 40
+Both == <<x, y>>
 ====
 """
 PLAIN = "INIT Init NEXT Next "
@@ -203,7 +216,7 @@ def walks_first(monkeypatch):
 
     def answer(child, progress, *more):
         if type(child) is process.SearchProcess:
-            progress(side_hunt.LEAST_GENERATED, 0, 0, 0)
+            progress(Run.first_walks, 0, 0, 0)
         return read(child, progress, *more)
 
     monkeypatch.setattr(side_hunt, "LEAST_SECONDS", 0)
@@ -341,6 +354,18 @@ def test_a_failed_shortening_leaves_the_counterexample_as_it_was_found(tmp_path,
     assert facts(found) == facts(hunted(problem(tmp_path, config, MODULE)))
 
 
+@pytest.mark.parametrize(("walks", "verdict"), [(1, Verdict.INVARIANT), (0, Verdict.ERROR)])
+def test_a_hunt_goes_on_in_a_new_process_if_memory_is_full(tmp_path, monkeypatch, walks, verdict):
+    def fail_once(_child, progress):
+        patch.undo()
+        progress(walks, walks, walks, 0)
+        raise process.OverBudget("no memory")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(hunt._HuntProcess, "answer", fail_once)
+        assert hunted(problem(tmp_path, BUGGY, MODULE)).verdict is verdict
+
+
 def test_a_search_does_not_wait_for_a_slow_shortening(tmp_path, monkeypatch, walks_first):
     end_shortening(monkeypatch, hunt._Pending)
     monkeypatch.setattr(hunt, "LONG_SHORTENING_SECONDS", 0)
@@ -350,7 +375,7 @@ def test_a_search_does_not_wait_for_a_slow_shortening(tmp_path, monkeypatch, wal
 
 
 def test_a_search_that_reaches_its_limit_completes_its_walks(tmp_path, monkeypatch):
-    monkeypatch.setattr(side_hunt, "LEAST_GENERATED", 0)
+    monkeypatch.setattr(Run, "first_walks", 0)
     monkeypatch.setattr(side_hunt, "CATCH_UP_SECONDS", inf)
     model = problem(tmp_path, BUGGY, MODULE.replace("![k] = v", "![k] = @ + v").replace(r" \/ Reset", ""))
     plain, assisted = (CompiledEngine().check(model, Limits(20_000), None, one) for one in (Options(), ASSISTED))
@@ -368,7 +393,7 @@ def test_a_violation_that_a_view_hides_is_reported(tmp_path, walks_first, more):
 @pytest.mark.parametrize(("due_at", "violated"), [(100, "Early"), (10_000, None)])
 def test_the_size_of_a_reduced_search_decides_its_walks(tmp_path, monkeypatch, due_at, violated):
     monkeypatch.setattr(reductions, "hidden_violation", lambda *_: None)
-    monkeypatch.setattr(side_hunt, "LEAST_GENERATED", due_at)
+    monkeypatch.setattr(Run, "first_walks", due_at)
     monkeypatch.setattr(side_hunt, "ROUND_RATIO", Fraction(1, 1000))
     model = problem(tmp_path, BUGGY + " VIEW Noise", MODULE)
     options = Options(tests_reduction=True)
@@ -385,16 +410,45 @@ def test_the_size_of_a_reduced_search_decides_its_walks(tmp_path, monkeypatch, d
     assert facts(CompiledEngine().check(model, options=options)) == facts(afterwards)
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("machine", "is_found"),
+    [("little memory", True), ("fast interpreter", True), ("broken compiler", False), ("no memory", False)],
+)
+def test_a_reduced_search_gets_its_walks_on_any_machine_or_says_so(tmp_path, monkeypatch, machine, is_found):
+    replaced = {
+        "little memory": (side_hunt, "LEAST_BYTES", inf),
+        "fast interpreter": (handover, "compile_seconds", lambda *_: inf),
+        "broken compiler": (build, "build", Mock(side_effect=OSError("broken"))),
+        "no memory": (hunt.Hunt, "answer", Mock(side_effect=process.OverBudget("no memory"))),
+    }
+    monkeypatch.setattr(*replaced[machine])
+    monkeypatch.setattr(reductions, "hidden_violation", lambda *_: None)
+    monkeypatch.setattr(Run, "first_walks", 1_000)
+    monkeypatch.setattr(side_hunt, "ROUND_RATIO", Fraction(1, 1000))
+    result = AutoEngine().check(problem(tmp_path, BUGGY + " VIEW Noise", MODULE), options=Options(tests_reduction=True))
+    assert result.verdict is (Verdict.INVARIANT if is_found else Verdict.PASS)
+    assert (WarningKind.WALKS_LEFT_OUT in map(kind_of, result.warnings)) != is_found
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("view", "is_late", "outcome"),
+    [("", True, "killed"), ("VIEW Both", False, "killed"), ("VIEW Both", True, "undecided")],
+)
+def test_a_kill_under_a_reduction_needs_the_hunt_in_the_original(tmp_path, monkeypatch, view, is_late, outcome):
+    take_hunt = trial.Trial._hunt
+
+    def hunt_unless_late(self, number, *arguments):
+        return None if is_late and number == trial.ORIGINAL else take_hunt(self, number, *arguments)
+
+    monkeypatch.setattr(trial.Trial, "_hunt", hunt_unless_late)
+    path = write_model(tmp_path, f"{PLAIN} INVARIANT Small CHECK_DEADLOCK FALSE {view}", DOUBLING)
+    assert comitia.mutate(path, only=["Next:drop:1"], budget=500).mutants[0].outcome == outcome
+
+
 def test_a_hunt_kills_a_mutant_that_exceeds_its_budget(tmp_path, monkeypatch):
     end_shortening(monkeypatch, AssertionError("shortening could use up the time of a mutant"))
-    module = r"""---- MODULE Counter ----
-EXTENDS Naturals
-VARIABLES x, y
-Init == x = 0 /\ y = 0
-Next == x < 3 /\ x' = x + 1 /\ y' \in {2 * y, 2 * y + 1}
-Small == x < 40
-====
-"""
-    path = write_model(tmp_path, PLAIN + "INVARIANT Small CHECK_DEADLOCK FALSE", module)
+    path = write_model(tmp_path, PLAIN + "INVARIANT Small CHECK_DEADLOCK FALSE", DOUBLING)
     results = [comitia.mutate(path, only=["Next:drop:1"], budget=500, engine=one) for one in ("interpreted", "auto")]
     assert [one.mutants[0].outcome for one in results] == ["undecided", "killed"]
