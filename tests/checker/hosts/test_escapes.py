@@ -31,6 +31,7 @@ async def main():
 asyncio.run(main())
 """
 ESCAPES = {
+    "[signal.raise_signal(signal.SIGALRM) for _ in range(2)]": "has not returned to the event loop",
     "threading.Thread(target=print).start()": "starts a thread",
     "_thread.start_new_thread(print, ())": "starts a thread",
     "concurrent.futures.ThreadPoolExecutor().submit(print)": "starts a thread",

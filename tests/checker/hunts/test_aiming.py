@@ -1,5 +1,6 @@
 """Tests the check of a copy on a tiny protocol, which stands in for a bundled one."""
 
+import itertools
 import json
 import shutil
 from pathlib import Path
@@ -188,6 +189,16 @@ def test_a_failed_proof_is_a_warning(compiler):
     check("--strict", exit_code=1)
     edit("models.toml", PROOF, "")
     assert "the proof" not in check()[0]
+
+
+def test_a_proof_beyond_its_time_is_not_proved(compiler, monkeypatch):
+    monkeypatch.setattr(proofs, "CPU_SECONDS", 0.1)
+    monkeypatch.setattr(proofs, "_run", lambda _proof: all(itertools.repeat(True)))
+    add_proof()
+    edit("Tank.tla", "level < 3", "level < 2")
+    output, report = check("--strict", exit_code=1)
+    assert "no longer ends within its limits" in output
+    assert report["comparison"]["proofs"] == {"bounded": "not proved"}
 
 
 @pytest.mark.pinned

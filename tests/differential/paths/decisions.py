@@ -4,3 +4,4 @@ import tomllib
 from pathlib import Path
 
 DECISIONS = tomllib.loads(Path(__file__).with_name("decisions.toml").read_text(encoding="utf-8"))
+MEASURING = DECISIONS.pop("measuring")
