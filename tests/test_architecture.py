@@ -96,7 +96,7 @@ Besides, `CORE_RUNNERS` may import the cores and the simulator.
 """
 CORE_RUNNERS = (
     "checker/cluster",
-    *(f"checker/verify/{name}" for name in ("alone", "cores", "simulations", "stages", "subclasses")),
+    *(f"checker/verify/{name}" for name in ("alone", "cores", "simulations", "stages", "subclasses", "targets")),
 )
 
 ENTRY_POINTS = (

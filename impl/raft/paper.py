@@ -18,6 +18,10 @@ Each message has the fields `source`, `dest` and `term`, and then:
     AppendRequest    prev_log_index, prev_log_term, entries, commit_index   the arguments of AppendEntries
     AppendResponse   success, index                                         its results
 
+An `Entry` has a `term` and a `value`. The disk holds a `DurableState`: `term`, `voted_for` and `entries`. A `Persist`
+has the term and the vote, the index `truncate_from` from which entries are deleted, if any, and `entries` to append.
+By default, a leader sends at each tick, at most 64 entries in a message. Election timeouts of 10 to 20 ticks suit that.
+
 Three things differ from figure 2, and are marked "Not in figure 2":
 
 - A response is a message of its own, and is not paired with its request. So an `AppendResponse` names an index.
@@ -28,7 +32,8 @@ Left out are membership changes (section 6), snapshots (section 7), reads and cl
 optimisations. `RaftCore` has the same messages and effects, and adds these, except for the sessions. Their settings,
 messages and disks are refused here. Like the paper, this file assumes that no server lies and no message is corrupted.
 
-To test a changed copy of this file, run `comitia verify raft --core my_raft.py:PaperRaft`.
+To test a changed copy of this file, run `comitia verify raft --core my_raft.py:PaperRaft`. To test a port to
+another language, follow docs/test-code/your-raft.md.
 """
 
 from __future__ import annotations
@@ -160,7 +165,7 @@ class PaperRaft:
         is_current = request.term == self.current_term
 
         # 2. Vote for one candidate in a term (section 5.2), and only if its log is not behind this one. The last terms
-        #    decide that, and the lengths only break a tie (section 5.4.1) [UpToDate].
+        #    decide that, and the lengths only break a tie (section 5.4.1) [UpToDate]. Tuples compare in that way.
         is_free = self.voted_for in (None, request.source)
         own_end = (self._term_at(len(self.log)), len(self.log))
         is_up_to_date = (request.last_log_term, request.last_log_index) >= own_end
@@ -336,7 +341,7 @@ class PaperRaft:
         """Return the difference between the persistent state and the disk. The time for that grows with the log."""
         log = tuple(self.log)
         state = (self.current_term, self.voted_for, log)
-        if state == self._stored:
+        if state == self._stored:  # Tuples and entries compare by value.
             return None
         _, _, stored_log = self._stored
         self._stored = state
