@@ -15,7 +15,7 @@ from comitia.checker.control.interface import Checkpointing
 
 from ...benchmarks.scale import ISOLATED, mpiexec
 from ...support import needs
-from .ranks import check_on_ranks, run_on_ranks
+from .ranks import RANK_PROGRAM, check_on_ranks, run_on_ranks
 from .support import PLAIN, VIOLATED, mail_model
 
 pytestmark = [pytest.mark.usefixtures("compiler", "namespaces"), needs("mpi4py")]
@@ -42,6 +42,15 @@ def test_results_equal_those_of_one_process(tmp_path: Path, config: str, options
     mail_model(tmp_path, config)
     expected = check_on_ranks(tmp_path, 0, options)
     assert expected[1]["generated"] > 20 and check_on_ranks(tmp_path, 3, options) == expected
+
+
+@pytest.mark.parametrize("seconds", ["0", "1e9"], ids=["equal rounds", "growing rounds"])
+def test_the_length_of_its_rounds_does_not_change_a_simulation(tmp_path: Path, monkeypatch, seconds: str) -> None:
+    mail_model(tmp_path, PLAIN)
+    program = RANK_PROGRAM.replace("main()", f"simulation.ROUND_SECONDS = {seconds}\nmain()")
+    monkeypatch.setattr("tests.checker.compiled.ranks.RANK_PROGRAM", program)
+    options = "--simulate --seed 1 --num 10"
+    assert check_on_ranks(tmp_path, 2, options) == check_on_ranks(tmp_path, 0, options)
 
 
 def test_a_search_resumes_with_other_ranks(tmp_path: Path) -> None:

@@ -382,6 +382,12 @@ def test_a_search_that_reaches_its_limit_completes_its_walks(tmp_path, monkeypat
     assert (plain.verdict, assisted.verdict) == (Verdict.INCOMPLETE, Verdict.INVARIANT)
     assert plain.stats.generated == assisted.stats.generated
 
+    # Without time to catch up, only walks that answer before the first poll can still count.
+    monkeypatch.setattr(side_hunt, "LEAST_SECONDS", inf)
+    monkeypatch.setattr(side_hunt, "CATCH_UP_SECONDS", -1e9)
+    hurried = CompiledEngine().check(model, Limits(20_000), None, ASSISTED)
+    assert hurried.verdict in (plain.verdict, assisted.verdict) and hurried.stats.generated == plain.stats.generated
+
 
 @pytest.mark.parametrize("more", ["", " POSTCONDITION Never", " POSTCONDITION Undefined"])
 def test_a_violation_that_a_view_hides_is_reported(tmp_path, walks_first, more):

@@ -119,8 +119,9 @@ def test_an_oversized_line_is_refused_unless_it_is_a_document_or_a_hole(tmp_path
     monkeypatch.setattr(size_limit, "MAX_LINE_BYTES", 2**19)
     path = tmp_path / "run.log"
     path.write_bytes(b"first\n" + b"x" * 2**20)
-    with pytest.raises(InputError, match=r"line 2 of .* is too long"):
-        list(files.recordings(path))
+    for _ in range(2):  # the second reader gets the remembered error
+        with pytest.raises(InputError, match=r"line 2 of .* is too long"):
+            list(files.recordings(path))
     assert len(files.read_recording(path).source.lines) == 2
     path.write_bytes(bytes(2**20) + b"last\n")
     assert next(files.recordings(path)).source.text.strip() == "last"

@@ -128,6 +128,11 @@ def test_only_a_counterexample_skips_the_costly_rounds(prove, monkeypatch, spec,
     assert prove(*spec, any_size=True).verdict == verdict
     assert tried.isdisjoint(attempts[schedule.CHEAP_ROUNDS :]) == (verdict == "refuted")
 
+    # Without time for the quick search, the costly rounds run, and the verdict is the same.
+    monkeypatch.setattr(cross_check, "QUICK_SECONDS", 0)
+    assert prove(*spec, any_size=True).verdict == verdict
+    assert not tried.isdisjoint(attempts[schedule.CHEAP_ROUNDS :])
+
 
 @pytest.mark.usefixtures("credulous_solver")
 def test_the_finite_prover_catches_a_false_proof_that_no_walk_would(prove):
