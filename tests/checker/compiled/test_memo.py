@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import combinations
 from pathlib import Path
 
 import pytest
@@ -325,3 +326,25 @@ def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdi
     assert found.verdict is expected.verdict is verdict
     assert (str(found.error), behaviour(found)) == (str(expected.error), behaviour(expected))
     assert (found.stats.generated, found.warnings) == (expected.stats.generated, expected.warnings)
+
+
+ENTRIES = ["grid[i]", "grid[i][j]", "grid[1][j]", "grid[i][1]", "grid[j][i]", "Len(grid)", "Len(grid[i])", "i"]
+
+
+@pytest.mark.pinned
+def test_each_pair_of_entries_has_a_complete_key(tmp_path):
+    """A key that lacks an index repeats an earlier value, and so loses a state."""
+    pairs = combinations(ENTRIES, 2)
+    looks = r" \/ ".join(f"""seen' = <<"{number}", {left}, {right}>>""" for number, (left, right) in enumerate(pairs))
+    module = rf"""---- MODULE Grid ----
+EXTENDS Naturals, Sequences
+VARIABLES grid, seen
+Init == grid = << <<<<1>>, <<2>>>>, <<<<3>>, <<4>>>> >> /\ seen = <<>>
+Look == seen = <<>> /\ UNCHANGED grid /\ \E i \in DOMAIN grid : \E j \in DOMAIN grid[1] : {looks}
+Grow == \E i, j \in 1..2 : Len(grid[i][j]) < 2 /\ grid' = [grid EXCEPT ![i][j] = @ \o @] /\ seen' = <<>>
+Next == Look \/ Grow
+====
+"""
+    model = problem(tmp_path, "INIT Init NEXT Next CHECK_DEADLOCK FALSE", module)
+    expected, found = (engine.check(model).stats for engine in (InterpretedEngine(), CompiledEngine()))
+    assert (found.generated, found.distinct) == (expected.generated, expected.distinct)

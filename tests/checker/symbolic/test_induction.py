@@ -1,7 +1,7 @@
 """Inductive proofs on small specs. Most cases are traps in which a careless encoding would answer "proved"."""
 
 import pytest
-from comitia.checker.symbolic.finite import Bounds
+from comitia.checker.symbolic.finite import Bounds, evaluator
 from comitia.checker.symbolic.induction import prove_inductive
 from comitia.checker.symbolic.results import Answer, Goal, ProofResult
 from comitia.checker.symbolic.solver import SolverOptions
@@ -186,3 +186,26 @@ def test_a_refusal_has_a_place(prove, step, invariant, place):
     with pytest.raises(UnsupportedError) as caught:
         prove("x = 0", step, invariant, "RECURSIVE Again(_)\nAgain(n) == IF n = x THEN x' = n ELSE Again(n + 1)")
     assert caught.value.span.brief().startswith(place)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("limit", [0, 1000], ids=["picked", "listed"])
+@pytest.mark.parametrize(
+    "step",
+    [
+        r"\E a, b \in 1..3 : x' = a /\ y' = b",
+        r"\E a, b \in x..3 : x' = a /\ y' = b",
+        r"\E a \in 1..3, b \in 1..3 : x' = a /\ y' = b",
+        r"\E <<a, b>> \in (1..3) \X (1..3) : x' = a /\ y' = b",
+        r"x' \in 1..3 /\ y' \in 1..3",
+        r"x' = 2 /\ y' = 3 /\ \E a, b \in 1..3 : a + x = b",
+        r"LET Set(v) == \E a \in 1..3 : v = a IN Set(x') /\ Set(y')",
+    ],
+)
+def test_each_choice_is_independent_whether_its_set_is_listed_or_not(prove, monkeypatch, step, limit):
+    """The sets of other tests are small, so they are always listed."""
+    for name in ("MAX_LISTED", "MAX_LISTED_CONSTANTS", "MAX_TESTED", "MAX_WAYS"):
+        monkeypatch.setattr(evaluator, name, limit)
+    typed = r"x \in 1..3 /\ y \in 1..3"
+    assert prove(r"x = 1 /\ y = 1", step, typed).answer is PROVED
+    assert prove(r"x = 1 /\ y = 1", step, rf"{typed} /\ ~(x = 2 /\ y = 3)").answer is REFUTED

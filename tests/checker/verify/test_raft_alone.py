@@ -97,14 +97,22 @@ def test_a_method_that_does_nothing_is_found(method, headline, unshrunk):
     assert headline in result.report.splitlines()[0]
 
 
-@pytest.mark.pinned
-def test_a_timer_that_fires_one_tick_early_breaks_a_lease(unshrunk):
-    class Early(RaftCore):
-        def _follow(self, leader):
-            super()._follow(leader)
-            self._elapsed_ticks = 1
+class EarlyTimer(RaftCore):
+    def _follow(self, leader):
+        super()._follow(leader)
+        self._elapsed_ticks = 1
 
-    assert comitia.verify("raft/alone", core=Early).violated == "KeepLeasePromise"
+
+class VotesAfterRestart(RaftCore):
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self._leader_heard_at = -self.config.election_ticks
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("core", [EarlyTimer, VotesAfterRestart])
+def test_each_source_of_a_lease_promise_binds(core, unshrunk):
+    assert comitia.verify("raft/alone", core=core).violated == "KeepLeasePromise"
 
 
 def test_a_finding_is_shrunk_named_drawn_and_replayed(tmp_path):
