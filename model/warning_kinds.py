@@ -62,6 +62,8 @@ class WarningKind(Enum):
     WALKS_LEFT_OUT = "walks_left_out", "0.9.0"
     """A long search has passed without the walks that test its VIEW or SYMMETRY. This depends on the machine."""
     HUNTS_LEFT_OUT = "hunts_left_out", "0.6.0"
+    EXCEEDED_BUDGET = "exceeded_budget", "0.9.0"
+    """A changed core needs more servers, time, messages or memory than the bundled one."""
     HIDDEN_BY_REDUCTION = "hidden_by_reduction", "0.5.0"
     """A VIEW or SYMMETRY hides a counterexample from the complete search."""
     OTHER = "other", "0.5.0"

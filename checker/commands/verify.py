@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from ...model.structs import replace
+from ...model.warning_kinds import warning_tuple
 from ..control.interface import BREADTH_FIRST, HUNT, Interruption, Limits
 from ..control.interrupts import STOP_REQUESTS, exit_code_of
 from ..report.progress import ProgressLine
@@ -124,4 +126,5 @@ def _outcomes(report: Report, target: str, *, has_passed: bool) -> Iterator[Outc
     text = io.StringIO()
     report.print(text)
     file = target.rpartition(":")[0] or target
-    yield single_outcome(report.name, str(report.result.verdict), text.getvalue(), has_passed=has_passed, file=file)
+    outcome = single_outcome(report.name, str(report.result.verdict), text.getvalue(), has_passed=has_passed, file=file)
+    yield replace(outcome, warnings=warning_tuple(*report.result.warnings))

@@ -88,11 +88,18 @@ class ProgressLine(StatusLine):
             self._update(name)
 
     def search_passed(self, scope: str | None, stats: Stats) -> None:
-        """Print a line that stays, since the hunts may take much longer than the search."""
-        self.clear()
+        """Announce the pass, since the hunts may take much longer than the search."""
         extent = "; ".join(filter(None, [scope, quantity(stats.distinct, "state")]))
+        self._announce(f"the complete search passed: {extent}")
+
+    def stage_ended(self, summary: str) -> None:
+        self._announce(f"{self._stage}: {summary}")
+
+    def _announce(self, text: str) -> None:
+        """Print a line that stays."""
+        self.clear()
         label = "" if self._is_terminal else LOG_LABEL
-        for line in fitted(f"{label}the complete search passed: {extent}", self._stream):
+        for line in fitted(f"{label}{text}", self._stream):
             print(line.plain, file=self._held or self._stream, flush=True)
 
     def sampling(self, size: str, stats: Stats) -> None:

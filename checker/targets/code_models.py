@@ -99,6 +99,7 @@ class StageSizes:
     """Seeds of random mixes with a situation that the first `random_seeds` lack."""
     hunt_steps: int
     alone_runs: int = 0
+    measures_tolerance: bool = True
 
 
 def stage_sizes(protocol: str) -> StageSizes:

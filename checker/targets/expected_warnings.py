@@ -35,6 +35,7 @@ RECORDED_AS = {
     WarningKind.DROPPED_AFTER_LONGER_TEST: WarningKind.DROPPED_SYMMETRY,
     WarningKind.TRUSTED_DESPITE_LARGE_CONSTANT: WarningKind.TRUSTED_SYMMETRY,
     WarningKind.COMPOSED_SUBSCRIPT: WarningKind.OTHER,
+    WarningKind.EXCEEDED_BUDGET: WarningKind.OTHER,
     WarningKind.FALLBACK: WarningKind.OTHER,
     WarningKind.SKIPPED_FORMULA: WarningKind.OTHER,
     WarningKind.NO_FINAL_CHECK: WarningKind.OTHER,

@@ -6,10 +6,9 @@ edited such a rule in Raft.tla alone, the simulations of the paper's protocol ar
 
 from __future__ import annotations
 
-from ...model.modules.loader import load_module
 from ..conformance.mapping import SUFFIX
-from ..explain.quoting import STRING_OR_BLANKS
 from ..targets.protocol_folders import ProtocolFolder, bundled_folder
+from .edited_rules import definition_texts
 
 RESTATED = {
     "IsQuorum": "IsQuorum",
@@ -45,10 +44,7 @@ def hidden_edits(folder: ProtocolFolder) -> list[str]:
 
 
 def _definitions(folder: ProtocolFolder, module: str) -> dict[str, str]:
-    """Return the texts of the definitions that `RESTATED` names, without white space and comments."""
-    definitions = load_module(folder.module(module)).definitions
-    names = (name for name in (*RESTATED, *RESTATED.values()) if name in definitions)
-    return {name: STRING_OR_BLANKS.sub(r"\1", definitions[name].body.span.text) for name in names}
+    return definition_texts(folder, module, (*RESTATED, *RESTATED.values()))
 
 
 def _mapping_lines(folder: ProtocolFolder) -> list[str]:

@@ -4,21 +4,25 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace as with_fields
-from functools import cache
+from functools import cache, cached_property
 from textwrap import shorten
 from typing import Any
 
 from ...impl.paxos import PaxosCore
 from ...impl.simulator import OracleViolation
+from ...impl.simulator.byzantine import AttackScenario
 from ...impl.simulator.paxos import PaxosScenario
 from ...impl.simulator.raft import RaftScenario
 from ...impl.simulator.registry import SIMULATORS
-from ...impl.simulator.violations import STALLS
+from ...impl.simulator.scenarios import Scenario
+from ...impl.simulator.tolerance import SERVERS_DOWN, tolerance_scenarios
+from ...impl.simulator.violations import STALLS, TOLERANCE, Finding
 from ...model.diagnostics import TraceError
 from ...model.source import Span
 from ...model.structs import replace
+from ...model.warning_kinds import Notice, WarningKind
 from ..conformance import validation
 from ..conformance.replay.search import Search
 from ..conformance.reports.page import trace_run
@@ -26,6 +30,7 @@ from ..conformance.reports.text import text_report
 from ..page.run import ShownRun
 from ..results.check_result import Stats, Verdict
 from ..targets.protocol_folders import ProtocolFolder
+from .edited_rules import edited_rules
 from .errors import CodeError, failure_span, failure_text, reportable
 from .raft_copies import hidden_edits
 from .recorded_runs import UnknownStep, validate_lines
@@ -35,16 +40,16 @@ from .subclasses import Subclass
 from .targets import paper_core_error
 
 MAX_NOTE_CHARACTERS = 160
-
-
-def budget_notes(budgets: dict[str, str]) -> Iterator[str]:
-    if budgets:
-        yield "note: the core exceeds budgets of the unchanged core, which is no error:"
-        yield from (f"  {note}" for note in budgets.values())
+MAX_ACTIONS = 100_000
+"""The limit on the work of one simulation. It must not hide a stall: the seeded ones need up to 55,000 actions."""
+LOST_TOLERANCE = "the core tolerates fewer faults than the original"
 
 
 class Simulations(Report):
-    """Simulated runs, each given by a mix of faults and a seed. They end at the first finding."""
+    """Simulated runs, each given by a mix of faults and a seed. They end at the first finding.
+
+    Each budget that a subclass exceeds gets one warning, which names the first such run.
+    """
 
     def __init__(self, folder: ProtocolFolder, subclass: Subclass | None) -> None:
         super().__init__(folder.name)
@@ -52,15 +57,31 @@ class Simulations(Report):
         self._protocol = folder.protocol
         self._subclass = subclass
         self._hidden_edits = hidden_edits(folder) if subclass and not subclass.is_paper else []
+        self._is_paper = subclass is not None and subclass.is_paper
+        self.edited_rules = edited_rules(folder) if subclass else frozenset[str]()
         self._validator_of = cache(self._load_validator)
         self._validated: tuple[validation.Result, Search] | None = None
-        self.budgets: dict[str, str] = {}
-        """The budgets that a subclass has exceeded, each with a note on the first such run."""
+        self._exceeded: set[str] = set()
+        self._max_actions: int | None = MAX_ACTIONS
 
-    def run(self, runs: Sequence[tuple[str, int]], progress: Callable[[Stats], None]) -> None:
+    @cached_property
+    def _tolerance_scenarios(self) -> list[Scenario]:
+        return list(tolerance_scenarios(SIMULATORS[self._protocol], is_paper=self._is_paper))
+
+    @property
+    def has_lost_tolerance(self) -> bool:
+        return TOLERANCE in self._exceeded
+
+    def tolerance_runs(self) -> Iterator[tuple[str, int]]:
+        """Yield the runs with servers down, until one has shown that the core tolerates fewer faults."""
+        for seed in range(len(self._tolerance_scenarios)):
+            if not self.has_lost_tolerance:
+                yield SERVERS_DOWN, seed
+
+    def run(self, runs: Iterable[tuple[str, int]], progress: Callable[[Stats], None]) -> None:
         started = time.perf_counter()
         stats = Stats(behaviours=0)
-        self.result = replace(self.result, stats=stats)
+        self.result = replace(self.result, verdict=Verdict.INCOMPLETE, stats=stats)
         for count, (mix, seed) in enumerate(runs, 1):
             self.result = replace(self.result, seed=seed)
             events = self._check(mix, seed)
@@ -78,13 +99,16 @@ class Simulations(Report):
     def follow(self, saved: dict[str, Any]) -> None:
         """Repeat a saved run. Raise SpecError if it is not one of this protocol."""
         simulator = SIMULATORS[self._protocol]
-        if saved["protocol"] != self._protocol or saved["mix"] not in simulator.scenario_names:
+        mix, seed = saved["mix"], saved["seed"]
+        is_known = seed < len(self._tolerance_scenarios) if mix == SERVERS_DOWN else mix in simulator.scenario_names
+        if saved["protocol"] != self._protocol or not is_known:
             raise TraceError(f"the saved run is no simulation of {self._protocol}")
-        is_paper = self._subclass is not None and self._subclass.is_paper
-        if is_paper and not simulator.suits_paper_core(simulator.scenario(saved["mix"], saved["seed"])):
+        if self._is_paper and not simulator.suits_paper_core(self._scenario(mix, seed)):
             raise paper_core_error(self._folder, "the saved simulation")
-        self.run([(saved["mix"], saved["seed"])], lambda stats: None)
-        self._headline = self._headline or "the saved simulation violates nothing"
+        self._max_actions = None  # A release without that limit may have saved a later finding.
+        self.run([(mix, seed)], lambda stats: None)
+        remark = f", but {LOST_TOLERANCE}" if self.has_lost_tolerance else ""
+        self._headline = self._headline or f"the saved simulation violates nothing{remark}"
 
     def _check(self, mix: str, seed: int) -> int:
         """Simulate and validate one run, and record its finding. Return the number of its events."""
@@ -92,7 +116,7 @@ class Simulations(Report):
         try:
             lines = self._simulate(mix, seed)
         except OracleViolation as violation:
-            verdict = Verdict.DEADLOCK if violation.oracle in STALLS else Verdict.INVARIANT
+            verdict = Verdict.DEADLOCK if violation.oracle in (*STALLS, TOLERANCE) else Verdict.INVARIANT
             self._find(verdict, violation.oracle, f"the guarantee `{violation.oracle}` is violated")
             self._explanation = f"At {violation.time_ms} ms: {violation.detail}\n"
             lines = violation.trace_lines
@@ -102,6 +126,8 @@ class Simulations(Report):
             text = failure_text(reportable(failure))
             self._find(Verdict.ASSERT, text, f"the code raises {text}", failure_span(failure))
             return 0
+        if self.has_lost_tolerance and not lines[1:]:
+            return 0  # The run has ended before the core's first step.
         # Validate even after a violation, since the specification names the rule that was broken first.
         try:
             self._validate(lines)
@@ -109,13 +135,20 @@ class Simulations(Report):
             self._refuse("the specification", str(error))
         return len(lines) - 1
 
+    def _scenario(self, mix: str, seed: int) -> Scenario:
+        simulator = SIMULATORS[self._protocol]
+        scenario = self._tolerance_scenarios[seed] if mix == SERVERS_DOWN else simulator.scenario(mix, seed)
+        is_full_subclass = self._subclass is not None and not self._is_paper
+        if isinstance(scenario, RaftScenario) and is_full_subclass and not self._hidden_edits:
+            scenario = with_fields(scenario, is_extended=True)
+        if isinstance(scenario, AttackScenario):
+            scenario = with_fields(scenario, edited_rules=self.edited_rules)
+        return with_fields(scenario, max_actions=self._max_actions)
+
     def _simulate(self, mix: str, seed: int) -> list[str]:
         simulator = SIMULATORS[self._protocol]
         subclass = self._subclass
-        scenario = simulator.scenario(mix, seed)
-        is_full_subclass = subclass is not None and not subclass.is_paper
-        if isinstance(scenario, RaftScenario) and is_full_subclass and not self._hidden_edits:
-            scenario = with_fields(scenario, is_extended=True)
+        scenario = self._scenario(mix, seed)
         if subclass is None:
             options = {}
         elif isinstance(scenario, PaxosScenario):
@@ -123,11 +156,24 @@ class Simulations(Report):
             options = {"make_core": subclass.core} if issubclass(subclass.core, PaxosCore) else {}
         else:
             options = {"make_core": subclass.make_core}
-        run = simulator.simulate(seed, scenario, judge=subclass is None or "without budgets", **options)
+        try:
+            run = simulator.simulate(seed, scenario, judge=subclass is None or "without budgets", **options)
+        except OracleViolation as violation:
+            if subclass is None or not violation.findings[-1].is_budget:
+                raise
+            run = violation  # A budget has cut the run short. Its trace must conform all the same.
         for finding in run.findings:
-            note = f"`{finding.oracle}`, in `{mix}` with seed {seed}: {shorten(finding.detail, MAX_NOTE_CHARACTERS)}"
-            self.budgets.setdefault(finding.oracle, note)
+            self._warn_of_budget(finding, mix, seed)
         return run.trace_lines
+
+    def _warn_of_budget(self, finding: Finding, mix: str, seed: int) -> None:
+        budget = finding.oracle
+        if budget in self._exceeded:
+            return
+        self._exceeded.add(budget)
+        problem = LOST_TOLERANCE if budget == TOLERANCE else f"the core exceeds the budget `{budget}`"
+        text = f"{problem}, in `{mix}` with seed {seed}: {shorten(finding.detail, MAX_NOTE_CHARACTERS)}"
+        self._warn(Notice(WarningKind.EXCEEDED_BUDGET, text, budget))
 
     def _load_validator(self, module: str) -> validation.Validator:
         return validation.load_validator(self._folder.module(module), warn=self._warn)
@@ -158,8 +204,6 @@ class Simulations(Report):
 
     def _notes(self) -> Iterator[str]:
         yield from super()._notes()
-        if self.result.verdict is Verdict.PASS:
-            yield from budget_notes(self.budgets)
         if self.result.verdict in (Verdict.INVARIANT, Verdict.DEADLOCK):
             yield "docs/reference/simulator.md explains the guarantees."
             yield "`--html FILE` draws this run, and `--save FILE` keeps it for `--replay FILE`."

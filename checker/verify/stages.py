@@ -1,8 +1,11 @@
 """`comitia verify PROTOCOL`: all checks of a core in turn, until the first finding.
 
-The test of one core alone comes first, where a protocol has one, because it finds most bugs soonest. The small models
-add whole clusters. Simulations add clocks, torn writes and attacks. The hunt adds the orders of events that a simulated
-clock makes rare. Each stage has a fixed amount of work, so the verdict does not depend on the machine.
+The test of one core alone finds most bugs soonest, where a protocol has one. The small models add whole clusters.
+Simulations add clocks, torn writes and attacks. The hunt adds the orders of events that a simulated clock makes rare.
+Each stage has a fixed amount of work, so the verdict does not depend on the machine.
+
+The first runs alone, or else the default model, come first, because their counterexamples are short. One simulation of
+each mix follows, so that a bug which needs a clock does not wait for all the searches.
 
 The complete searches leave out `raft/paper`, and the models that find no known bug beyond the first stage. A copy of a
 protocol gets those too, because its specification may be wrong. After a pass, `bounds`, `unreached` and `untaken`
@@ -14,8 +17,8 @@ A paper core gets the models, mixes and hunt that need no extension.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property, partial
 from itertools import count, islice
 from shlex import quote
 from typing import NamedTuple
@@ -33,7 +36,7 @@ from .alone.harness import Unsupported
 from .alone.stage import Alone
 from .report import Report, Stage, Verified
 from .run import PrefixError
-from .simulations import Simulations, budget_notes
+from .simulations import LOST_TOLERANCE, Simulations
 from .subclasses import Subclass
 from .targets import CoreTarget
 from .verification import Verification
@@ -43,6 +46,9 @@ MAX_MODEL_STATES = 50_000
 MAX_GROWTH = 5
 """A subclass may multiply a model's states by this factor. One with a counter of its own could have infinitely many."""
 MIN_STATE_LIMIT = 5_000
+FIRST_ALONE_RUNS = 60
+"""The other runs of one core alone wait for the first simulations."""
+FURTHER_ALONE = "further runs alone"
 KEYS_OF_ONE_SEARCH = "bounds", "unreached", "untaken", "possible", "fingerprints"
 """These parts of a result cannot be added up, so they describe the search of the protocol's default model."""
 FINDINGS = Verdict.INVARIANT, Verdict.ACTION, Verdict.ASSERT, Verdict.DEADLOCK
@@ -54,6 +60,10 @@ class _Outcome(NamedTuple):
     summary: str
     is_excused: bool = False
     """True if the stage is incomplete only because a model's steps and bounds were chosen for the unchanged core."""
+
+
+def _summary_of(stage: Stage) -> str:
+    return stage["summary"] if stage["outcome"] == "pass" else f"INCOMPLETE: {stage['summary']}"
 
 
 class Stages(Report):
@@ -71,7 +81,14 @@ class Stages(Report):
         self._models = sorted(models, key=lambda model: model.distinct)
         self._default_search: Verification | None = None
         self._tests_alone = self._sizes.alone_runs > 0
-        self._budgets: dict[str, str] = {}
+
+    @cached_property
+    def _alone(self) -> Alone:
+        return Alone(self._folder, self._subclass)
+
+    @cached_property
+    def _simulations(self) -> Simulations:
+        return Simulations(self._folder, self._subclass)
 
     def run(self) -> Report:
         """Run the stages. Return the report of the first finding, or else this one."""
@@ -80,6 +97,9 @@ class Stages(Report):
             return self._run_plan(started)
         except Unsupported as reason:
             self._tests_alone = False
+            self.stages = []
+            self.exercised = None
+            self.result = replace(self.result, stats=Stats())
             self._explanation = f"left out: {self._folder.name}/{ALONE}, since {reason}"
             return self._run_plan(started)
 
@@ -98,35 +118,61 @@ class Stages(Report):
                 report.stages = [*self.stages, Stage(name=name, outcome="finding", summary="")]
                 return report
             self.stages.append(Stage(name=name, outcome="pass" if is_complete else "incomplete", summary=summary))
+            if self._progress is not None:
+                self._progress.stage_ended(_summary_of(self.stages[-1]))
             excused += is_excused
             self._warn(*report.result.warnings)
             total.generated += report.result.stats.generated
             total.distinct += report.result.stats.distinct
             total.depth = max(total.depth, report.result.stats.depth)
-        incomplete = sum(stage["outcome"] == "incomplete" for stage in self.stages)
-        if incomplete > excused:
-            self._headline = f"nothing violated, but {quantity(incomplete, 'stage')} could not be completed"
-            return self
-        self.result = replace(self.result, verdict=Verdict.PASS)
-        if excused:
-            self._headline = f"no error found; the core does not fit {quantity(excused, 'small model')}"
+        self._conclude(excused)
         return self
 
+    def _conclude(self, excused: int) -> None:
+        """Set the verdict and the first line. `excused` counts the small models that do not fit the core."""
+        incomplete = sum(stage["outcome"] == "incomplete" for stage in self.stages)
+        has_lost_tolerance = self._simulations.has_lost_tolerance
+        if incomplete > excused:
+            self._headline = f"nothing violated, but {quantity(incomplete, 'stage')} could not be completed"
+            self._headline += f"; {LOST_TOLERANCE}" if has_lost_tolerance else ""
+            return
+        self.result = replace(self.result, verdict=Verdict.PASS)
+        remark = f", but {LOST_TOLERANCE}" if has_lost_tolerance else ""
+        remark += f"; the core does not fit {quantity(excused, 'small model')}" if excused else ""
+        if remark:
+            self._headline = f"no error found{remark}"
+
     def _plan(self) -> Iterator[tuple[str, Callable[[], _Outcome]]]:
-        if self._tests_alone:
-            yield f"{self._folder.name}/{ALONE}", self._test_alone
-        for model in self._models:
-            if model.distinct <= MAX_MODEL_STATES and not self._is_replaced(model):
-                yield self._folder.model_name(model.name), partial(self._search, model)
         simulator = SIMULATORS[self._protocol]
         sizes = self._sizes
+        alone_seeds = range(sizes.alone_runs if self._tests_alone else 0)
+        models = [
+            model for model in self._models if model.distinct <= MAX_MODEL_STATES and not self._is_replaced(model)
+        ]
+        first_models = [model for model in models if model.default and not self._tests_alone]
         mixes = [mix for mix in simulator.scenarios if self._suits(mix, 0)]
-        title = f"{len(mixes)} mixes of faults" + (" and attacks" if simulator.attacks else "")
-        yield title, partial(self._simulate, [(mix, seed) for seed in range(sizes.seeds_per_mix) for mix in mixes])
+
+        if alone_seeds:
+            yield f"{self._folder.name}/{ALONE}", partial(self._test_alone, alone_seeds[:FIRST_ALONE_RUNS])
+        yield from map(self._search_stage, first_models)
+        if sizes.seeds_per_mix:
+            title = f"{len(mixes)} mixes of faults" + (" and attacks" if simulator.attacks else "")
+            yield title, partial(self._simulate, [(mix, 0) for mix in mixes])
+
+        if further_seeds := alone_seeds[FIRST_ALONE_RUNS:]:
+            yield FURTHER_ALONE, partial(self._test_alone, further_seeds)
+        yield from (self._search_stage(model) for model in models if model not in first_models)
+        if sizes.measures_tolerance:
+            yield "servers down", self._measure_tolerance
+        if further_runs := [(mix, seed) for seed in range(1, sizes.seeds_per_mix) for mix in mixes]:
+            yield "further seeds of the mixes", partial(self._simulate, further_runs)
         suitable_seeds = (seed for seed in count() if self._suits(RANDOM, seed))
         seeds = *sizes.further_seeds, *islice(suitable_seeds, sizes.random_seeds)
         yield "random mixes", partial(self._simulate, [(RANDOM, seed) for seed in seeds])
         yield f"hunt in {self._folder.name}/wide", self._hunt
+
+    def _search_stage(self, model: CodeModel) -> tuple[str, Callable[[], _Outcome]]:
+        return self._folder.model_name(model.name), partial(self._search, model)
 
     def _suits(self, mix: str, seed: int) -> bool:
         """Return True unless the core is a paper core, and the simulated run needs an extension."""
@@ -140,11 +186,11 @@ class Stages(Report):
         """
         return model.is_redundant and self._tests_alone and not self._folder.is_copy
 
-    def _test_alone(self) -> _Outcome:
-        alone = Alone(self._folder, self._subclass)
-        alone.run(range(self._sizes.alone_runs), self._show_progress)
+    def _test_alone(self, seeds: range) -> _Outcome:
+        alone = self._alone
+        alone.run(seeds, self._show_progress)
         self.exercised = alone.exercised
-        runs = quantity(self._sizes.alone_runs, "run")
+        runs = quantity(len(seeds), "run")
         return _Outcome(alone, True, f"{runs} from made-up disks, {alone.result.stats.generated:,} events validated")
 
     def _show_progress(self, stats: Stats) -> None:
@@ -170,13 +216,16 @@ class Stages(Report):
             return _Outcome(search, False, f"stopped at {states}; the original core has {model.distinct:,}", is_changed)
         return _Outcome(search, True, f"all {states}")
 
-    def _simulate(self, runs: list[tuple[str, int]]) -> _Outcome:
-        simulations = Simulations(self._folder, self._subclass)
+    def _simulate(self, runs: Iterable[tuple[str, int]]) -> _Outcome:
+        simulations = self._simulations
         simulations.run(runs, self._show_progress)
-        for name, note in simulations.budgets.items():
-            self._budgets.setdefault(name, note)
-        events = simulations.result.stats.generated
-        return _Outcome(simulations, True, f"{quantity(len(runs), 'simulated run')}, {events:,} events validated")
+        stats = simulations.result.stats
+        summary = f"{quantity(stats.behaviours or 0, 'simulated run')}, {stats.generated:,} events validated"
+        return _Outcome(simulations, True, summary)
+
+    def _measure_tolerance(self) -> _Outcome:
+        outcome = self._simulate(self._simulations.tolerance_runs())
+        return outcome._replace(summary=LOST_TOLERANCE) if self._simulations.has_lost_tolerance else outcome
 
     def _hunt(self) -> _Outcome:
         hunt = Verification(CoreTarget(self._folder), is_hunt=True, subclass=self._subclass)
@@ -207,9 +256,9 @@ class Stages(Report):
             yield self._subclass.summary
         width = max((len(stage["name"]) for stage in self.stages), default=0)
         for stage in self.stages:
-            remark = "" if stage["outcome"] == "pass" else "INCOMPLETE: "
-            yield f"  {stage['name']:{width}}  {remark}{stage['summary']}"
-        yield from budget_notes(self._budgets)
+            yield f"  {stage['name']:{width}}  {_summary_of(stage)}"
+        for rule in sorted(self._simulations.edited_rules):
+            yield f"the copy edits the {rule} rule, so only the copy judges that rule"
         yield from self._exercised_notes()
         yield from super()._notes()
         if replaced := [model.name.partition("/")[2] for model in self._models if self._is_replaced(model)]:

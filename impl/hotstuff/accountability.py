@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import TypeAlias
 
-from ..agreement.certificates import is_certified, votes_in_both
+from ..agreement.certificates import Electorate, is_certified, votes_in_both
 from ..agreement.evidence import Evidence, contradict, has_signed_both
 from ..common.encoding import digest_of
 from ..signing import Authentication, Signed
@@ -69,13 +69,16 @@ Proof: TypeAlias = Evidence | Amnesia
 
 
 def is_committed(
-    authentication: Authentication, config: Config, commitment: Commitment, *, is_basic: bool = False
+    authentication: Authentication, config: Electorate, commitment: Commitment, *, is_basic: bool = False
 ) -> bool:
     """Return True if the commitment's blocks form a chain, satisfy the commit rule and are all certified."""
+    return _meets_commit_rule(commitment, is_basic) and is_certified_chain(authentication, config, commitment)
+
+
+def is_certified_chain(authentication: Authentication, config: Electorate, commitment: Commitment) -> bool:
+    """Return True if the commitment's blocks form a chain and are all certified, whatever the commit rule is."""
     blocks = commitment.blocks
-    if not _meets_commit_rule(commitment, is_basic):
-        return False
-    if blocks[0].header.parent != _digest(commitment.before):
+    if not blocks or blocks[0].header.parent != _digest(commitment.before):
         return False
     if any(child.header.parent != parent.digest for parent, child in pairwise(blocks)):
         return False

@@ -68,6 +68,9 @@ class FaultInjector:
         self._random = random
         self._stopped = False
         self._isolated_until_ms = 0
+        for node in nodes:
+            if node.node_id in scenario.down_servers:
+                clock.after(0, node.crash)
         if scenario.timed_faults.has_straggler:
             self._later(_STRAGGLER_FROM_MS, self._straggle)
         if scenario.timed_faults.has_fast_clock:
@@ -82,16 +85,19 @@ class FaultInjector:
         self._network.heal_except(outsiders)
         for node in self._nodes:
             node.crash_before_sending_share = 0.0
-            if node.core is None and node.node_id not in outsiders:
+            if node.core is None and node.node_id not in (*outsiders, *self._scenario.down_servers):
                 node.start()
 
     def end_chaos(self, is_quorum: Callable[[Collection[str]], bool]) -> tuple[str, ...]:
         """Begin the liveness phase, and return the servers that are up and connected to each other from now on.
 
-        These are all servers, unless the scenario has lasting faults. Then they are a random minimal quorum. Every
+        These are all servers but the `down_servers`. With lasting faults, they are a random minimal quorum. Every
         other server stays down or partitioned as it is, keeps its lossy links, and may get one more fault for good.
         """
         ids = [node.node_id for node in self._nodes]
+        if self._scenario.down_servers:
+            self.stop()
+            return tuple(name for name in ids if name not in self._scenario.down_servers)
         outsiders: list[str] = []
         if self._scenario.has_lasting_faults:
             # Leave out servers in a random order, for as long as the rest are still a quorum.
@@ -116,6 +122,8 @@ class FaultInjector:
 
     def restart_later(self, node: AnyNode) -> None:
         """Restart a server that has just crashed, after a random delay."""
+        if node.node_id in self._scenario.down_servers:
+            return
         bounces = self._scenario.timed_faults.bounces and self._random.random() < 0.4
         if not bounces:
             self._later(self._scenario.down_ms, node.start)

@@ -88,6 +88,9 @@ class Scenario:
 
     With `has_bad_timing`, delays or clocks never fit the servers' first timeouts. The bundled cores cope with that, but
     a safe change need not: it may limit its back-off, or assume similar clocks. So a stall only exceeds a budget.
+
+    The `down_servers` crash at the start, and never return. If the others cannot serve, the run exceeds the budget
+    `tolerance`. After `max_actions` ticks, deliveries, writes and faults, it exceeds `overload`. Either ends the run.
     """
 
     name: str
@@ -104,6 +107,8 @@ class Scenario:
     has_lasting_faults: bool = field(default=False, kw_only=True)
     timed_faults: TimedFaults = field(default=TimedFaults(), kw_only=True)
     has_bad_timing: bool = field(default=False, kw_only=True)
+    down_servers: tuple[str, ...] = field(default=(), kw_only=True)
+    max_actions: int | None = field(default=None, kw_only=True)
 
 
 AnyScenario = TypeVar("AnyScenario", bound=Scenario)

@@ -16,7 +16,7 @@ from .quiet import QuietPhase
 from .resources import check_memory
 from .simulation import Simulation
 from .traffic import TrafficMeter
-from .violations import Finding
+from .violations import Finding, needs_more_servers
 
 WRITE_ATTEMPTS = 3
 AnyServer = TypeVar("AnyServer", bound=BatchingServer[Any, Any, Any, Any, Any])
@@ -60,6 +60,8 @@ class ServicePhases(Simulation[Any], ABC, Generic[AnyServer]):
         """Run the safety phase, and heal a quorum."""
         self.clock.run_until(self._scenario.safety_phase_ms)
         self._quorum = self._faults.end_chaos(is_quorum)
+        if self._scenario.down_servers and not is_quorum(self._quorum):
+            self.report_finding(needs_more_servers(self._quorum, len(self._servers)))
         self._traffic.watch(self._quorum)
         self._load.watch(self._quorum)
 

@@ -15,7 +15,7 @@ from .clock import Clock
 from .network import Envelope, Message, Network
 from .randomness import Randomness
 from .scenarios import Range, Scenario
-from .violations import STALLS, Finding, Judging, OracleViolation, over_budget
+from .violations import OVERLOAD, STALLS, TOLERANCE, Finding, Judging, OracleViolation, over_budget
 
 OVERTIME_FACTOR = 3
 """A changed core that misses a deadline gets this many times as long again, since its timers may be longer."""
@@ -78,9 +78,12 @@ class Simulation(Generic[Message]):
         self.seed = seed
         self.judge = judge
         self._has_bad_timing = scenario.has_bad_timing
+        self._down_servers = scenario.down_servers
         self.findings: list[Finding] = []
         self.recorder = TraceRecorder(header)
         self.clock = Clock()
+        if scenario.max_actions is not None:
+            self.clock.after_actions(scenario.max_actions, self._report_overload)
         self.network: Network[Message] = Network(
             self.clock, self.randomness.stream("network"), scenario.link, self._deliver
         )
@@ -107,14 +110,24 @@ class Simulation(Generic[Message]):
             self.clock.run_until(self.clock.now_ms + OVERTIME_FACTOR * limit_ms, is_done)
         return is_done()
 
+    def _report_overload(self) -> None:
+        detail = f"the run is cut short at {self.clock.now_ms} ms, after {self.clock.actions:,} actions"
+        self.report_finding(over_budget(OVERLOAD, detail))
+
     def report_finding(self, finding: Finding | None) -> None:
-        """Record `finding`, and raise OracleViolation unless `judge` allows it."""
+        """Record `finding`, and raise OracleViolation unless `judge` allows it and the run can go on."""
         if finding is None:
             return
         if self._has_bad_timing and finding.oracle in STALLS:
             finding = over_budget("timing", f"long delays or unequal clocks stop progress: {finding.detail}")
+        if self._down_servers and finding.oracle in STALLS and not finding.is_budget:
+            finding = over_budget(
+                TOLERANCE, f"the core stalls without {', '.join(self._down_servers)}: {finding.detail}"
+            )
         self.findings.append(finding)
-        if self.judge and not (finding.is_budget and self.judge == "without budgets"):
+        is_allowed = not self.judge or (finding.is_budget and self.judge == "without budgets")
+        if not is_allowed or finding.oracle in (TOLERANCE, OVERLOAD):
             violation = OracleViolation(finding.oracle, finding.detail, self.seed, self.clock.now_ms)
             violation.trace_lines = self.recorder.lines()
+            violation.findings = tuple(self.findings)
             raise violation

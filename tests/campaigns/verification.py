@@ -37,14 +37,21 @@ from ..tools.runner import log_of, parser_of
 from .mutation import drawn_mutants, limit_growth
 
 LABELS = tomllib.loads(Path(__file__).with_name("verification_survivors.toml").read_text(encoding="utf-8"))
-FIRST_STAGE = slice(1)
-LATER_STAGES = slice(1, None)
+FIRST_STAGE = "first"
+"""The first stage, together with the further runs alone that continue it."""
+LATER_STAGES = "later"
 
 
-def _verify(protocol: str, part: slice) -> tuple[str, str]:
+def _part_of(index: int, name: str) -> str:
+    return FIRST_STAGE if index == 0 or name == stages.FURTHER_ALONE else LATER_STAGES
+
+
+def _verify(protocol: str, part: str) -> tuple[str, str]:
     """Run some of the stages. This changes the checker for good, so it needs a process of its own."""
     plan = stages.Stages._plan
-    stages.Stages._plan = lambda self: list(plan(self))[part]
+    stages.Stages._plan = lambda self: [
+        stage for index, stage in enumerate(plan(self)) if _part_of(index, stage[0]) == part
+    ]
     hunt.SHORTENING_STEPS = 0
     shrinking.MAX_REPEATED_MOVES = 0
     try:
@@ -116,7 +123,7 @@ def _conforming_traces(protocol: str, is_first_stage: bool, seconds: float) -> f
     return frozenset(result)
 
 
-def judge(protocol: str, mutant: Mutant, part: slice, seconds: float) -> tuple[str, object]:
+def judge(protocol: str, mutant: Mutant, part: str, seconds: float) -> tuple[str, object]:
     """Verify a mutant in a child process, within a limit on its CPU time. Return the verdict and its reason."""
     known = _conforming_traces(protocol, part == FIRST_STAGE, seconds)
 

@@ -22,12 +22,13 @@ from ...targets.code_models import ALONE
 from ...targets.protocol_folders import ProtocolFolder
 from ..contract import BrokenRule
 from ..display import snapshot, value_of
+from ..edited_rules import edited_rules
 from ..errors import CodeError, failure_span, failure_text, line_span
 from ..recorded_runs import UnknownStep
 from ..report import Exercised, Report, refusal_text
 from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
-from .harness import Harness, Json
+from .harness import Harness, Json, Unsupported
 from .judge import Finding, Judge
 from .paper_raft import PaperRaftHarness
 from .pbft.harness import PbftHarness
@@ -56,7 +57,9 @@ class Alone(Report):
 
     def __init__(self, folder: ProtocolFolder, subclass: Subclass | None) -> None:
         super().__init__(f"{folder.name}/{ALONE}")
+        self._folder = folder
         self._protocol = folder.protocol
+        self._checks = Counter[str]()
         is_paper = subclass is not None and subclass.is_paper
         self._harness_class = (PAPER_HARNESSES if is_paper else HARNESSES)[folder.protocol]
         self._make_core = subclass.make_core if subclass else None
@@ -69,21 +72,23 @@ class Alone(Report):
             self._harness_class.probe(self._make_core)
 
     def run(self, seeds: Iterable[int], progress: Callable[[Stats], None] = lambda stats: None) -> None:
-        """Take one run for each seed, until the first finding."""
+        """Take one run for each seed, until the first finding. `exercised` adds up over the calls."""
         started = time.perf_counter()
         stats = Stats(behaviours=0)
-        self.result = replace(self.result, stats=stats)
-        checks = Counter[str]()
+        self.result = replace(self.result, verdict=Verdict.INCOMPLETE, stats=stats)
+        self.exercised = None
+        self._explanation = ""
         for count, seed in enumerate(seeds, 1):
             with gc_paused():
                 run = draw_run(self._harness_class, self._make_core, seed)
                 finding = self._judge.finding(run)
             if finding is not None:
+                self._require_unedited(finding)
                 shrinker = Shrinker(self._judge, self._make_core, run, finding)
                 shrinker.shrink()
                 if not self._report(shrinker.start, shrinker.moves):
                     raise CodeError("the core is not deterministic: a failing run passes when it is repeated")
-            checks += run.harness.exercised
+            self._checks += run.harness.exercised
             stats.behaviours = count
             stats.generated += len(run.harness.events)
             stats.depth = max(stats.depth, len(run.harness.events))
@@ -93,10 +98,15 @@ class Alone(Report):
             progress(stats)
 
         actions = {name: self._judge.actions[name] for name in self._judge.followed_actions()}
-        rules = dict.fromkeys(self._harness_class.RULES, 0) | checks
+        rules = dict.fromkeys(self._harness_class.RULES, 0) | self._checks
         self.exercised = Exercised(actions=actions, rules=rules)
         self.result = replace(self.result, verdict=Verdict.PASS)
         self._explanation = "This is a test with random inputs, and no proof."
+
+    def _require_unedited(self, finding: Finding) -> None:
+        """Raise Unsupported if the broken rule restates one that the copy has edited. The peers assume it too."""
+        if finding.subject == "StoreWithinWindow" and "window" in edited_rules(self._folder):
+            raise Unsupported("the copy and the core have changed the rule for the water marks")
 
     def follow(self, saved: dict[str, Any]) -> None:
         """Repeat a saved run. Raise TraceError if it is of another kind of core."""

@@ -10,16 +10,20 @@ bounds        a replica stores a bounded amount of data from others, and of hist
 audit         a replica can prove each decision that it has not pruned, and the proofs accuse nobody
 blame         the evidence of a fork names only faulty replicas, enough of them, and does not convince once altered
 
+A proof restates the rules for quorums, locks and commits. If the specification has edited one, a proof needs only
+genuine signatures in that respect. The evidence of a fork rests on all three rules, so it is then not checked.
+
 The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from ...agreement import Effects
+from ...agreement.certificates import Electorate
 from ...agreement.evidence import Statement, contradict, is_convincing
 from ...agreement.snapshots import DECISION_OVERHEAD_BYTES, Checkpoint, Snapshot, split_state
 from ...signing import Authentication, Signed
@@ -35,11 +39,24 @@ class _Decision(NamedTuple):
     proof: Any
 
 
+class _AnySigners(NamedTuple):
+    """An electorate that leaves the size of a quorum to the specification."""
+
+    replicas: tuple[str, ...]
+
+    def is_quorum(self, members: Collection[str]) -> bool:
+        return bool(members)
+
+
 class Oracles(ABC):
     """Checks one run. `forks` has the proofs of both decisions for each height at which replicas disagree."""
 
-    def __init__(self, config: Any, authentication: Authentication, faulty: Iterable[str]) -> None:
+    def __init__(
+        self, config: Any, authentication: Authentication, faulty: Iterable[str], edited_rules: Collection[str] = ()
+    ) -> None:
         self.config = config
+        self.edited_rules = edited_rules
+        self.electorate: Electorate = _AnySigners(config.replicas) if "quorum" in edited_rules else config
         self.authentication = authentication
         self._faulty = frozenset(faulty)
         # The first decision at each height.
@@ -109,7 +126,7 @@ class Oracles(ABC):
                 return Finding("audit", f"{core.replica_id} has a wrong proof of {height}; it has pruned {core.pruned}")
 
         proofs = [decision.proof for decision in list(self._decisions.values())[-2:]]
-        if any(self.evidence(first, second, ()) for first in proofs for second in proofs):
+        if not self.edited_rules and any(self.evidence(first, second, ()) for first in proofs for second in proofs):
             return Finding("audit", "decisions that do not conflict accuse a replica")
         return None
 
@@ -123,14 +140,14 @@ class Oracles(ABC):
 
     def blame(self, cores: Sequence[AnyCore]) -> Sequence[Any]:
         """Return the evidence of the fork at the lowest height, if there is one."""
-        if not self.forks:
+        if not self.forks or self.edited_rules:
             return ()
         first, second = self._first_fork_at[min(self._first_fork_at)]
         return self.evidence(first, second, cores)
 
     def check_blame(self, cores: Sequence[AnyCore]) -> Finding | None:
         """Check the evidence of the lowest fork, given all correct replicas."""
-        if not self.forks:
+        if not self.forks or self.edited_rules:
             return None
         proofs = self.blame(cores)
         culprits = {proof.culprit for proof in proofs}
@@ -160,7 +177,9 @@ class Oracles(ABC):
         if value == INVALID:
             return Finding("validity", f"{node} decides {value} at {height}")
         if not self.is_proven(core, decided):
-            return Finding("certificates", f"{node} decides {value} at {height} without a quorum")
+            return Finding(
+                "certificates", f"{node} decides {value} at {height} without the certificates that commit it"
+            )
         return None
 
     def _check_checkpoints(self, node: str, effects: Effects[Any, Any, Any]) -> Finding | None:

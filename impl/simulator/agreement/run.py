@@ -84,7 +84,8 @@ class AgreementSimulation(AttackSimulation):
         # The statements of others that each correct replica has accepted since its last start.
         self._accepted: defaultdict[str, dict[tuple[str, type, Any], Statement]] = defaultdict(dict)
         super().__init__(seed, scenario, judge)
-        self._oracles = self.oracles(self.config, self.make_keys(self.config.replicas[0]), self.faulty)
+        keys = self.make_keys(self.config.replicas[0])
+        self._oracles = self.oracles(self.config, keys, self.faulty, scenario.edited_rules)
         self._rounds = self._target_height = 0
         # For the theme SPLIT: the addresses on one side of the network, and the correct replicas that have decided.
         self._side: set[str] | None = None

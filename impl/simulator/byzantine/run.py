@@ -24,7 +24,7 @@ from ..resources import check_memory
 from ..rounds import RoundFaults
 from ..simulation import Simulation
 from ..twins import sides_of
-from ..violations import Finding, Judging, over_budget
+from ..violations import Finding, Judging, needs_more_servers
 from .behaviours import Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
 from .cluster import Cluster
@@ -190,8 +190,8 @@ class AttackSimulation(Simulation[Any], ABC):
 
         self.begin_liveness_phase()
         if self._needs_more_replicas():
-            detail = f"the core cannot serve with {', '.join(self.quorum)} alone, so no progress is demanded"
-            self.findings.append(over_budget("tolerance", detail))
+            # No progress is demanded then. The run still ends normally, whatever `judge` says.
+            self.findings.append(needs_more_servers(self.quorum, self.scenario.replicas))
             return
         # A new command can hide a stall, so the quorum must first converge without one.
         if self.converges_when_idle() and not self._converge():

@@ -78,6 +78,8 @@ class AttackScenario(Scenario):
                               replicas never hand out state
     is_leader_faulty          the replica that leads first is among the faulty ones
     has_broken_link           one link between two replicas loses all messages for good, in one direction or both
+    edited_rules              those of `quorum`, `lock`, `commit` and `window` that the specification has changed; no
+                              oracle may then insist on the bundled rule
     """
 
     attack: Any = None
@@ -98,6 +100,7 @@ class AttackScenario(Scenario):
     is_leader_faulty: bool = field(default=False, kw_only=True)
     has_broken_link: bool = field(default=False, kw_only=True)
     theme: Theme = field(default=Theme.CHAOS, kw_only=True)
+    edited_rules: frozenset[str] = field(default=frozenset(), kw_only=True)
 
     @property
     def has_budget(self) -> bool:

@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 
 from ...agreement.evidence import Statement
 from ...hotstuff import Block, HotStuffCore
-from ...hotstuff.accountability import Commitment, Proof, evidence_of, is_committed, is_convincing
+from ...hotstuff.accountability import Commitment, Proof, evidence_of, is_certified_chain, is_committed, is_convincing
 from ...hotstuff.core import VOTES_KEPT
 from ...hotstuff.messages import NewView, Proposal, Vote
 from ...signing import Signed
@@ -57,7 +57,10 @@ class Oracles(agreement.Oracles):
 
     def can_prove(self, core: HotStuffCore, height: int) -> bool:
         commitment = core.commitment(height)
-        is_proof = is_committed(self.authentication, self.config, commitment, is_basic=self.is_basic)
+        if "commit" in self.edited_rules:
+            is_proof = is_certified_chain(self.authentication, self.electorate, commitment)
+        else:
+            is_proof = is_committed(self.authentication, self.electorate, commitment, is_basic=self.is_basic)
         return is_proof and commitment.blocks[0].height == height
 
 

@@ -10,14 +10,15 @@ durability    a restarted replica has the view, the checkpoints, the votes and t
 progress      no replica waits for an executed request, and an idle primary proposes those that are pending. Otherwise
               a view change still serves the clients, so their answers would not show the fault
 
-The primary's delay and the own votes that a restarted replica counts are budgets.
+The primary's delay and the own votes that a restarted replica counts are budgets. So is `bounds`, if the specification
+has edited the rules for accepting a proposal.
 
 The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from ...common.paper_cores import is_paper_core
@@ -31,8 +32,9 @@ from ..violations import Finding, over_budget
 class Oracles:
     """Checks one run. Each method takes an event of the run and returns the first violation, if any."""
 
-    def __init__(self, history: History) -> None:
+    def __init__(self, history: History, edited_rules: Collection[str] = ()) -> None:
         self._history = history
+        self._is_bound_a_budget = "window" in edited_rules
         # By sequence number: the first replica to get there, with its batch's digest or its state.
         self._batches: dict[int, tuple[str, Digest]] = {}
         self._states: dict[int, tuple[str, bytes]] = {}
@@ -83,11 +85,13 @@ class Oracles:
             finding = self._check_outcome(node, core, cause, after) or self._check_order(node, before, after)
             if finding is not None:
                 return finding
-        return (
-            self._check_execution(node, effects, before)
-            or self._check_bounds(node, core, after)
-            or self._check_pending(node, core, cause, after)
+        findings = (
+            self._check_execution(node, effects, before),
+            self._check_bounds(node, core, after),
+            self._check_pending(node, core, cause, after),
         )
+        # A budget must hide no violation.
+        return min(filter(None, findings), key=lambda finding: finding.is_budget, default=None)
 
     def _check_pending(self, node: str, core: PbftCore, cause: Input, after: Snapshot) -> Finding | None:
         for client, timestamp in after.waiting.items():
@@ -145,10 +149,12 @@ class Oracles:
             return Finding("durability", f"{node} drops a batch at {max(needed)} that a later view may choose")
         for sequence, slot in slots.items():
             if not core.low < sequence <= core.low + core.config.window:
-                return Finding("bounds", f"{node} stores {sequence} with low water mark {core.low}")
+                return Finding(
+                    "bounds", f"{node} stores {sequence} with low water mark {core.low}", self._is_bound_a_budget
+                )
             # A sequence number gets at most one batch in each view, and one COMMIT from each replica.
             if len(slot.bodies) > core.view + 1 or len(slot.commits) > len(core.config.replicas):
-                return Finding("bounds", f"{node} stores too much at {sequence}")
+                return Finding("bounds", f"{node} stores too much at {sequence}", self._is_bound_a_budget)
         return None
 
 

@@ -109,7 +109,7 @@ class _PbftSimulation(AttackSimulation):
         self._scheme = Scheme.AUTHENTICATORS if scenario.has_macs else scheme
         super().__init__(seed, scenario, judge)
         self._twins = twins_scenario(seed, scenario.replica_ids, scenario.faulty)
-        self._oracles = Oracles(self.history)
+        self._oracles = Oracles(self.history, scenario.edited_rules)
         self._tracer = Tracer(self._config)
         self._signed: set[Request] = set()
 

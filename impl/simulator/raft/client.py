@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 from ...raft import CommittedEntry, Effects
 from ...raft.inputs import Proposal
@@ -21,13 +21,22 @@ class Client:
     """Proposes commands one after the other, beginning with a random server each time.
 
     A command that a server refuses may be proposed again. One that was taken is not, even when its fate is unknown:
-    without client sessions a second proposal could be applied twice.
+    without client sessions a second proposal could be applied twice. So the client avoids the `down_servers`, which
+    could swallow all of its last commands.
     """
 
-    def __init__(self, clock: Clock, nodes: Mapping[str, AnyNode], random: random.Random, interval_ms: Range) -> None:
+    def __init__(
+        self,
+        clock: Clock,
+        nodes: Mapping[str, AnyNode],
+        random: random.Random,
+        interval_ms: Range,
+        down_servers: Collection[str] = (),
+    ) -> None:
         self.acknowledged: list[bytes] = []
         self._clock = clock
         self._nodes = nodes
+        self._contacts = [node_id for node_id in nodes if node_id not in down_servers]
         self._random = random
         self._interval_ms = interval_ms
         self._commands: deque[bytes] = deque()
@@ -57,7 +66,7 @@ class Client:
     def _propose_later(self) -> None:
         def attempt() -> None:
             if self._commands:
-                node_id = self._random.choice(list(self._nodes))
+                node_id = self._random.choice(self._contacts)
                 self._propose(self._commands.popleft(), node_id, _MAX_REDIRECTIONS)
             self._propose_later()
 

@@ -59,7 +59,9 @@ class _RaftSimulation(Simulation[Message]):
             for node_id in scenario.node_ids
         }
         self.addresses.update(self._nodes)
-        self._client = Client(self.clock, self._nodes, stream("client"), scenario.command_interval_ms)
+        self._client = Client(
+            self.clock, self._nodes, stream("client"), scenario.command_interval_ms, scenario.down_servers
+        )
         self._client.set_commands(commands[: scenario.commands])
         self._faults = FaultInjector(scenario, self.clock, list(self._nodes.values()), self.network, stream("faults"))
 
@@ -117,8 +119,8 @@ class _RaftSimulation(Simulation[Message]):
         if any(finding.is_budget for finding in self.findings):
             return  # A server that has not caught up may lack acknowledged writes.
         for node_id, node in self._nodes.items():
-            assert node.core is not None
-            self.report_finding(self._oracles.finished(node_id, node.core.snapshot()))
+            if node.core is not None:
+                self.report_finding(self._oracles.finished(node_id, node.core.snapshot()))
 
     def _has_converged(self) -> bool:
         """Return True if the latest term has a leader, and all servers have committed its whole log."""

@@ -81,7 +81,9 @@ class ServiceSimulation(ServicePhases[ServiceNode]):
             node_id: ServiceNode(node_id, scenario, make_core, self.clock, self.network, self, stream)
             for node_id in scenario.all_ids
         }
-        self._client = Client(self.clock, self._servers, stream("client"), scenario.command_interval_ms)
+        self._client = Client(
+            self.clock, self._servers, stream("client"), scenario.command_interval_ms, scenario.down_servers
+        )
         self._client.set_commands(commands[: scenario.commands])
         self._add_faults_and_load()
         self._oracles = ServiceOracles(self._servers, first, scenario.workload.snapshot_bytes)

@@ -32,7 +32,7 @@ class Oracles(agreement.Oracles):
         return [signed.content] if is_binding else ()
 
     def is_proven(self, core: Any, decided: Certified) -> bool:
-        return is_certified(self.authentication, self.config, decided.certificate)
+        return is_certified(self.authentication, self.electorate, decided.certificate)
 
     def evidence(self, first: Certified, second: Certified, cores: Iterable[TendermintCore]) -> Sequence[Any]:
         polkas = [polka for core in cores for polka in core.polkas(first.height)]
@@ -62,13 +62,15 @@ class Oracles(agreement.Oracles):
             if node == core.replica_id and kind is Precommit and place[0] == height
         ]
         for polka in polkas:
-            if polka.vote.height != height or not is_certified(self.authentication, self.config, polka):
+            if polka.vote.height != height or not is_certified(self.authentication, self.electorate, polka):
                 return False
+        if "lock" in self.edited_rules:
+            return True
         return all(vote.digest is None or (vote.place, vote.digest) in shown for vote in precommits)
 
     def check_blame(self, cores: Sequence[Any]) -> Finding | None:
         """Also check that incomplete input accuses no correct replica: it must be refused, or suffice."""
-        if self.forks:
+        if self.forks and not self.edited_rules:
             first, second = self.forks[0]
             unsigned = replace(second.certificate, votes=Votes(0, ()))
             polkas = [polka for core in cores for polka in core.polkas(first.height)]

@@ -7,9 +7,13 @@ from comitia.checker.verify import hunt, stages
 
 @pytest.fixture
 def shrink(monkeypatch):
-    def shrunk(model_states=0, seeds_per_mix=0, random_seeds=0, hunt_steps=1, alone_runs=0):
+    def shrunk(model_states=0, seeds_per_mix=0, random_seeds=0, hunt_steps=1, alone_runs=0, measures_tolerance=False):
         sizes = StageSizes(
-            seeds_per_mix=seeds_per_mix, random_seeds=random_seeds, hunt_steps=hunt_steps, alone_runs=alone_runs
+            seeds_per_mix=seeds_per_mix,
+            random_seeds=random_seeds,
+            hunt_steps=hunt_steps,
+            alone_runs=alone_runs,
+            measures_tolerance=measures_tolerance,
         )
         monkeypatch.setattr(stages, "stage_sizes", lambda protocol: sizes)
         monkeypatch.setattr(stages, "paper_stage_sizes", lambda protocol: sizes)

@@ -4,6 +4,8 @@ from dataclasses import replace
 
 import comitia
 import pytest
+from comitia.checker.targets.protocol_folders import find_protocol_folder
+from comitia.checker.verify.edited_rules import RESTATED_RULES, edited_rules
 from comitia.checker.verify.subclasses import Subclass
 from comitia.impl.hotstuff import HotStuffCore
 from comitia.impl.pbft import PbftCore
@@ -94,9 +96,12 @@ def test_a_bundled_core_copes(protocol):
 
 @pytest.mark.pinned
 @pytest.mark.parametrize("name", CHANGES)
-def test_a_safe_change_copes(name):
+def test_a_safe_change_copes(name, tmp_path):
     protocol, change = CHANGES[name]
-    for mix in badly_timed(protocol):
+    for scenario in badly_timed(protocol).values():
+        if protocol in RESTATED_RULES:
+            folder = find_protocol_folder(str(change.target(protocol, tmp_path)))
+            scenario = replace(scenario, edited_rules=edited_rules(folder))
         make_core = Subclass(protocol, change.core).make_core
-        run = SIMULATORS[protocol].run(0, mix, make_core=make_core, judge="without budgets")
+        run = SIMULATORS[protocol].simulate(0, scenario, make_core=make_core, judge="without budgets")
         assert "timing" not in {finding.oracle for finding in run.findings}

@@ -35,7 +35,10 @@ def test_a_planted_bug_is_found(bug, copy):
 @pytest.mark.parametrize("edit", ["none", *SAFE_EDITS])
 def test_a_safe_edit_passes(edit, copy):
     result = comitia.verify("raft", core=write_copy(copy, SAFE_EDITS.get(edit, ())))
-    assert result and not result.warnings
+    assert result
+    # With that edit, a server with a fast clock and an old log keeps the others from campaigning.
+    needs_equal_clocks = edit == "a-new-term-restarts-the-timer"
+    assert ["budget `timing`" in warning for warning in result.warnings] == ([True] if needs_equal_clocks else [])
     assert all(result.exercised["actions"].values()) and all(result.exercised["rules"].values())
 
 
@@ -48,7 +51,7 @@ def test_each_edit_fits_the_file(copy):
 def test_a_pass_names_the_file_and_its_stages(copy, shrink):
     shrink(alone_runs=3, random_seeds=1)
     result = comitia.verify("raft", core=write_copy(copy))
-    assert result and [stage["outcome"] for stage in result.stages] == ["pass"] * 4
+    assert result and [stage["outcome"] for stage in result.stages] == ["pass"] * 3
     assert "my_raft.py" in result.report
 
 

@@ -35,3 +35,4 @@ def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):
 def test_a_safe_change_passes_all_stages(name, tmp_path):
     result = verify(name, tmp_path)
     assert result, result.report
+    assert ("tolerates fewer faults" in result.report) == CHANGES[name][1].needs_more_servers

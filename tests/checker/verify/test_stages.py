@@ -9,7 +9,11 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.checker.report import progress
+from comitia.checker.targets.protocol_folders import bundled_folder
+from comitia.checker.verify import simulations, stages
 from comitia.checker.verify.subclasses import BASES
+from comitia.impl.paxos import PaxosCore
 from comitia.impl.pbft import PbftCore
 from comitia.impl.protocols import PROTOCOLS
 from comitia.impl.raft import RaftCore
@@ -69,7 +73,7 @@ def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
 def test_a_pass_lists_its_stages_and_what_it_left_out(shrink):
     shrink(model_states=110, random_seeds=1)
     result = comitia.verify("raft", core=type("Same", (RaftCore,), {}))
-    assert result and [stage["outcome"] for stage in result.stages] == ["pass"] * 4
+    assert result and [stage["outcome"] for stage in result.stages] == ["pass"] * 3
     for text in ("Same overrides no method", "all 104 states", "1 simulated run,", "1 random walk", "out: raft/paper"):
         assert text in result.report
 
@@ -100,10 +104,16 @@ def test_a_finding_of_a_simulation_is_named_drawn_and_replayed(shrink, tmp_path)
 
 
 def test_a_model_that_does_not_fit_the_core_does_not_hide_a_later_finding(shrink):
-    shrink(model_states=110, seeds_per_mix=1)
+    shrink(model_states=110, random_seeds=4)
+    result = comitia.verify("raft", core=NeverCampaigns)
+    assert result.verdict == "deadlock"
+    assert [stage["outcome"] for stage in result.stages] == ["incomplete", "finding"]
+
+
+def test_a_core_that_stalls_without_any_fault_has_not_just_lost_tolerance(shrink):
+    shrink(seeds_per_mix=1, measures_tolerance=True)
     result = comitia.verify("raft", core=NeverCampaigns)
     assert result.verdict == "deadlock" and "without new work" in result.report
-    assert [stage["outcome"] for stage in result.stages] == ["incomplete", "finding"]
 
 
 def test_a_core_with_endless_states_passes_and_names_the_incomplete_model(shrink):
@@ -122,13 +132,59 @@ class Hoarding(RaftCore):
         self.hoard = list(self.hoard)
 
 
-def test_an_exceeded_budget_is_a_note_for_a_subclass(shrink):
+def test_an_exceeded_budget_is_a_warning_for_a_subclass(shrink):
     shrink(random_seeds=1)
     with pytest.raises(OracleViolation, match="memory violated"):
         simulate_raft(0, "random", make_core=Hoarding)
     result = comitia.verify("raft", core=Hoarding)
-    assert result and "`memory`, in `random` with seed 0" in result.report
+    assert result and "`memory`, in `random` with seed 0" in result.warnings[0]
     assert result.stages[-1]["name"].startswith("hunt")
+    assert comitia.verify("raft", core=Hoarding, strict=True).exit_code == 1
+
+
+class AcceptsAnyBallot(PaxosCore):
+    def _may_accept(self, ballot):
+        return True
+
+
+@pytest.mark.pinned
+def test_a_simulation_ends_at_its_limit_on_work_and_is_still_validated(shrink, monkeypatch, tmp_path):
+    shrink(seeds_per_mix=1)
+    monkeypatch.setattr(simulations, "MAX_ACTIONS", 300)
+    result = comitia.verify("paxos", core=type("Same", (PaxosCore,), {}))
+    assert result and [("`overload`" in text and "after 300 actions" in text) for text in result.warnings] == [True]
+    assert comitia.verify("paxos").violated == "overload"
+
+    monkeypatch.setattr(simulations, "MAX_ACTIONS", 100)
+    found = comitia.verify("paxos", core=AcceptsAnyBallot)
+    assert found.verdict == "action"
+
+    found.save(tmp_path / "run.json")
+    monkeypatch.setattr(simulations, "MAX_ACTIONS", 1)
+    assert comitia.verify("paxos", core=AcceptsAnyBallot, replay=tmp_path / "run.json").verdict == "action"
+
+
+@pytest.mark.parametrize(("protocol", "first"), [("raft", "raft/alone"), ("zab", "zab/small")])
+def test_one_simulation_of_each_mix_follows_the_first_stage(protocol, first):
+    names = [name for name, _ in stages.Stages(bundled_folder(protocol), None, None)._plan()]
+    assert names[0] == first and "mixes of faults" in names[1] and len(set(names)) == len(names)
+
+
+def test_the_runs_alone_are_the_same_in_two_stages(shrink, monkeypatch):
+    shrink(alone_runs=4)
+    at_once = comitia.verify("pbft")
+    monkeypatch.setattr(stages, "FIRST_ALONE_RUNS", 1)
+    split = comitia.verify("pbft")
+    assert split.stages[1]["name"] == "further runs alone"
+    assert (split.exercised, split.generated) == (at_once.exercised, at_once.generated)
+
+
+def test_each_finished_stage_is_shown(shrink, monkeypatch):
+    shrink(model_states=600, random_seeds=1)
+    monkeypatch.setattr(progress, "LOG_SECONDS", 0)
+    result = command("hotstuff", "--json", "-")
+    lines = [f"{stage['name']}: {stage['summary']}\n" for stage in json.loads(result.stdout)["stages"]]
+    assert len(lines) == 3 and all(line in result.stderr for line in lines)
 
 
 def test_a_refusal_by_the_bundled_specification_says_how_to_copy_it(shrink, tmp_path):

@@ -15,6 +15,8 @@ class SafeChange:
 
     core: type
     edits: tuple[tuple[str, str, str], ...] = ()
+    needs_more_servers: bool = False
+    """True if the change tolerates fewer faults in a cluster of some size."""
 
     def target(self, protocol, folder):
         """Return what `verify` compares the core with: the protocol, or an edited copy in `folder`."""

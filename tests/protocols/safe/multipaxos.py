@@ -77,6 +77,7 @@ CHANGES = (
     SafeChange(
         TwoCopies,
         (("MultiPaxos.tla", ELECTION, ELECTION + AND_ALL_BUT_ONE), ("MultiPaxos.tla", COMMIT, COMMIT + OR_ANY_TWO)),
+        needs_more_servers=True,
     ),
     SafeChange(Lingers),
     SafeChange(FollowerCountsVotes),

@@ -25,6 +25,8 @@ class TwoPromises(PaxosCore):
 
 CHANGES = (
     SafeChange(
-        TwoPromises, (("Paxos.tla", ELECTION, ELECTION + OR_ANY_TWO), ("Paxos.tla", COMMIT, COMMIT + AND_ALL_BUT_ONE))
+        TwoPromises,
+        (("Paxos.tla", ELECTION, ELECTION + OR_ANY_TWO), ("Paxos.tla", COMMIT, COMMIT + AND_ALL_BUT_ONE)),
+        needs_more_servers=True,
     ),
 )

@@ -263,5 +263,5 @@ CHANGES = (
     SafeChange(NoVoteUnderLeader, (_MAY_REFUSE_VOTE, _MAY_REFUSE_PRE_VOTE)),
     SafeChange(CommitsToLogEnd, (_COMMITS_TO_LOG_END,)),
     SafeChange(RejectsOldHeartbeats, _REJECTS_OLD_HEARTBEATS),
-    SafeChange(FlexibleQuorums, _FLEXIBLE_RULES),
+    SafeChange(FlexibleQuorums, _FLEXIBLE_RULES, needs_more_servers=True),
 )
