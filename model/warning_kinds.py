@@ -26,7 +26,7 @@ class WarningKind(Enum):
     STALE_TRANSLATION = "stale_translation", "0.5.0"
     CONFINED = "confined", "0.5.0"
     FALLBACK = "fallback", "0.5.0"
-    """A search was not compiled. This depends on the machine."""
+    """A search was not compiled, or not by the user's compiler. This depends on the machine."""
     SKIPPED_FORMULA = "skipped_formula", "0.5.0"
     NO_FINAL_CHECK = "no_final_check", "0.5.0"
     """An interrupted search has not checked its temporal properties on all the states that it found."""

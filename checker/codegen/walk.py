@@ -364,6 +364,13 @@ class Walk(ABC, Generic[T]):
         expansion = self._expand(node, context)
         return None if expansion is None else self.find_variable(*expansion)
 
+    def _is_variable(self, node: ir.Argument, context: Context) -> bool:
+        """Test whether `node` denotes a variable, also through calls that are inlined."""
+        expansion = self._expand(node, context)
+        if expansion is None and isinstance(node, ir.Call) and node.args:
+            expansion = self.emitter.inline_call(node, context)
+        return isinstance(node, ir.VariableRef) if expansion is None else self._is_variable(*expansion)
+
     def _expand(self, node: ir.Argument, context: Context) -> tuple[ir.Expr, Context] | None:
         """Return the expression that a parameter, a definition without parameters or a LET stands for, or None."""
         if isinstance(node, ir.Let):
@@ -393,12 +400,12 @@ class Walk(ABC, Generic[T]):
         assert not isinstance(right, (ir.Lambda, ir.OperatorRef))
         if name == "=":
             self.record_step(node)
-            copied = None if context.primed else self.find_variable(right, context)
-            if copied == index:  # x' = x is UNCHANGED x
+            if not context.primed and self.find_variable(right, context) == index:  # x' = x is UNCHANGED x
                 self.assigned[index] = self.emitter.component(index, primed=False)
                 then.emit()
             else:
-                self.assign(index, self.next_value(index, right, context), then, is_copy=copied is not None)
+                is_copy = not context.primed and self._is_variable(right, context)
+                self.assign(index, self.next_value(index, right, context), then, is_copy=is_copy)
         elif name == r"\in" and isinstance(right, ir.SetFilter) and self.is_once and not right.bound.is_tuple:
             self.walk_filtered_choice(node, index, right, context, then)
         else:

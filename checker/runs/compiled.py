@@ -12,16 +12,13 @@ from ...model.cache_limit import holding
 from ...model.diagnostics import SpecError, UnsupportedModelError
 from ...model.problem import Problem
 from ...model.semantics import ir
-from ...model.structs import replace
-from ...model.warning_kinds import warning_tuple
 from ..compiled.optimise.folding import Folding
 from ..control.interface import AUTO, COMPILED, HUNT, INTERPRETED, Limits, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
-from ..results.check_result import CheckResult, Verdict
+from ..results.check_result import CheckResult
 from .constants import Offloading
 from .handover import CompilerHandover
 from .history import LastHandover
-from .hunted import walks_left_out
 from .interpreted import InterpretedSearch
 from .plan import HandedOver, Plan, next_plan, resuming
 from .run import Engine, EngineSearch, Run
@@ -116,8 +113,7 @@ class Attempts(EngineSearch):
             self._run.begin_attempt(plan)
             try:
                 if plan.engine != COMPILED:
-                    result = self._run_interpreted(plan, task, was_long=last_handover.generated is not None)
-                    return self._without_walks(result)
+                    return self._run_interpreted(plan, task, was_long=last_handover.generated is not None)
                 result = self._run_compiled(plan, task, least_distinct)
                 last_handover.forget_if_short(result.stats.generated)
                 return result
@@ -148,12 +144,6 @@ class Attempts(EngineSearch):
         finally:
             handover.stop_compiler()
             self._built = handover.built
-
-    def _without_walks(self, result: CheckResult) -> CheckResult:
-        """Add a warning to an interpreted pass if a compiled search would have checked more."""
-        if result.verdict is not Verdict.PASS or not self._run.needs_walks(result.stats):
-            return result
-        return replace(result, warnings=warning_tuple(*result.warnings, walks_left_out("they need compiled code")))
 
     def _run_compiled(self, plan: Plan, task: Limits | Simulation, least_distinct: int) -> CheckResult:
         """Make an attempt in compiled code. A search must find at least `least_distinct` states."""

@@ -16,6 +16,7 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import Checkpoints, DepthFirstSearch, Handover, Search
 from ..interpreted.temporal import GraphQueries
 from ..results.check_result import CheckResult, Verdict
+from .hunted import walks_left_out
 from .plan import Plan
 from .run import Engine, EngineSearch, Run
 from .temporal import TemporalCheck
@@ -76,6 +77,8 @@ class InterpretedSearch(EngineSearch):
 
         if verdict is Verdict.PASS and run.tests_deepest_path:
             run.deepest_path = search.states_to(len(search.states) - 1)
+        if verdict is Verdict.PASS and not violations and run.needs_walks(search.stats):
+            run.warnings.append(walks_left_out("they need compiled code"))
         result = run.result(verdict, search.stats, violations)
         if run.options.record_graph and recording is not None:
             result = replace(result, graph=state_graph(search, recording))

@@ -22,11 +22,13 @@ WARNINGS_VERSION = max(SUITE_VERSIONS.values())
 RETIRED = {
     2: re.compile(r"\w+ (module \S+ has no constant `|.*: under SYMMETRY the verdict )"),
     3: re.compile(r"never_enabled Terminating$|other the subscript of the next-state action lacks "),
+    5: re.compile(r"no_change "),
 }
 """For each `warnings_version`, the recorded topics for which it gives no warning, or not in all the earlier cases.
 
 Version 2 no longer warns of the declaration of a model value, or of any liveness check under SYMMETRY. Version 3 spares
-the action that PlusCal adds, and a subscript that is a record or a concatenation.
+the action that PlusCal adds, and a subscript that is a record or a concatenation. Version 5 spares an action that
+changes the state only by copying variables.
 """
 RECORDED_AS = {
     WarningKind.STALE_TRANSLATION: WarningKind.UNCHECKED_ALGORITHM,

@@ -16,7 +16,7 @@ from comitia.checker.commands.cli import main
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
-from .corner_cases import CORNERS, COUNT, INVARIANT, BeyondTlc, Corner
+from .corner_cases import CORNERS, COUNT, INVARIANT, PROPERTY, BeyondTlc, Corner
 
 FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
 ROWS = {
@@ -132,3 +132,21 @@ def test_a_quantifier_along_a_trace_does_not_depend_on_the_hash_seed(seed, tmp_p
         '{"kind": "header", "format": 1, "spec": "Corner", "constants": {}}\n{"seq": 1, "obs": {"y": 0}}\n'
     )
     assert b"conforms: 1 event" in command_output(seed, "validate", trace, "--spec", spec)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    "formula",
+    [
+        r"P == [](x < 2 => ENABLED <<x' = x + 1>>_<<x, y>>)",
+        r"P == WF_<<x, y>>(x < 2 /\ x' = x + 1)",
+        r"RECURSIVE Same(_) Same(n) == IF n = 0 THEN UNCHANGED <<x, y>> ELSE Same(n - 1)"
+        r" P == []ENABLED (x' = x + 1 /\ Same(1) = FALSE)",
+    ],
+    ids=["enabled", "fairness", "function"],
+)
+def test_a_changed_variable_does_not_hide_one_without_a_value(engine, formula, tmp_path):
+    """TLC reports an error too. If only one engine did, the hand-over would decide the verdict."""
+    module = Corner(COUNT + formula, PROPERTY, "error").write(tmp_path)
+    result = engine.check(load_problem(find_target(str(module))))
+    assert result.error is not None and "y' is used before" in result.error.message

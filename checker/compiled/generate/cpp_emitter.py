@@ -477,17 +477,17 @@ class CppEmitter(BaseEmitter[Cpp]):
         is_checked = self.has_partial_states
         word = self.component(index, primed=primed)
         words = word_count(layout)
+        # A read that may fail is not simple. Otherwise `keep` would postpone it, and a short circuit could skip it.
+        is_simple = not is_checked and self.has_value(index, primed=primed)
         if layout is None:
-            if is_checked:
-                word = call("given", word)
-            return self.operand(word)
+            return Cpp(call("given", word) if is_checked else word, simple=is_simple)
         if words == 1:
             reader = "code_of_given" if is_checked else "code_of"
-            return decoded(layout, call(reader, word), simple=True)
+            return decoded(layout, call(reader, word), simple=is_simple)
         if isinstance(word, StateWord):
             reader = "bits_given" if is_checked else "bits_at"
             word = prim(f"{reader}<{words}>(&{{}})", word, op=reader)
-        return Cpp(word, layout, simple=True)
+        return Cpp(word, layout, simple=is_simple)
 
     # --- calls --------------------------------------------------------------------------------------------------------
 

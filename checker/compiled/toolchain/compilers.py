@@ -18,7 +18,7 @@ from ....model.caching import cache_folders, is_writable
 from ....model.diagnostics import InputError
 from ....model.platforms import IS_POSIX, needs_posix
 from ....model.structs import Struct, field
-from ....model.warning_kinds import old_warning
+from ....model.warning_kinds import Notice, WarningKind
 from ...control.notices import warn
 from .jobs import CompilationFailed, Jobs, pipes_of, terminate
 
@@ -143,7 +143,8 @@ def find_compiler() -> Compiler:
     if chosen:
         if compiler := _probe(chosen):
             return _under_default_name(compiler)
-        warn(old_warning(f"$CXX is ignored, since `{shlex.join(chosen)} --version` fails"))
+        # Only a long check looks for a compiler, so this warning must not decide `--strict`.
+        warn(Notice(WarningKind.FALLBACK, f"$CXX is ignored, since `{shlex.join(chosen)} --version` fails"))
     for path in _installed_compilers():
         if compiler := _probe((path,)):
             return compiler

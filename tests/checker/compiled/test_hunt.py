@@ -25,6 +25,7 @@ from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import compiled_attempt, handover, reductions, side_hunt
 from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.hunted import NOT_REPLAYED, NOT_SHORTEST
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 from comitia.checker.targets.catalog import specs_folder
 from comitia.model import cache_limit
@@ -435,6 +436,14 @@ def test_a_reduced_search_gets_its_walks_on_any_machine_or_says_so(tmp_path, mon
     result = AutoEngine().check(problem(tmp_path, BUGGY + " VIEW Noise", MODULE), options=Options(tests_reduction=True))
     assert result.verdict is (Verdict.INVARIANT if is_found else Verdict.PASS)
     assert (WarningKind.WALKS_LEFT_OUT in map(kind_of, result.warnings)) != is_found
+
+
+def test_the_interpreter_says_that_it_takes_no_walks(tmp_path, monkeypatch):
+    monkeypatch.setattr(reductions, "hidden_violation", lambda *_: None)
+    monkeypatch.setattr(Run, "first_walks", 1_000)
+    model = problem(tmp_path, BUGGY + " VIEW Noise", MODULE)
+    result = InterpretedEngine().check(model, options=Options(tests_reduction=True))
+    assert WarningKind.WALKS_LEFT_OUT in map(kind_of, result.warnings)
 
 
 @pytest.mark.pinned

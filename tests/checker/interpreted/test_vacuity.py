@@ -104,9 +104,10 @@ Init == x = 0 /\ y = 0 /\ n = 0
 Count == n' = (n + 1) % 3 /\ UNCHANGED <<x, y>>
 Blocked == n > 5 /\ x' = 7 /\ y' = 1 /\ n' = n
 Copy == x' = y /\ UNCHANGED <<y, n>>
-Compute == x' = Same(x) /\ UNCHANGED <<y, n>>
+CopyByCall == x' = Same(y) /\ UNCHANGED <<y, n>>
+Compute == x' = x + 0 /\ UNCHANGED <<y, n>>
 CopyChanges == (n' = x \/ n' = n + 0) /\ UNCHANGED <<x, y>>
-Next == Count \/ Blocked \/ Copy \/ Compute \/ CopyChanges
+Next == Count \/ Blocked \/ Copy \/ CopyByCall \/ Compute \/ CopyChanges
 ====
 """
     found = engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings

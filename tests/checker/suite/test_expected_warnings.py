@@ -151,6 +151,20 @@ def test_a_suite_of_0_6_0_may_expect_a_retired_warning(counter, text, recorded, 
     assert ("is gone" in result.output) == bool(exit_code)
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(("version", "exit_code"), [(4, 0), (5, 1)])
+def test_a_suite_of_0_8_0_may_expect_that_a_copying_action_changes_nothing(counter, version, exit_code):
+    counter.write_text(
+        "---- MODULE M ----\nVARIABLES x, y\nInit == x = 0 /\\ y = 1\n"
+        "Next == (x = 0 /\\ x' = 0 /\\ y' = y) \\/ (x' = y /\\ y' = y)\n===="
+    )
+    counter.with_suffix(".cfg").write_text("INIT Init NEXT Next")
+    suite = f'warnings_version = {version}\n[[model]]\nname = "m"\nmodule = "M.tla"\nwarnings.no_change = ["Next"]\n'
+    counter.with_name("models.toml").write_text(suite)
+    result = CliRunner().invoke(main, ["test", str(counter.parent), "--strict", "--engine=interpreted"])
+    assert result.exit_code == exit_code, result.output
+
+
 def test_an_own_action_named_terminating_still_gets_a_warning(counter):
     text = counter.read_text().replace("Next ==", "Terminating == x # x /\\ x' = x\nNext == Terminating \\/")
     counter.write_text(text)
