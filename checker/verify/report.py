@@ -13,7 +13,7 @@ from typing import Any, Literal, TextIO, TypedDict
 
 from ...model.source import Span
 from ...model.structs import field, replace, values_of
-from ...model.warning_kinds import Notice, warning_tuple
+from ...model.warning_kinds import Notice, WarningKind, kind_of, warning_tuple
 from ...model.writing import write_text
 from ..conformance import validation
 from ..conformance.reports.text import text_report
@@ -151,6 +151,8 @@ class Report:
             stream.writelines(f"{line.plain}\n" for line in wrapped(Text(note), width_of(stream)))
 
     def json(self) -> dict[str, object]:
+        # Programs of earlier releases look for exceeded budgets among the notes.
+        budgets = [warning for warning in self.result.warnings if kind_of(warning) is WarningKind.EXCEEDED_BUDGET]
         return {
             "exit_code": self.result.exit_code,
             **report_object(self.result, self.name),
@@ -158,7 +160,7 @@ class Report:
             "unreached": self.unreached,
             "untaken": self.untaken,
             "headline": self._headline,
-            "notes": list(self._all_notes()),
+            "notes": [*self._all_notes(), *budgets],
             "stages": self.stages,
             "exercised": self.exercised,
         }

@@ -201,8 +201,9 @@ class Stages(Report):
         """Search a model. If it does not fit a changed core, go on: the later stages demand progress of any core."""
         is_changed = self._subclass is not None
         search = Verification(CoreTarget(self._folder, model.name), subclass=self._subclass)
+        most_states = max(MAX_GROWTH * model.distinct, MIN_STATE_LIMIT)
         try:
-            search.run(Limits(max(MAX_GROWTH * model.distinct, MIN_STATE_LIMIT), None), self._show_progress)
+            search.run(Limits(most_states, None), self._show_progress)
         except PrefixError as error:
             summary = f"the core does not take the model's first steps: {error.message}"
             return _Outcome(search, False, summary, is_changed)
@@ -213,7 +214,9 @@ class Stages(Report):
         if result.verdict is Verdict.ASSUMPTION:
             return _Outcome(search, False, f"{result.violated} is true in none of {states}", is_changed)
         if result.verdict is Verdict.INCOMPLETE:
-            return _Outcome(search, False, f"stopped at {states}; the original core has {model.distinct:,}", is_changed)
+            # An earlier stop is due to the machine's memory, and says nothing about the core.
+            is_excused = is_changed and result.stats.distinct >= most_states
+            return _Outcome(search, False, f"stopped at {states}; the original core has {model.distinct:,}", is_excused)
         return _Outcome(search, True, f"all {states}")
 
     def _simulate(self, runs: Iterable[tuple[str, int]]) -> _Outcome:

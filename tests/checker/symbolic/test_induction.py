@@ -201,6 +201,7 @@ def test_a_refusal_has_a_place(prove, step, invariant, place):
         r"x' = 2 /\ y' = 3 /\ \E a, b \in 1..3 : a + x = b",
         r"LET Set(v) == \E a \in 1..3 : v = a IN Set(x') /\ Set(y')",
     ],
+    ids=["two names", "set of the state", "two sets", "tuple", "two assignments", "guard", "two calls"],
 )
 def test_each_choice_is_independent_whether_its_set_is_listed_or_not(prove, monkeypatch, step, limit):
     """The sets of other tests are small, so they are always listed."""

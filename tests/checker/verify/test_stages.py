@@ -122,6 +122,14 @@ def test_a_core_with_endless_states_passes_and_names_the_incomplete_model(shrink
     assert result and "does not fit" in result.report and "INCOMPLETE: stopped at" in result.report
 
 
+@pytest.mark.pinned
+def test_a_lack_of_memory_does_not_excuse_a_changed_core(shrink, monkeypatch):
+    shrink(model_states=70)
+    monkeypatch.setattr("comitia.checker.verify.verification.MEMORY_SHARE", 0)
+    result = comitia.verify("pbft", core=Counting)
+    assert result.verdict == "incomplete" and "does not fit" not in result.report
+
+
 class Hoarding(RaftCore):
     """Exceeds the budget `memory`."""
 

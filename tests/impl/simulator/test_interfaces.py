@@ -34,8 +34,8 @@ QUERIES = {
     "take_steps",
 }
 """Public methods that change nothing in the protocol's state. Any other one counts as an input."""
-INPUTS_OF_SERVICES = {"stop_proposing"}
-"""Only a service stops cleanly, so the tests of the services give these."""
+INPUTS_OF_SERVICES = {"stop_proposing", "pause_timer"}
+"""Only a service stops cleanly, or knows which peers it hears. So the tests of the services give these."""
 
 
 def core_of(protocol):
