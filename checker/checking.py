@@ -92,6 +92,9 @@ def run_check(
 
             require_defined(target.model, problem)
 
+        if hunts is not None:
+            hunts.survey(observer)
+
         checkpointing = request.options.checkpointing
         if checkpointing is not None:
             from .runs.checkpoints.folders import reserved, set_aside
@@ -106,6 +109,8 @@ def run_check(
             result = replace(result, checked=checked_by(result, problem, target))
         if request.hunts and (hunts is not None or target.lemmas):
             result = _follow(result, target, request, hunts, observer, loaded)
+        if hunts is not None:
+            result = hunts.with_edits(result)
         if result.is_interrupted:
             raise Interrupted(result)
         if checkpointing is not None and result.verdict is Verdict.PASS and result.stats.distinct:

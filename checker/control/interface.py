@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
 from ...model.diagnostics import InputError, SpecError
 from ...model.structs import Struct, field
-from ..results.check_result import CheckResult, Counterexample, Stats
+from ..results.check_result import CheckResult, Counterexample, EditReport, Stats
 from ..results.signs import Signs
 
 AUTO = "auto"
@@ -103,6 +103,8 @@ class Aim(Struct, frozen=False):
     original: frozenset[str] = frozenset()
     """The initial predicate and the action of the specification before its edit."""
     lemmas: frozenset[str] = frozenset()
+    probes: frozenset[str] = frozenset()
+    """The formulas that tell which edit a new step needs."""
     signs: Signs = Signs()
 
 
@@ -224,6 +226,13 @@ class SearchPassObserver(Protocol):
     """An Observer that is also told when the complete search has passed, and hunts follow."""
 
     def search_passed(self, scope: str | None, stats: Stats) -> None: ...
+
+
+@runtime_checkable
+class EditsObserver(Protocol):
+    """An Observer that is also told, before the check of a protocol's copy, what uses each edit."""
+
+    def edits_found(self, edits: Sequence[EditReport]) -> None: ...
 
 
 @runtime_checkable

@@ -33,6 +33,7 @@ from ..control.interface import (
     HUNT,
     INTERPRETED,
     Aim,
+    EditsObserver,
     Interrupted,
     Limits,
     Observer,
@@ -47,7 +48,7 @@ from ..results.check_result import Checked, CheckResult, Stats, Verdict
 from ..runs.compiled import CompiledEngine
 from ..runs.hunted import refutes
 from ..targets.catalog import CatalogHunt, CatalogModel, Suite, Target
-from ..targets.expected_warnings import newer_than
+from ..targets.expected_warnings import expected_among, newer_than
 from ..targets.hunt_configuration import Configuration
 from ..targets.loading import LoadedModules
 from .lemmas import with_violated_lemmas, without_lemmas
@@ -123,6 +124,41 @@ class Hunts:
         """For each reason, the scopes of the hunts that could not run."""
         self._warnings: list[Notice] = []
 
+    def survey(self, observer: Observer | None) -> None:
+        """In a protocol's copy, find what uses each edit, and move those hunts to the front."""
+        if self._copy is None:
+            return
+        with current_order().installed():
+            edits = self._copy.survey(self._problem, self._load_if_possible)
+        self._queue.sort(key=lambda queued: self._copy.rank(queued[0]) if self._copy else 0)
+        if isinstance(observer, EditsObserver):
+            observer.edits_found(edits)
+
+    def _load_if_possible(self, hunt: CatalogHunt) -> Problem | None:
+        try:
+            return self._load(
+                self._target.of_hunt(hunt).with_constants(self._target.without_overridden(hunt.constants))
+            )
+        except SpecError:  # the hunt reports this, or is left out
+            return None
+
+    def with_edits(self, failed: CheckResult) -> CheckResult:
+        """In a protocol's copy, add to a violation the edits, and the first step that the original forbids."""
+        if self._copy is None or failed.counterexample is None or failed.is_interrupted:
+            return failed
+        origin = (failed.hunted_in, failed.counterexample.constants, failed.counterexample.model)
+        hunted = (
+            each for each in self._configurations.values() if origin == (each.scope, each.constants, each.other_model)
+        )
+        target = next((configuration.target for configuration in hunted), self._target)
+        try:
+            with current_order().installed():
+                problem = self._load(target)
+            comparison = self._copy.comparison_of_failure(failed, target, problem, self._loaded)
+        except KeyboardInterrupt:
+            return replace(failed, is_interrupted=True)
+        return replace(failed, comparison=comparison)
+
     def _queued(self, number: int) -> Configuration:
         hunt, steps = self._queue[number]
         seed_offset = 0 if number < len(self._model.hunts) else number
@@ -185,11 +221,11 @@ class Hunts:
         return failure or self._without_finding(searched, checks_lemmas)
 
     def _prove(self, copy: CopyCheck, searched: CheckResult, observer: Observer | None) -> None:
-        stage = "a quick proof"
+        stage = "the proof of the edits"
         try:
             if isinstance(observer, StageObserver):
                 observer.stage(stage)
-            copy.prove(self._workers)
+            copy.prove()
         except KeyboardInterrupt as interrupt:
             raise Interrupted(_unfinished(searched, stage)) from interrupt
 
@@ -198,10 +234,11 @@ class Hunts:
         warnings = list(dict.fromkeys(self._warnings))
         if self._copy is not None and checks_lemmas:
             comparison = self._copy.comparison(lambda hunt: self._load(self._configuration(hunt).target))
-            of_proofs = self._copy.warnings()
-            warnings += of_proofs
-            newer = warning_tuple(*searched.newer_warnings, *newer_than(self._model.warnings_version, of_proofs))
-            searched = replace(searched, comparison=comparison, newer_warnings=newer)
+            of_edits = self._copy.warnings(comparison)
+            warnings += of_edits
+            newer = warning_tuple(*searched.newer_warnings, *newer_than(self._model.warnings_version, of_edits))
+            expected = warning_tuple(*searched.expected_warnings, *expected_among(of_edits, self._model.warnings))
+            searched = replace(searched, comparison=comparison, newer_warnings=newer, expected_warnings=expected)
         checked = searched.checked and self._with_summary(searched.checked)
         return replace(searched, checked=checked, warnings=warning_tuple(*searched.warnings, *warnings))
 
@@ -289,7 +326,7 @@ class Hunts:
                 target = self._target.of_hunt(hunts[number])
                 module = self._loaded.take(target)
                 self._loaded.keep(target, module)
-                if self._copy is not None and (original := self._copy.original_of(target, module)):
+                if self._copy is not None and (original := self._copy.original_of(hunts[number], target)):
                     self._loaded.keep(original, self._loaded.take(original))
 
         steps = {number: self._queue[number][1] for number in range(self._finished, len(hunts))}

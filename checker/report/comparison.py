@@ -1,17 +1,54 @@
-"""Says how a protocol's copy that has passed differs from the original, and what the check did about that."""
+"""Says how a protocol's copy differs from the original, and what the check has shown of each edit."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
 from ...model.diagnostics import quantity
-from ..results.check_result import Comparison, NewStep
+from ..results.check_result import Comparison, EditReport, Exercise, NewStep, ProofReport
 
 MAX_LISTED = 8
 """The most definitions of a module, or changes of a step, that are listed."""
+EXERCISES = {
+    Exercise.EXERCISED: "a walk has taken a step that it adds",
+    Exercise.REMOVES_STEPS: "it only removes steps",
+    Exercise.AS_WRITTEN: "it is in no step, and is checked as you wrote it",
+    Exercise.NOT_REACHED: "no walk met a step that it adds",
+    Exercise.NOT_COMPARED: "the walks could not be compared with the original",
+    Exercise.NOT_HUNTED: "no hunt that uses it has run",
+    Exercise.UNUSED: "no model of this check uses it",
+}
+REMEDIES = {
+    Exercise.NOT_REACHED: "try larger constants",
+    Exercise.NOT_COMPARED: "try `--reachable` with a state that needs it",
+    Exercise.NOT_HUNTED: "try a hunt that uses it",
+    Exercise.UNUSED: "try a model that uses it",
+}
+"""What to try for an edit that is not tested."""
+SAFE_EDITS_FAIL = "safe edits break proofs too"
 
 
-def comparison_lines(comparison: Comparison) -> Iterator[str]:
+def use_line(edit: EditReport) -> str:
+    """Say which models and proofs use an edit."""
+    models = f"models: {', '.join(edit.models)}" if edit.models else "no model"
+    proofs = f"proofs: {', '.join(edit.proofs)}" if edit.proofs else "no proof"
+    return f"the edit of {edit.name} in {edit.file} is used by {models}; {proofs}"
+
+
+def caveats(comparison: Comparison) -> Iterator[str]:
+    """Yield what the first line of a pass must say."""
+    untested = [edit for edit in comparison.edits if not edit.is_tested]
+    if untested:
+        remedies = dict.fromkeys(REMEDIES[edit.exercise] for edit in untested if edit.exercise is not None)
+        yield f"the edit of {_listed([edit.name for edit in untested])} is not tested ({', or '.join(remedies)})"
+    for proof in comparison.proof_reports:
+        if proof.answer == ProofReport.NOT_PROVED:
+            names = [edit.name for edit in comparison.edits if proof.short_name in edit.fails]
+            subject = f"{_listed(names)} is edited" if len(names) == 1 else "the copy is edited"
+            yield f"{subject} and its proof fails ({SAFE_EDITS_FAIL}; try `comitia prove inductive {proof.name}`)"
+
+
+def comparison_lines(comparison: Comparison, *, has_passed: bool) -> Iterator[str]:
     if comparison.differences:
         files: dict[tuple[str, ...], list[str]] = {}
         for file, names in comparison.differences.items():
@@ -20,7 +57,12 @@ def comparison_lines(comparison: Comparison) -> Iterator[str]:
         yield f"  differs from {comparison.original}: {'; '.join(modules)}"
     elif comparison.original is not None:
         yield f"  no definition differs from {comparison.original}"
+    if not has_passed:
+        yield from _failure_lines(comparison)
+        return
+    yield from map(_edit_line, comparison.edits)
     yield from _step_lines(comparison)
+    yield from map(_proof_line, comparison.proof_reports)
 
     efforts = []
     if comparison.brief_hunts:
@@ -29,17 +71,42 @@ def comparison_lines(comparison: Comparison) -> Iterator[str]:
         efforts.append(f"{quantity(len(comparison.further_hunts), 'further hunt')} sampled the edited modules")
     if efforts:
         yield f"  effort: {'; '.join(efforts)}"
-    if comparison.proofs:
-        yield f"  quick proofs: {'; '.join(f'{name} is {answer}' for name, answer in comparison.proofs.items())}"
+
+
+def _failure_lines(comparison: Comparison) -> Iterator[str]:
+    step = comparison.new_step
+    if step is not None and step.action is None:
+        yield "  the original forbids the initial state"
+    elif step is not None:
+        yield f"  the first step that the original forbids is step {step.number + 1}"  # the listing counts states
+    elif comparison.compared_hunts:
+        yield "  the original allows each step"
+    yield from (f"  no comparison was made: {reason}" for reason in comparison.not_compared)
+
+
+def _edit_line(edit: EditReport) -> str:
+    assert edit.exercise is not None
+    parts = [EXERCISES[edit.exercise] if edit.is_tested else f"not tested, since {EXERCISES[edit.exercise]}"]
+    if edit.proved_by:
+        parts.append(f"proved in {', '.join(edit.proved_by)}")
+    if edit.fails:
+        parts.append(f"its proof fails in {', '.join(edit.fails)}")
+    return f"    {edit.name}: {'; '.join(parts if len(parts) > 1 else [*parts, 'nothing is proved of it'])}"
+
+
+def _proof_line(proof: ProofReport) -> str:
+    if proof.answer != ProofReport.PROVED:
+        return f"  {proof.short_name} is {proof.answer}: {proof.reason}"
+    extent = "the whole proof holds" if proof.actions is None else f"the step of {_listed(proof.actions)} holds"
+    scope = f" ({proof.scope})" if proof.scope else ""
+    return f"  {proof.short_name}: {extent}, which proves only {', '.join(proof.properties)}{scope}"
 
 
 def _step_lines(comparison: Comparison) -> Iterator[str]:
     if comparison.new_step is not None:
         yield from _new_step_lines(comparison.new_step)
     elif comparison.compared_hunts:
-        yield "  no walk met a step that the original forbids: the edit adds none, or was never reached"
-    elif comparison.differences and not comparison.not_compared:
-        yield "  no comparison was made: no hunt has read an edited module"
+        yield "  no walk met a step that the original forbids"
     extent = "some steps were not compared" if comparison.compared_hunts else "no comparison was made"
     yield from (f"  {extent}: {reason}" for reason in comparison.not_compared)
 

@@ -47,8 +47,12 @@ def report_object(
         checked = result.lemmas.checked
         report["lemmas"] = values_of(result.lemmas) | {"checked": checked and values_of(checked)}
     if result.comparison is not None:
-        new_step = result.comparison.new_step
-        report["comparison"] = values_of(result.comparison) | {"new_step": new_step and values_of(new_step)}
+        comparison = result.comparison
+        report["comparison"] = values_of(comparison) | {
+            "new_step": comparison.new_step and values_of(comparison.new_step),
+            "edits": list(map(values_of, comparison.edits)),
+            "proof_reports": list(map(values_of, comparison.proof_reports)),
+        }
     if result.expected_warnings:
         report["expected_warnings"] = list(map(str, result.expected_warnings))
     if result.explanation is not None:

@@ -8,10 +8,11 @@ from __future__ import annotations
 import io
 import os
 import time
+from collections.abc import Sequence
 from typing import TextIO
 
 from ...model.diagnostics import quantity
-from ..results.check_result import CheckResult, Stats
+from ..results.check_result import CheckResult, EditReport, Stats
 from .layout import fitted, queries_text, usage_text
 
 ERASE_LINE = "\r\x1b[2K"
@@ -94,6 +95,12 @@ class ProgressLine(StatusLine):
 
     def stage_ended(self, summary: str) -> None:
         self._announce(f"{self._stage}: {summary}")
+
+    def edits_found(self, edits: Sequence[EditReport]) -> None:
+        from .comparison import use_line
+
+        for edit in edits:
+            self._announce(use_line(edit))
 
     def _announce(self, text: str) -> None:
         """Print a line that stays."""

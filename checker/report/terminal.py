@@ -58,7 +58,10 @@ def print_result(
     report = _Report(stream, listing, bug)
     printer = report.printer
     title = title or headline(result)
-    printer.print(Text(f"{model}: {title}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
+    style = VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)
+    if result.verdict is Verdict.PASS and headline(result) != HEADLINES[Verdict.PASS]:
+        style = UNTESTED_STYLE
+    printer.print(Text(f"{model}: {title}", style=style))
     if errors is not None and result.error is not None:
         Printer(errors).print(str(result.error))
     _print_wrapped(printer, summary, report.width)
@@ -228,10 +231,12 @@ def short_step_lines(
 
 
 def _marks(finding: CheckResult | Violation, counterexample: Counterexample) -> dict[int, str]:
-    """Return the remarks on the steps that need a seeded bug, start the loop or are the violation, by their index."""
+    """Return the remarks on the steps that need a seeded bug or an edit, start the loop or are the violation."""
     if finding.explanation is None:
         return loop_mark(counterexample)
     remarks = [(departure.state, "needs the bug") for departure in finding.explanation.departures]
+    if isinstance(finding, CheckResult) and finding.comparison and finding.comparison.new_step:
+        remarks.append((finding.comparison.new_step.number, "the original forbids this"))
     remarks += loop_mark(counterexample).items()
     if counterexample.loop is None:
         is_deadlock = finding.verdict is Verdict.DEADLOCK
@@ -251,7 +256,7 @@ def _scope_lines(result: CheckResult, model: str, *, is_short: bool) -> Iterator
     if result.comparison is not None:
         from .comparison import comparison_lines
 
-        yield from comparison_lines(result.comparison)
+        yield from comparison_lines(result.comparison, has_passed=result.verdict is Verdict.PASS)
     yield from (f"  bound: {bound}" for bound in result.bounds)
 
 

@@ -309,6 +309,56 @@ class NewStep(Struct, eq=True):
     changes: tuple[str, ...]
 
 
+class Exercise(StrEnum):
+    """What the hunts have shown of one edit. The last four members mean that they have not tested it."""
+
+    EXERCISED = "exercised"
+    """A walk has taken a new step that needs the edit."""
+    REMOVES_STEPS = "only removes steps"
+    AS_WRITTEN = "checked as written"
+    """The edit is in a property, a constraint, an assumption or a proof, and in no step."""
+    NOT_REACHED = "not reached"
+    NOT_COMPARED = "not compared"
+    NOT_HUNTED = "not hunted"
+    UNUSED = "unused"
+
+
+class EditReport(Struct, eq=True):
+    """An edited definition of a protocol's copy, with the names of the check's models and proofs that use it."""
+
+    name: str
+    file: str
+    models: tuple[str, ...]
+    proofs: tuple[str, ...]
+    exercise: Exercise | None = None
+    """None unless the check has passed, like `is_tested`."""
+    proved_by: tuple[str, ...] = ()
+    fails: tuple[str, ...] = ()
+    """The proofs that fail in a part that uses the edit."""
+    is_tested: bool | None = None
+
+
+class ProofReport(Struct, eq=True):
+    """The outcome of a proof of a protocol's copy. The `answer` NOT_RUN includes one that was not run to its end."""
+
+    PROVED = "proved"
+    NOT_PROVED = "not proved"
+    NOT_RUN = "not run"
+
+    name: str
+    answer: str
+    properties: tuple[str, ...]
+    scope: str
+    actions: tuple[str, ...] | None = None
+    """The actions that were to be proved, or None for the whole proof."""
+    reason: str = ""
+
+    @property
+    def short_name(self) -> str:
+        """The name within the suite."""
+        return self.name.rpartition("/")[2]
+
+
 class Comparison(Struct, eq=True):
     """The differences between a protocol's copy and its original; see `checker/hunts/edits/`."""
 
@@ -318,7 +368,7 @@ class Comparison(Struct, eq=True):
     """For each edited module's file, the definitions and declarations that differ."""
     compared_hunts: int = 0
     new_step: NewStep | None = None
-    """The one with the shortest walk."""
+    """The one with the shortest walk, or after a failure the first of the counterexample."""
     not_compared: tuple[str, ...] = ()
     """The reasons why some or all steps were not compared."""
     brief_hunts: tuple[str, ...] = ()
@@ -326,7 +376,9 @@ class Comparison(Struct, eq=True):
     further_hunts: tuple[str, ...] = ()
     """The scopes of the hunts that were added for the edits."""
     proofs: dict[str, str] = field(default_factory=dict)
-    """The outcome of each proof that reads an edited module: "proved", "not proved" or "not run"."""
+    """The outcome of each proof that an edit changes: "proved", "not proved" or "not run"."""
+    edits: tuple[EditReport, ...] = ()
+    proof_reports: tuple[ProofReport, ...] = ()
 
 
 class CheckResult(Struct, eq=True):
@@ -386,7 +438,7 @@ class CheckResult(Struct, eq=True):
     dead_end: DeadEnd | None = None
     """If a property or postcondition has failed: why the furthest state has no successor, if it has none."""
     comparison: Comparison | None = None
-    """For a protocol's copy that has passed, how it differs from the original."""
+    """For a protocol's copy that has passed or failed, how it differs from the original."""
 
     @property
     def violates_only_lemmas(self) -> bool:

@@ -17,9 +17,13 @@ class Signs(Struct, eq=True):
     failure: str = ""
     """The first error in an evaluation of the original."""
     has_broken_lemma: bool = False
+    met_probes: frozenset[int] = frozenset()
+    """The positions, among all probes, of those that were FALSE on a new step."""
 
     def combined_with(self, later: Signs) -> Signs:
         is_shallower = later.level and not 0 < self.level <= later.level
         failure = self.failure or later.failure
         has_broken_lemma = self.has_broken_lemma or later.has_broken_lemma
-        return replace(later if is_shallower else self, failure=failure, has_broken_lemma=has_broken_lemma)
+        shallowest = later if is_shallower else self
+        met_probes = self.met_probes | later.met_probes
+        return replace(shallowest, failure=failure, has_broken_lemma=has_broken_lemma, met_probes=met_probes)

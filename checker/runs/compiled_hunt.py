@@ -76,7 +76,7 @@ class CompiledHunt(CompiledAttempt):
         aim = self._run.options.aim
         if aim is None:
             return ""
-        letters = dict.fromkeys(aim.original, "o") | dict.fromkeys(aim.lemmas, "l")
+        letters = dict.fromkeys(aim.original, "o") | dict.fromkeys(aim.lemmas, "l") | dict.fromkeys(aim.probes, "p")
         return "".join(letters.get(predicate.name, "c") for predicate in self._predicates())
 
     def _predicates(self) -> list[NamedExpr]:
@@ -86,6 +86,6 @@ class CompiledHunt(CompiledAttempt):
     def _replay_checked(self, record: SearchRecord, answer: Answer) -> tuple[Violation, ...]:
         """Replay a finding without the formulas that only steer the walks."""
         if (aim := self._run.options.aim) is not None:
-            steering = aim.original | aim.lemmas
+            steering = aim.original | aim.lemmas | aim.probes
             record.dropped = [predicate for predicate in self._predicates() if predicate.name in steering]
         return self._replay(record, answer)

@@ -73,9 +73,9 @@ VERIFY = "| `comitia verify . --core mine.py:Mine` | checks your subclass of the
 PROOFS = """
 ## Proofs
 
-An edit can invalidate each proof that reads the edited file. `check` runs those that take only seconds, and
-`comitia prove inductive ./NAME` runs any. A failed proof may only need other lemmas. A proof that does not read the
-file says nothing about your edit.
+An edit can invalidate each proof that reads the edited file. `check` repeats the step of the edited actions if that
+is quick, and `comitia prove inductive ./NAME` runs any proof. A failed proof may only need other lemmas.
+A proof that does not read the file says nothing about your edit.
 
 | file | proofs that read it |
 |---|---|

@@ -28,6 +28,7 @@ from ..results.exercised import Exercised
 from ..results.outcome import Remark
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
 from ..targets.expected_warnings import (
+    OF_COPIES,
     UNRECORDABLE,
     count_topics,
     expected_among,
@@ -152,6 +153,7 @@ def _compare_warnings(model: CatalogModel, result: CheckResult, verdict: str, *,
     """Return the finding of a model that has the expected verdict. Only unexpected warnings are passed on."""
     unrecordable = tuple(warning for warning in result.warnings if kind_of(warning) in UNRECORDABLE)
     topics = count_topics(warning for warning in result.warnings if warning not in unrecordable)
+    topics.update({topic: count for topic, count in model.warnings.items() if topic[0] in OF_COPIES})
     # Both sides count warnings by topic, so the difference holds those that the entry does not expect.
     modules = [name for kind, name in topics - model.warnings if kind == WarningKind.UNCHECKED_ALGORITHM.key]
     if modules:

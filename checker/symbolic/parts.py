@@ -4,16 +4,46 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import dataclass
 
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
+from ..analysis.actions import actions_of, events_of
+from ..analysis.reachable import nodes_of
 from ..explain.quoting import source_text
 from ..operators import key_of, native_of
+from ..results.check_result import UNNAMED_ACTION
 
 NAME = re.compile(r"[\w!]+")
 PLACEHOLDERS = frozenset({("Apalache", "Gen")})
 """The operators that have no entry in the operator table, although their body is not their meaning."""
+
+
+@dataclass(frozen=True)
+class Changes:
+    """The actions in which a model differs from one for which the same claim is proved. Only they need a proof."""
+
+    actions: frozenset[str]
+    followed: frozenset[str] = frozenset()
+    """The `finest_actions` of the specification without history that the model must again be shown to follow."""
+
+
+def finest_actions(problem: Problem, relation: ir.Expr) -> list[NamedExpr]:
+    r"""Split a relation into the actions whose disjunction it is, also in a conjunction such as `Next /\ Record`."""
+    # The split into events drops the stuttering steps of `[A]_v`.
+    if any(isinstance(node, ir.ActionSubscript) for node in nodes_of(problem, relation)):
+        return actions_of(problem, relation)
+    branches: dict[str, list[ir.Expr]] = {}
+    for branch in events_of(replace(problem, next=relation), whole=()):
+        branches.setdefault(branch.name or UNNAMED_ACTION, []).append(branch.expr)
+    return [NamedExpr(name, ir.Junction(exprs[0].span, False, tuple(exprs))) for name, exprs in branches.items()]
+
+
+def separate_actions(problem: Problem, *, any_size: bool) -> list[NamedExpr]:
+    """Return the actions that `Changes.actions` names. The statements of a proof for any size fix its actions."""
+    assert problem.next is not None
+    return actions_of(problem, problem.next) if any_size else finest_actions(problem, problem.next)
 
 
 def is_placeholder(definition: ir.Definition) -> bool:

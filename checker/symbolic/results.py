@@ -123,6 +123,8 @@ class ProofResult:
     history: tuple[str, ...] = ()
     supersets: tuple[tuple[str, str], ...] = ()
     """Each generalised constant that may be any subset of a set, with that set in TLA+."""
+    idle: frozenset[str] = frozenset()
+    """The actions of which the proof says nothing: they are never enabled, or change nothing that it reasons about."""
 
     @property
     def answer(self) -> Answer:

@@ -25,6 +25,22 @@ class TimeLimit(Exception):
     """Raised to abandon a translation when the user's time limit has passed."""
 
 
+class WorkLimit(TimeLimit):
+    """Raised to abandon a proof when its `Budget` is spent."""
+
+
+@dataclass
+class Budget:
+    """The work that a whole proof may still take, in z3's resource units. Such a proof ends at its first failure."""
+
+    resources: int
+
+    def spend(self, resources: int) -> None:
+        self.resources -= resources
+        if self.resources <= 0:
+            raise WorkLimit("the limit on work was reached")
+
+
 @dataclass(frozen=True)
 class SolverOptions:
     seed: int = 0
@@ -39,6 +55,7 @@ class SolverOptions:
     smtlib: Path | None = None
     """The folder to which the queries of a proof are written."""
     progress: Callable[[float, str], None] = lambda _share, _text: None
+    budget: Budget | None = None
 
     @property
     def is_expired(self) -> bool:
@@ -99,6 +116,12 @@ class TextSolver:
         )
         return None if answer == z3.Z3_L_UNDEF else answer == z3.Z3_L_TRUE
 
+    @property
+    def resources_used(self) -> int:
+        statistics = self.z3.statistics()
+        # The counter is missing while it is 0.
+        return statistics.get_key_value("rlimit count") if "rlimit count" in statistics.keys() else 0  # noqa: SIM118
+
     def core(self) -> list[str]:
         """List assumptions that suffice to make the last query unsatisfiable."""
         return [term.decl().name() for term in self.z3.unsat_core()]
@@ -141,7 +164,13 @@ class Solver:
         self._negations.update(new_negations)
         self._load(lits, [f"(declare-const n{-lit} Bool)(assert (= n{-lit} {_text(lit)}))" for lit in new_negations])
         self.queries += 1
-        return self._solver.check(list(self._assumed), resources)
+        budget = self._options.budget
+        if budget is None:
+            return self._solver.check(list(self._assumed), resources)
+        used_before = self._solver.resources_used
+        answer = self._solver.check(list(self._assumed), min(resources or MAX_RESOURCES, budget.resources))
+        budget.spend(self._solver.resources_used - used_before)
+        return answer
 
     def text(self) -> str:
         """Return the declarations and assertions of the last query."""

@@ -43,7 +43,7 @@ RECORDED_AS = {
     WarningKind.NO_FINAL_CHECK: WarningKind.OTHER,
     WarningKind.HUNTS_LEFT_OUT: WarningKind.OTHER,
     WarningKind.WALKS_LEFT_OUT: WarningKind.OTHER,
-    WarningKind.FAILED_PROOF: WarningKind.OTHER,
+    WarningKind.FAILED_LONG_PROOF: WarningKind.FAILED_PROOF,
     WarningKind.HIDDEN_BY_REDUCTION: WarningKind.OTHER,
 }
 """The kinds that have no key of their own in `models.toml`."""
@@ -51,6 +51,8 @@ UNRECORDABLE = (WarningKind.HUNTS_LEFT_OUT, WarningKind.WALKS_LEFT_OUT)
 """If an entry could expect these kinds, its model would pass without a part of its check."""
 KINDS = tuple(kind.key for kind in WarningKind if kind not in RECORDED_AS and kind is not WarningKind.OTHER)
 """The keys under which warnings are recorded by their subjects."""
+OF_COPIES = frozenset({WarningKind.UNTESTED_EDIT.key, WarningKind.FAILED_PROOF.key})
+"""The keys of the warnings that only `check` gives, since the run of a suite compares no copy with its original."""
 RECORDED_PART = {
     WarningKind.CONSTANT: r"[^\s,]+(?=.*$)",
     WarningKind.IMPLIED_BY_TYPES: r"[^\s,]+(?=.*$)",

@@ -17,6 +17,7 @@ from ..warning_kinds import Notice, WarningKind
 PROTOCOLS_FOLDER = Path(__file__).resolve().parents[2] / "specs"
 RULES = ("ElectionQuorumRule", "CommitQuorumRule")
 GAINED = {
+    "MCRaftFeatures.tla": ("TakesOptionalSteps", "FeaturesNext", "FeaturesSpec", "OnlyInitial"),
     "MultiPaxos.tla": (*RULES, "ElectionQuorums", "CommitQuorums"),
     "Paxos.tla": (*RULES, "ElectionQuorums", "CommitQuorums"),
     "RaftExtended.tla": ("MoveNextIndex", "Withdraw", "AskLaterRead", "ReadLaterByLease", "OptionalNext"),

@@ -10,6 +10,13 @@ EXTENDS MCRaftExtended
 ASSUME Cardinality(Server) <= 3
 
 (*****************************************************************************)
+(* A hunt sets TakesOptionalSteps, to sample what a changed core may do.     *)
+(*****************************************************************************)
+TakesOptionalSteps == FALSE
+FeaturesNext == Next \/ (TakesOptionalSteps /\ OptionalNext)
+FeaturesSpec == Init /\ [][FeaturesNext]_vars
+
+(*****************************************************************************)
 (* A replacement for Initial, which leaves room for a server to join.        *)
 (*****************************************************************************)
 Founder == CHOOSE i \in Server : TRUE
@@ -17,9 +24,10 @@ OnlyFounder == [NoMembers EXCEPT !.voters = {Founder}]
 Others == Server \ {Founder}
 
 (*****************************************************************************)
-(* A replacement for Membership: any voters, with all other servers as       *)
-(* learners or with none.                                                    *)
+(* Replacements for Membership: only the first one; or any voters, with all  *)
+(* other servers as learners or with none.                                   *)
 (*****************************************************************************)
+OnlyInitial == {Initial}
 AnyVoters ==
   UNION {[voters : {V}, outgoing : (SUBSET Server) \ {V},
           learners : {{}, Server \ V}] : V \in (SUBSET Server) \ {{}}}
@@ -70,7 +78,7 @@ AdmissionsAreCommitted ==
 
 (*****************************************************************************)
 (* A step is one of Raft, unless it changes the membership, admits a server, *)
-(* or loses what a server has not saved.                                     *)
+(* loses what a server has not saved, or moves a nextIndex at will.          *)
 (*****************************************************************************)
 IsOrdinary ==
   \A i \in Server : /\ admitted[i] = Trusted
@@ -78,5 +86,8 @@ IsOrdinary ==
 
 OrdinaryStepsRefineRaft ==
   [][Initial = Everyone /\ IsOrdinary /\ MeetsConditions =>
-       General!vars' = General!vars \/ General!GeneralNext]_vars
+       \/ General!vars' = General!vars
+       \/ General!GeneralNext
+       \/ /\ TakesOptionalSteps
+          /\ \E i, j \in Server : MoveNextIndex(i, j, nextIndex'[i][j])]_vars
 =============================================================================

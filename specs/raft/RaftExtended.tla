@@ -997,7 +997,7 @@ Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Optional steps. The bundled core takes none of them, but a changed one    *)
-(* may. They are not in Next, so no model or proof of this module has them.  *)
+(* may. They are not in Next, so no proof has them, and only one hunt does.  *)
 (* RaftPipelined.tla proves steps like the first two safe for a fixed        *)
 (* membership.                                                               *)
 (*                                                                           *)

@@ -96,7 +96,8 @@ def _signs(message: Mapping[str, Any]) -> Signs:
     if (fields := message.get("signs")) is None:
         return Signs()
     states = tuple(state for _, state in fields["states"])
-    return Signs(states, fields["level"], (), fields["failure"], bool(fields["has_broken_lemma"]))
+    met = frozenset(position for position, flag in enumerate(fields["probes"]) if flag == "1")
+    return Signs(states, fields["level"], (), fields["failure"], bool(fields["has_broken_lemma"]), met)
 
 
 def _path(message: Mapping[str, Any]) -> Steps:

@@ -8,25 +8,29 @@ Work is measured in *units*. A unit is one listed hunt, up to UNIT_STEPS, since 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from math import ceil
-from pathlib import Path
 
+from ....model.diagnostics import SpecError
 from ....model.files import is_file
 from ....model.problem import Problem
-from ....model.semantics.resolved import ResolvedModule
 from ....model.structs import Struct, replace
-from ....model.warning_kinds import Notice
+from ....model.values.order import current_order
+from ....model.warning_kinds import Notice, WarningKind
 from ...control.interface import Aim
-from ...results.check_result import CheckResult, Comparison, NewStep
+from ...report.comparison import EXERCISES, REMEDIES
+from ...results.check_result import CheckResult, Comparison, EditReport, Exercise, NewStep, ProofReport
 from ...results.signs import Signs
-from ...targets.catalog import CatalogHunt, Suite, Target, bundled_suite, specs_folder
+from ...targets.catalog import CatalogHunt, Suite, Target
 from ...targets.hunt_configuration import Configuration
-from ...targets.installed import installed_name
 from ...targets.loading import LoadedModules
-from .differences import config_words, copied_protocol, differences, stems_from
+from .differences import Edit, by_file, config_words, copied_protocol, edits_of
 from .original import ORIGINAL, NotComparable, in_original, with_original
-from .proofs import NOT_PROVED, Outcome, larger_constants, run_quick_proofs
+from .origins import original_of
+from .probes import PROBE, own_edits, with_probes
+from .proofs import Proofs, larger_constants
+from .uses import Edits, Uses, own_files
 
 UNIT_STEPS = 1_000_000
 BRIEF_SHARE = 0.1
@@ -37,7 +41,12 @@ HARM_UNITS = 3
 """The work of the further hunts after a lemma has failed, for each listed hunt. The check fails then anyway."""
 PROOF_UNITS = 2
 """The work of the hunt with the constants of a failed proof."""
-UNKNOWN_ORIGINAL = "the original is unknown, since this folder was not copied from the installed release"
+FAILED_STEP_UNITS = 6
+FAILED_STEP_HUNTS = 3
+"""So much more work goes to so many of the hunts that have met a new step of an edit whose proof fails."""
+PROOF_SECONDS = 4
+"""For each listed hunt, the allowance for the proofs, in the `seconds` of their entries."""
+UNKNOWN_ORIGINAL = "the original is unknown, since `origin.toml` is missing, or is that of no release"
 NO_VALUE = "the original cannot be evaluated"
 
 Walk = Callable[[Problem, int, Aim], CheckResult]
@@ -51,25 +60,33 @@ class Visit(Struct):
     is_brief: bool = False
     is_further: bool = False
     reads_edit: bool = False
+    is_compared: bool = False
     obstacle: str | None = None
     """The reason why its steps were not compared with the original's, although it reads an edit."""
     signs: Signs = Signs()
+    exercises: tuple[tuple[Edit, Exercise], ...] = ()
+    """What the hunt has shown of each edit in its behaviour."""
 
 
 class CopyCheck:
-    """The edits of a copy, and the visits of its hunts. `protocol` is None if the original is unknown."""
+    """The edits of a copy, and the visits of its hunts. `original` is None if it is unknown."""
 
-    def __init__(self, target: Target, protocol: str | None, *, has_own_seed: bool) -> None:
+    def __init__(self, target: Target, original: Suite | None, *, has_own_seed: bool) -> None:
         assert target.model is not None
         self._target = target
         self._model = target.model
         self._folder = self._model.root / self._model.protocol
-        self._protocol = protocol
-        self._differences = {} if protocol is None else differences(self._folder, specs_folder() / protocol)
+        self._original = original
+        edits = [] if original is None else edits_of(self._folder, original.folder)
+        self._differences = by_file(edits)
+        self._edits = Edits(self._folder, edits)
+        self._proofs = Proofs(Suite(self._model.protocol, self._model.root), original, self._edits)
         self._has_own_seed = has_own_seed
+        self._uses: dict[CatalogHunt | None, Uses] = {}
+        """Those of each listed hunt that can be loaded, and under None those of the complete search."""
+        self._reports: dict[Edit, EditReport] = {}
         self._visits: list[tuple[CatalogHunt, Visit]] = []
         self._failed: list[CatalogHunt] = []
-        self._proofs: list[Outcome] = []
 
     @staticmethod
     def of(target: Target, *, has_own_seed: bool) -> CopyCheck | None:
@@ -79,8 +96,40 @@ class CopyCheck:
         protocol = copied_protocol(folder)
         if protocol is None:
             return None
-        is_known = stems_from(folder, specs_folder() / protocol)
-        return CopyCheck(target, protocol if is_known else None, has_own_seed=has_own_seed)
+        return CopyCheck(target, original_of(folder, protocol), has_own_seed=has_own_seed)
+
+    # --- before the search --------------------------------------------------------------------------------------------
+
+    def survey(self, searched: Problem, load: Callable[[CatalogHunt], Problem | None]) -> list[EditReport]:
+        """Find the models and proofs that use each edited definition. Helpers are left out of the result."""
+        if not self._differences:
+            return []
+        own: set[Edit] = set()
+        by_family: dict[object, Uses | None] = {}
+        for hunt in (None, *self._model.hunts):
+            family = (
+                (None, ()) if hunt is None else (hunt.model, tuple(text for text in hunt.constants if "<-" in text))
+            )
+            if family not in by_family:
+                problem = searched if hunt is None else load(hunt)
+                uses = by_family[family] = problem and self._edits.uses(problem)
+                if problem is not None and uses is not None:
+                    own |= own_edits(problem, self._edits, uses.in_behaviour) | (uses.anywhere - uses.in_behaviour)
+            if (uses := by_family[family]) is not None:
+                self._uses[hunt] = uses
+
+        self._proofs.survey()
+        for edit in self._edits.definitions:
+            users = [hunt for hunt, uses in self._uses.items() if edit in uses.anywhere]
+            if edit in own or not users:
+                models = dict.fromkeys((hunt and hunt.model) or self._model.name.rpartition("/")[2] for hunt in users)
+                self._reports[edit] = EditReport(edit.name, edit.file, tuple(models), self._proofs.using(edit))
+        return list(self._reports.values())
+
+    def rank(self, hunt: CatalogHunt) -> tuple[bool, bool]:
+        """Return a key that sorts first the hunts whose steps use an edit, and then those whose properties do."""
+        uses = self._uses.get(hunt, Uses())
+        return not uses.in_behaviour, not uses.may_change_result
 
     # --- one hunt -----------------------------------------------------------------------------------------------------
 
@@ -92,20 +141,25 @@ class CopyCheck:
         if not checks_lemmas:
             problem = replace(problem, check_deadlock=False)  # a deadlock is no harm to safety
         steps = configuration.steps
-        visit = Visit(configuration.scope)
+        uses = self._edits.uses(problem)
+        visit = Visit(configuration.scope, reads_edit=uses.may_change_result)
 
-        if (original := self.original_of(configuration.target, problem.module)) is not None:
-            visit = replace(visit, reads_edit=True)
-            aim = Aim(frozenset({ORIGINAL}), lemmas)
+        if self._original is not None and uses.may_change_steps:
+            own = own_edits(problem, self._edits, uses.in_behaviour)
+            aim = Aim(frozenset({ORIGINAL}), lemmas, frozenset({PROBE}))
             try:
-                result = walk(with_original(problem, original, modules), steps, aim)
+                compared = with_original(problem, in_original(configuration.target, self._original.folder), modules)
+                probed = with_probes(compared, self._edits, own)
+                result = walk(probed.problem, steps, aim)
                 # An error without a behaviour may be the original's. If it is the copy's, it occurs again below.
                 if result.error is None or result.counterexample is not None:
-                    return result, replace(visit, signs=aim.signs)
+                    exercises = tuple((edit, probed.exercise_of(edit, aim.signs)) for edit in own)
+                    return result, replace(visit, is_compared=True, signs=aim.signs, exercises=exercises)
                 visit = replace(visit, obstacle=f"{NO_VALUE}: {result.error.message}")
             except NotComparable as reason:
                 visit = replace(visit, obstacle=str(reason))
-        elif self._is_as_bundled(configuration, problem):
+            visit = replace(visit, exercises=tuple((edit, Exercise.NOT_COMPARED) for edit in own))
+        elif not uses.may_change_result and self._is_as_bundled(configuration, problem):
             visit = replace(visit, is_brief=True)
             steps = ceil(steps * BRIEF_SHARE)
 
@@ -113,22 +167,22 @@ class CopyCheck:
         result = walk(problem, steps, aim)
         return result, replace(visit, signs=aim.signs)
 
-    def original_of(self, target: Target, module: ResolvedModule) -> Target | None:
-        """Return the model with the original's modules, if its own `module` reads an edited one."""
-        if self._protocol is None or not any(path.name in self._differences for path in _own_files(module)):
+    def original_of(self, hunt: CatalogHunt, target: Target) -> Target | None:
+        """Return the model of a listed hunt with the original's modules, if the hunt will be compared with that."""
+        if self._original is None or not self._uses.get(hunt, Uses()).may_change_steps:
             return None
-        return in_original(target, specs_folder() / self._protocol)
+        return in_original(target, self._original.folder)
 
     def _is_as_bundled(self, configuration: Configuration, problem: Problem) -> bool:
         """Test whether the original lists this hunt, with the same configuration and options."""
-        if self._protocol is None or self._has_own_seed or configuration.seed_offset:
+        if self._original is None or self._has_own_seed or configuration.seed_offset:
             return False
         hunt = configuration.hunt
-        name = f"{self._protocol}/{self._model.name.rpartition('/')[2]}"
-        model = next((model for model in bundled_suite(self._protocol).models if model.name == name), None)
+        name = f"{self._original.name}/{self._model.name.rpartition('/')[2]}"
+        model = next((model for model in self._original.models if model.name == name), None)
         if model is None or hunt not in model.hunts:
             return False
-        if not all(path.parent.samefile(self._folder) for path in _own_files(problem.module)):
+        if not all(path.parent.samefile(self._folder) for path in own_files(problem.module)):
             return False
         bundled = model.target().of_hunt(hunt).with_constants(hunt.constants)
         return _inputs(configuration.target) == _inputs(bundled)
@@ -142,10 +196,8 @@ class CopyCheck:
 
     # --- further hunts ------------------------------------------------------------------------------------------------
 
-    def prove(self, workers: int) -> None:
-        if self._differences:
-            proofs = Suite(self._model.protocol, self._model.root).proofs
-            self._proofs = run_quick_proofs(proofs, self._differences, workers)
+    def prove(self) -> None:
+        self._proofs.run(PROOF_SECONDS * len(self._model.hunts))
 
     def further_hunts(self, model: Problem, *, checks_lemmas: bool) -> list[tuple[CatalogHunt, int]]:
         """Choose the hunts that follow the listed ones, each with its steps. `model` is the checked one."""
@@ -154,48 +206,105 @@ class CopyCheck:
         suspects.sort(key=lambda suspect: (not suspect[1].has_broken_lemma, -suspect[1].level))
         affected = [hunt for hunt, visit in self._visits if visit.reads_edit]
         hunts = list(dict.fromkeys([*self._failed, *(hunt for hunt, _ in suspects)] or affected))
+        if not checks_lemmas:
+            return _shares(hunts, HARM_UNITS * len(self._model.hunts))
+        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._visits)
+        units = FURTHER_UNITS.get(self._original.name if self._original else "", 0) + saved
+        steps = Counter(dict(self._hunts_of_failed_proof(model)))
+        steps.update(dict(_shares(hunts, units)))
+        return list(steps.items())
 
-        if checks_lemmas:
-            saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._visits)
-            units = FURTHER_UNITS.get(self._protocol or "", 0) + saved
-        else:
-            units = HARM_UNITS * len(self._model.hunts)
-        del hunts[round(units) :]  # each must be loaded again, which does not pay for much less than a unit
-        further = [(hunt, round(min(hunt.steps, UNIT_STEPS) * units / len(hunts))) for hunt in hunts]
-        if checks_lemmas:
-            further = [
-                (hunt, min(hunt.steps, UNIT_STEPS) * PROOF_UNITS) for hunt in self._hunts_of_proofs(model)
-            ] + further
+    def _hunts_of_failed_proof(self, model: Problem) -> list[tuple[CatalogHunt, int]]:
+        """Return the hunts that have exercised the edits of a failed proof, and one with its larger constants."""
+        failure = self._proofs.failure
+        if failure is None:
+            return []
+        signs = {(edit, Exercise.EXERCISED) for edit in failure.edits}
+        suspects = [(hunt, visit) for hunt, visit in self._visits if signs.intersection(visit.exercises)]
+        suspects.sort(key=lambda suspect: -suspect[1].signs.level)
+        further = _shares([hunt for hunt, _ in suspects[:FAILED_STEP_HUNTS]], FAILED_STEP_UNITS)
+        if constants := larger_constants(failure.proof, model):
+            steps = self._model.hunts[0].steps
+            further.append((CatalogHunt(constants, steps), min(steps, UNIT_STEPS) * PROOF_UNITS))
         return further
-
-    def _hunts_of_proofs(self, model: Problem) -> list[CatalogHunt]:
-        """Return a hunt for each failed proof that is larger than the checked model in some respect."""
-        failed = [outcome.proof for outcome in self._proofs if outcome.answer == NOT_PROVED]
-        enlargements = dict.fromkeys(larger_constants(proof, model) for proof in failed)
-        return [CatalogHunt(constants, self._model.hunts[0].steps) for constants in enlargements if constants]
 
     # --- the result ---------------------------------------------------------------------------------------------------
 
-    def warnings(self) -> list[Notice]:
-        return [outcome.warning() for outcome in self._proofs if outcome.answer == NOT_PROVED]
+    def warnings(self, comparison: Comparison) -> list[Notice]:
+        warnings = [_untested_warning(edit) for edit in comparison.edits if not edit.is_tested]
+        return warnings if self._proofs.failure is None else [*warnings, self._proofs.failure.warning()]
 
     def comparison(self, load: Callable[[CatalogHunt], Problem]) -> Comparison:
         """Summarise a pass. `load` loads the model of a hunt."""
-        if self._protocol is None:
+        if self._original is None:
             return Comparison(None, not_compared=(UNKNOWN_ORIGINAL,))
         visits = [visit for _, visit in self._visits]
         reasons = [visit.obstacle for visit in visits]
         reasons += [f"{NO_VALUE}: {visit.signs.failure}" for visit in visits if visit.signs.failure]
+        proofs = tuple(outcome.report() for outcome in self._proofs.outcomes)
         return Comparison(
-            self._protocol,
+            self._original.name,
             self._differences,
-            compared_hunts=sum(visit.reads_edit and visit.obstacle is None for visit in visits),
+            compared_hunts=sum(visit.is_compared for visit in visits),
             new_step=self._shortest_new_step(load),
             not_compared=tuple(dict.fromkeys(filter(None, reasons))),
             brief_hunts=tuple(visit.scope for visit in visits if visit.is_brief),
             further_hunts=tuple(visit.scope for visit in visits if visit.is_further),
-            proofs={outcome.proof.name.rpartition("/")[2]: outcome.answer for outcome in self._proofs},
+            proofs={proof.short_name: proof.answer for proof in proofs},
+            edits=tuple(map(self._report_of, self._reports)),
+            proof_reports=proofs,
         )
+
+    def comparison_of_failure(
+        self, failed: CheckResult, target: Target, problem: Problem, modules: LoadedModules
+    ) -> Comparison:
+        """Compare the counterexample of a failure with the original. `problem` is its model, loaded from `target`."""
+        if self._original is None:
+            return Comparison(None, not_compared=(UNKNOWN_ORIGINAL,))
+        comparison = Comparison(self._original.name, self._differences, edits=tuple(self._reports.values()))
+        if failed.counterexample is None or not self._edits.uses(problem).may_change_steps:
+            return comparison
+        from .new_steps import first_new_step
+
+        try:
+            with current_order().installed():
+                compared = with_original(problem, in_original(target, self._original.folder), modules)
+            step = first_new_step(compared, failed.counterexample, failed.hunted_in or "")
+        except (NotComparable, SpecError) as reason:
+            return replace(comparison, not_compared=(str(reason).partition("\n")[0],))
+        return replace(comparison, compared_hunts=1, new_step=step)
+
+    def _report_of(self, edit: Edit) -> EditReport:
+        outcomes = [outcome for outcome in self._proofs.outcomes if edit in outcome.edits]
+        proved = [outcome for outcome in outcomes if outcome.answer == ProofReport.PROVED]
+        failed = [outcome for outcome in outcomes if outcome.answer == ProofReport.NOT_PROVED]
+        exercise = self._exercise_of(edit)
+        if exercise is Exercise.UNUSED and any(edit not in outcome.in_steps for outcome in (*proved, *failed)):
+            exercise = Exercise.AS_WRITTEN  # a lemma of a proof
+        # A proof for one size may miss the edit as the walks have. And a proof never stands in for a missing hunt.
+        is_covered = exercise is Exercise.NOT_REACHED and any(outcome.proof.any_size for outcome in proved)
+        return replace(
+            self._reports[edit],
+            exercise=exercise,
+            proved_by=tuple(outcome.report().short_name for outcome in proved),
+            fails=tuple(outcome.report().short_name for outcome in failed),
+            is_tested=exercise not in REMEDIES or is_covered,
+        )
+
+    def _exercise_of(self, edit: Edit) -> Exercise:
+        """Combine what the hunts have shown of an edit."""
+        shown = {exercise for _, visit in self._visits for visited, exercise in visit.exercises if visited == edit}
+        for exercise in (Exercise.EXERCISED, Exercise.NOT_COMPARED, Exercise.NOT_REACHED, Exercise.REMOVES_STEPS):
+            if exercise in shown:
+                return exercise
+        if any(edit in uses.in_behaviour for uses in self._uses.values()):
+            return Exercise.NOT_HUNTED
+        if edit in self._uses[None].anywhere:
+            return Exercise.AS_WRITTEN
+        users = {hunt for hunt, uses in self._uses.items() if edit in uses.anywhere}
+        if not users:
+            return Exercise.UNUSED
+        return Exercise.AS_WRITTEN if any(hunt in users for hunt, _ in self._visits) else Exercise.NOT_HUNTED
 
     def _shortest_new_step(self, load: Callable[[CatalogHunt], Problem]) -> NewStep | None:
         met = [(hunt, visit) for hunt, visit in self._visits if visit.signs.level]
@@ -211,9 +320,18 @@ def _has_sign(visit: Visit) -> bool:
     return bool(visit.signs.level or visit.signs.failure or visit.signs.has_broken_lemma)
 
 
-def _own_files(module: ResolvedModule) -> list[Path]:
-    """List the files that a module reads, except those that come with Comitia."""
-    return [source.path for source in module.sources if source.path and not installed_name(source.path)]
+def _shares(hunts: list[CatalogHunt], units: float) -> list[tuple[CatalogHunt, int]]:
+    """Divide some work among the first hunts. Each is loaded again, which needs about a unit to pay."""
+    chosen = hunts[: round(units)]
+    return [(hunt, round(min(hunt.steps, UNIT_STEPS) * units / len(chosen))) for hunt in chosen]
+
+
+def _untested_warning(edit: EditReport) -> Notice:
+    assert edit.exercise is not None
+    kind = WarningKind.UNTESTED_EDIT
+    advice = f'{REMEDIES[edit.exercise]}, or expect this with `warnings.{kind.key} = ["{edit.name}"]`'
+    text = f"the edit of {edit.name} in {edit.file} is not tested, since {EXERCISES[edit.exercise]}; {advice}"
+    return Notice(kind, text, edit.name)
 
 
 def _inputs(target: Target) -> object:

@@ -1,11 +1,8 @@
-"""Recognises a copy of a bundled protocol, and lists the definitions in which it differs from the original.
-
-Each protocol's folder has a file ORIGIN with a digest of its modules and configurations, which a copy takes along.
-A copy with another digest or none stems from another release. Its differences are then not the user's edits.
-"""
+"""Recognises a copy of a bundled protocol, and lists the definitions in which it differs from the original."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from hashlib import sha256
 from pathlib import Path
 
@@ -13,11 +10,11 @@ from ....model.config.tokens import tokens_of
 from ....model.diagnostics import SpecError
 from ....model.files import is_file, read_data, read_source
 from ....model.pluscal.reading import read_module
-from ....model.structs import names_of
+from ....model.source import Span
+from ....model.structs import Struct, names_of
 from ....model.syntax import tree
 from ...targets.protocol_folders import FOLLOWED_MODULES
 
-ORIGIN = "origin.toml"
 WHOLE_MODULE = "the whole module"
 CONFIGURATION = "the configuration"
 KEYWORDS: dict[type, str] = {
@@ -30,6 +27,25 @@ KEYWORDS: dict[type, str] = {
 }
 """The names under which the units of a module without a name of their own are listed."""
 
+Place = tuple[int, int]
+"""A line and a column."""
+
+
+class Edit(Struct, eq=True):
+    """A definition, declaration or whole file of a copy that differs from the original's."""
+
+    file: str
+    name: str
+    extent: tuple[Place, Place] | None = None
+    """The first and last place of a definition or INSTANCE that the copy has."""
+    is_new: bool = False
+    """True if the original has no such definition with as many parameters."""
+    is_declaration: bool = False
+    """True if it may change the meaning of a module, even if no formula lies in its text."""
+
+    def covers(self, span: Span) -> bool:
+        return self.extent is not None and self.extent[0] <= (span.line, span.column) <= self.extent[1]
+
 
 def copied_protocol(folder: Path) -> str | None:
     """Return the protocol of which a folder is a copy, if it has the modules of exactly one."""
@@ -37,22 +53,23 @@ def copied_protocol(folder: Path) -> str | None:
     return protocols[0] if len(protocols) == 1 else None
 
 
-def stems_from(copy: Path, original: Path) -> bool:
-    # Git may have changed the ends of the lines.
-    return is_file(copy / ORIGIN) and read_data(copy / ORIGIN).split() == read_data(original / ORIGIN).split()
-
-
 def origin_text(folder: Path) -> str:
-    """Return the text of the file ORIGIN for a bundled protocol."""
-    files = {path.name: _units(path) for path in _files(folder)}
+    """Return the text of the file `origins.ORIGIN` for a bundled protocol."""
+    files = {path.name: _shapes(path) for path in _files(folder)}
     digest = sha256(repr(files).encode()).hexdigest()[:16]
     return f'# `comitia check` compares a copy with the bundled modules that have this digest.\ndigest = "{digest}"\n'
 
 
-def differences(copy: Path, original: Path) -> dict[str, tuple[str, ...]]:
-    """Return the names that differ in each file of a copy. Comments and layout do not count."""
-    by_file = {path.name: _differing_names(path, original / path.name) for path in _files(copy)}
-    return {file: names for file, names in by_file.items() if names}
+def edits_of(copy: Path, original: Path) -> list[Edit]:
+    """List what differs in each file of a copy. Comments and layout do not count."""
+    return [edit for path in _files(copy) for edit in _edits_in(path, original / path.name)]
+
+
+def by_file(edits: Iterable[Edit]) -> dict[str, tuple[str, ...]]:
+    names: dict[str, tuple[str, ...]] = {}
+    for edit in edits:
+        names[edit.file] = (*names.get(edit.file, ()), edit.name)
+    return names
 
 
 def config_words(path: Path) -> list[object]:
@@ -65,30 +82,59 @@ def _files(folder: Path) -> list[Path]:
     return [path for path in sorted(folder.glob("[!.]*")) if path.suffix in (".tla", ".cfg")]
 
 
-def _differing_names(copy: Path, original: Path) -> tuple[str, ...]:
-    whole = (CONFIGURATION if copy.suffix == ".cfg" else WHOLE_MODULE,)
+def _edits_in(copy: Path, original: Path) -> list[Edit]:
+    whole = [Edit(copy.name, CONFIGURATION if copy.suffix == ".cfg" else WHOLE_MODULE, is_declaration=True)]
     if not is_file(original):
         return whole
     try:
         if read_data(copy) == read_data(original):
-            return ()
+            return []
+        if copy.suffix == ".cfg":
+            return [] if config_words(copy) == config_words(original) else whole
         edited = _units(copy)
     except SpecError:  # the check reports this if it needs the file
         return whole
     bundled = _units(original)
-    return tuple(name for name in edited | bundled if edited.get(name) != bundled.get(name))
+    names = [name for name in edited | bundled if _shape(edited.get(name)) != _shape(bundled.get(name))]
+    return [_edit(copy.name, name, edited.get(name, ()), bundled.get(name, ())) for name in names]
 
 
-def _units(path: Path) -> dict[str, list[object]]:
-    """Parse a module, and return the shapes of its units by their names. A configuration is one unit."""
+def _edit(file: str, name: str, units: tuple[object, ...], former: tuple[object, ...]) -> Edit:
+    match units:
+        case (tree.OperatorDefinition() | tree.FunctionDefinition() as unit,):
+            is_new = [_arity(unit)] != list(map(_arity, former))
+            return Edit(file, name, _extent(unit.span), is_new)
+        case (tree.Instance() as unit,):
+            return Edit(file, name, _extent(unit.span), not former, is_declaration=True)
+        case _:
+            # A removed definition matters too if its name now stands for that of another module.
+            return Edit(file, name, is_declaration=True)
+
+
+def _arity(unit: object) -> int:
+    return len(getattr(unit, "params", ()))
+
+
+def _extent(span: Span) -> tuple[Place, Place]:
+    return (span.line, span.column), (span.end_line, span.end_column)
+
+
+def _units(path: Path) -> dict[str, tuple[object, ...]]:
+    """Parse a module, and group its units by their names."""
+    module = read_module(read_source(path), path.stem).module
+    units: dict[str, tuple[object, ...]] = {"EXTENDS": (module.extends,)}
+    for unit in module.units:
+        label = getattr(unit, "name", None) or KEYWORDS[type(unit)]
+        name = label.name if isinstance(label, tree.Ident) else label
+        units[name] = (*units.get(name, ()), unit)
+    return units
+
+
+def _shapes(path: Path) -> dict[str, list[object]]:
+    """Return the shapes of a module's units by their names. A configuration is one unit."""
     if path.suffix == ".cfg":
         return {CONFIGURATION: config_words(path)}
-    module = read_module(read_source(path), path.stem).module
-    units: dict[str, list[object]] = {"EXTENDS": [_shape(module.extends)]}
-    for unit in module.units:
-        name = getattr(unit, "name", None) or KEYWORDS[type(unit)]
-        units.setdefault(name.name if isinstance(name, tree.Ident) else name, []).append(_shape(unit))
-    return units
+    return {name: list(map(_shape, units)) for name, units in _units(path).items()}
 
 
 def _shape(value: object) -> object:

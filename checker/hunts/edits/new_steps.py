@@ -1,16 +1,21 @@
-"""Describes a new step that a hunt has met."""
+"""Describes a new step that a hunt has met, or that a counterexample has."""
 
 from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import pairwise
 
 from ....model.problem import Problem
 from ....model.values.order import current_order, rank_of
 from ...compiled.notation import Reader
 from ...explain.inner_actions import ActionFinder
 from ...interpreted.open_model import OpenModel
+from ...interpreted.runtime import EVALUATION_FAILURES
 from ...report.steps import called
-from ...results.check_result import UNNAMED_ACTION, NewStep, Step
+from ...results.check_result import UNNAMED_ACTION, Counterexample, NewStep, Step
 from ...results.difference import state_changes
 from ...results.signs import Signs
+from .original import Compared
 
 
 def new_step_of(problem: Problem, signs: Signs, scope: str) -> NewStep:
@@ -26,7 +31,38 @@ def new_step_of(problem: Problem, signs: Signs, scope: str) -> NewStep:
             values = (Reader(text, list(signs.names)).values() for text in signs.states)
             before, after = (dict(zip(variables, state, strict=True)) for state in values)
             step = ActionFinder(program).named(Step(before), Step(after))
-            changes = tuple(change.brief() for change in state_changes(before, after))
-            return NewStep(called(step.action or UNNAMED_ACTION, step.arguments), signs.level - 1, scope, changes)
+            return _described(before, step, signs.level - 1, scope)
     finally:
         order.select()  # the values of the check's result are still to be printed
+
+
+def first_new_step(compared: Compared, behaviour: Counterexample, scope: str) -> NewStep | None:
+    """Return the first step of a counterexample that the original forbids, or cannot evaluate.
+
+    The order of strings must be that of the counterexample.
+    """
+    problem = compared.problem
+    steps = behaviour.steps
+    states = [tuple(step.state[variable.name] for variable in problem.module.variables) for step in steps]
+    with OpenModel(problem, order=current_order()).active() as program:
+        for name in problem.strings:
+            rank_of(name)
+        if not _allows(program.compile_test(compared.init), states[0]):
+            return NewStep(None, 0, scope, ())
+        is_step = program.compile_test(compared.next, action=True)
+        for number, (before, after) in enumerate(pairwise(states), 1):
+            if before != after and not _allows(is_step, before, after):
+                return _described(steps[number - 1].state, steps[number], number, scope)
+    return None
+
+
+def _allows(test: Callable[..., bool], *states: tuple[object, ...]) -> bool:
+    try:
+        return test(*states)
+    except EVALUATION_FAILURES:  # a check of the original would end here, so it has no such step
+        return False
+
+
+def _described(before: dict[str, object], step: Step, number: int, scope: str) -> NewStep:
+    changes = tuple(change.brief() for change in state_changes(before, step.state))
+    return NewStep(called(step.action or UNNAMED_ACTION, step.arguments), number, scope, changes)

@@ -11,8 +11,9 @@ from pathlib import Path
 from ....model.diagnostics import SpecError
 from ....model.files import is_file
 from ....model.problem import NamedExpr, Problem
+from ....model.semantics import ir
 from ....model.semantics.levels import Levels
-from ....model.structs import replace
+from ....model.structs import Struct, replace
 from ...targets.catalog import Target
 from ...targets.loading import LoadedModules, load_problem
 
@@ -24,6 +25,14 @@ class NotComparable(Exception):
     """Raised if the steps of a model cannot be compared with the original's. The message says why."""
 
 
+class Compared(Struct):
+    """A model of the copy with the properties ORIGINAL, which are `init` and `next`."""
+
+    problem: Problem
+    init: ir.Expr
+    next: ir.Expr
+
+
 def in_original(target: Target, folder: Path) -> Target:
     """Return a copy's model with the modules of the original, which lie in `folder`.
 
@@ -33,7 +42,7 @@ def in_original(target: Target, folder: Path) -> Target:
     return replace(target, module=folder / target.module.name, settings=settings)
 
 
-def with_original(problem: Problem, original_target: Target, modules: LoadedModules) -> Problem:
+def with_original(problem: Problem, original_target: Target, modules: LoadedModules) -> Compared:
     """Return the model with the properties ORIGINAL. Raise NotComparable."""
     if not is_file(original_target.module):
         raise NotComparable(f"the original has no {original_target.module.name}")
@@ -48,7 +57,7 @@ def with_original(problem: Problem, original_target: Target, modules: LoadedModu
 
     constants = problem.constants | original.constants
     overrides = problem.overrides | original.overrides
-    return replace(
+    merged = replace(
         problem,
         constants=constants,
         overrides=overrides,
@@ -57,6 +66,7 @@ def with_original(problem: Problem, original_target: Target, modules: LoadedModu
         initial_properties=[*problem.initial_properties, NamedExpr(ORIGINAL, original.init)],
         action_properties=[*problem.action_properties, NamedExpr(ORIGINAL, original.next)],
     )
+    return Compared(merged, original.init, original.next)
 
 
 def _variables(problem: Problem) -> list[str]:

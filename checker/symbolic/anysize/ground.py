@@ -109,7 +109,7 @@ class Ground:
 
     @property
     def resources_used(self) -> int:
-        return self._solver.z3.statistics().get_key_value("rlimit count")
+        return self._solver.resources_used
 
     def value(self, term: Term) -> Element:
         """Return the value of a ground term or formula in the last model."""

@@ -21,7 +21,7 @@ from ....model.diagnostics import InputError, did_you_mean
 from ....model.problem import NamedExpr
 from ....model.semantics import ir
 from ...analysis.actions import actions_of
-from ..parts import conjuncts_of, lemmas_of
+from ..parts import Changes, conjuncts_of, finest_actions, lemmas_of
 from ..results import Goal
 from ..specifications import Specification
 from .context import Context, Requirement
@@ -50,6 +50,8 @@ class Goals:
     inheritable: frozenset[ir.Expr] = frozenset()
     """The predicates that another proof shows to hold in all behaviours of `refined`."""
     only: Collection[str] = ()
+    changes: Changes | None = None
+    """If given, only these actions get tasks."""
 
 
 class Encoding:
@@ -66,6 +68,8 @@ class Encoding:
         self._refined = goals.refined
         self.lemmas = lemmas_of(problem, goals.invariant)
         self.actions = actions_of(problem, system.next)
+        if goals.changes is not None:
+            self.actions = [action for action in self.actions if action.name in goals.changes.actions]
         self._before = TypedState(translator, system.variables, self.lemmas)
         self.untyped = self._before.untyped
         self._type_lemmas = self._before.type_lemmas
@@ -95,15 +99,19 @@ class Encoding:
             self._add_lemma(lemma)
         self.initial = self._add_init()
         """The guards of the cases of Init."""
+        if goals.changes is not None:
+            self.tasks.clear()
+        self.idle = {action.name for action in self.actions}
+        """The actions that change no variable of a lemma, apart from the type lemmas."""
         self.guards = {action.name: self._add_action(action) for action in self.actions}
         for predicate in goals.implied:
-            if predicate.name in self._selected:
+            if predicate.name in self._selected and goals.changes is None:
                 self._add_implication(predicate)
 
         self.history: list[str] = []
         """The variables that the original specification lacks."""
         if goals.original is not None and goals.original.name in self._selected:
-            self._add_history(goals.original)
+            self._add_history(goals.original, goals.changes)
 
     def _select_claims(self, goals: Goals) -> set[str]:
         """Return the names of the lemmas, properties and specifications that get tasks."""
@@ -167,6 +175,9 @@ class Encoding:
         """Add the tasks of an action, and return the guards of its cases."""
         cases = self._split(action, self._system.variables, is_initial=False)
         self._cases.add(action.expr, cases)
+        read = {variable for name in self._reads.keys() - self._type_lemmas for variable in self._reads[name]}
+        if any(case.successor[variable] is not self._before.values[variable] for case in cases for variable in read):
+            self.idle.discard(action.name)
         if self._refinement is not None:
             self.tasks += self._refinement.step_tasks(action, self._cases)
         self._add_for_each_lemma(Goal.CONSECUTION, action.name, lambda lemma: self._consecution(lemma, action))
@@ -253,13 +264,39 @@ class Encoding:
                 affecting.append((case, self.statements.induction(lemma, action, case)))
         return affecting
 
-    def _add_history(self, original: Specification) -> None:
+    def _add_history(self, original: Specification, changes: Changes | None) -> None:
         """Require that the system can follow each initial state and each step of the original."""
         variables = own_variables(self._translator, self._system, original)
         self.history = [variable.name for variable in self._system.variables if variable not in variables]
         queries = HistoryQueries(self._translator, self._system, original, self._premises)
-        for case in self._split(NamedExpr(original.name, original.init), variables, is_initial=True):
-            queries.add_initial(case)
-        for case in self._split(NamedExpr(original.name, original.next), variables, is_initial=False):
+        relation = NamedExpr(original.name, original.next)
+        if changes is None:
+            for case in self._split(NamedExpr(original.name, original.init), variables, is_initial=True):
+                queries.add_initial(case)
+            cases = self._split(relation, variables, is_initial=False)
+        else:
+            cases = self._followed_cases(relation, variables, changes.followed)
+        for case in cases:
             queries.add_step(case)
         self.tasks += queries.tasks()
+
+    def _followed_cases(
+        self, relation: NamedExpr, variables: Sequence[ir.Variable], followed: frozenset[str]
+    ) -> list[Context]:
+        """List the cases of the original that may belong to an action in `followed`, and add these actions' tasks."""
+        if not followed:
+            return []
+        actions = finest_actions(self._translator.problem, relation.expr)
+        # The history finds its hints in the calls of the whole relation, whose tasks would cover all actions.
+        earlier_tasks = len(self.tasks)
+        cases = self._split(relation, variables, is_initial=False)
+        del self.tasks[earlier_tasks:]
+        for action in actions:
+            if action.name in followed:
+                self._split(action, variables, is_initial=False)
+
+        names = {action.name for action in actions}
+        taken = [names.intersection(call.definition.name for call in case.calls) for case in cases]
+        if not followed <= set().union(*taken):
+            return cases
+        return [case for case, called in zip(cases, taken, strict=True) if not called or called & followed]

@@ -110,6 +110,7 @@ def _prove(
         original=goals.original and goals.original.name,
         history=tuple(encoding.history),
         supersets=tuple(translator.constants.supersets.items()),
+        idle=frozenset(encoding.idle),
     )
 
 
@@ -150,7 +151,7 @@ def _encode(translator: Translator, goals: Goals) -> list[Encoding]:
     inheritable = frozenset(part for theorem in used for part in theorem.conjuncts)
     encoding = Encoding(translator, system_of(problem), replace(goals, inheritable=inheritable))
     is_needed = any(not goals.only or name in goals.only for name in encoding.inherited)
-    if not is_needed:
+    if not is_needed or goals.changes is not None:
         return [encoding]
     return [*(_encode_theorem(translator, theorem) for theorem in used), encoding]
 

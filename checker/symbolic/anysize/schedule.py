@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from ..results import Answer, Goal, Obligation
-from ..solver import SolverOptions
+from ..solver import Budget, SolverOptions
 from .context import Requirement
 from .search import Attempt, Outcome, Query, Search
 from .tasks import Route, Task
@@ -55,9 +55,13 @@ class Schedule:
 
     def obligations(self) -> Iterator[Obligation]:
         """Decide all tasks, and yield their results. A requirement is listed only if it is not proved."""
-        self._run(self._tasks)
-        # A consequence of a lemma that an action may break can still be preserved by that action.
-        self._run([task.without_consequence() for task in self._open_tasks()])
+        attempts = attempts_of(self._options)
+        if self._options.budget is None:
+            self._run(self._tasks, attempts)
+            # A consequence of a lemma that an action may break can still be preserved by that action.
+            self._run([task.without_consequence() for task in self._open_tasks()], attempts)
+        else:
+            self._run_to_first_failure(attempts, self._options.budget)
 
         reasons = self._open_tasks()
         for task in self._tasks:
@@ -72,14 +76,24 @@ class Schedule:
             elif task.requirement is None:
                 yield Obligation(task.goal, task.lemma, task.action, Answer.PROVED)
 
-    def _run(self, tasks: Sequence[Task]) -> None:
-        attempts = attempts_of(self._options)
+    def _run_to_first_failure(self, attempts: Sequence[Attempt], budget: Budget) -> None:
+        """After the lean rounds, give one task at a time all rounds, so that no failure is due to the budget."""
+        self._run(self._tasks, [attempt for attempt in attempts if attempt.is_lean])
+        for task in self._tasks:
+            self._run([task], attempts, budget)
+            if not self._has_complete_route(task):
+                return
+
+    def _run(self, tasks: Sequence[Task], attempts: Sequence[Attempt], budget: Budget | None = None) -> None:
         for number, attempt in enumerate(attempts, 1):
             if number > CHEAP_ROUNDS and not all(map(self._has_complete_route, tasks)) and self._is_refuted():
                 return
             for position in range(max((len(task.routes) for task in tasks), default=0)):
                 tasks = [task for task in tasks if not self._has_complete_route(task)]
                 queries = self._due_queries(tasks, position, number, attempt)
+                if budget is not None:
+                    # Charge the limit, since the actual work depends on the cache.
+                    budget.spend(attempt.resources * len(queries))
                 for done, (query, outcome) in enumerate(self._search.decide(queries, attempt), 1):
                     self._record(query, attempt, outcome)
                     text = f"round {number} of {len(attempts)}, query {done} of {len(queries)}: {query.label}"

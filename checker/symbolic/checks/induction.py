@@ -17,7 +17,7 @@ from ...interpreted.program import Program
 from ...results.check_result import Verdict, Violation
 from ..finite import Bounds, prepared
 from ..induction import prove_inductive
-from ..parts import lemmas_of
+from ..parts import Changes, lemmas_of
 from ..results import Answer, Goal, Obligation, ProofResult
 from ..solver import SolverOptions
 from ..specifications import Specification
@@ -42,6 +42,7 @@ class Claim:
     """A specification to which the model adds only history variables."""
     inherited: Collection[str] = ()
     """The lemmas that are proved of `refined`, and need not be inductive in the model."""
+    changes: Changes | None = None
 
     @property
     def invariant(self) -> NamedExpr:
@@ -81,6 +82,7 @@ def prove(
         options=options,
         on_obligation=on_obligation,
         only_evaluation=only_evaluation,
+        changes=claim.changes,
     )
     warnings = (*problem.warnings, *proof.warnings)
     proof = dataclasses.replace(proof, bounds=(*proof.bounds, *generated), warnings=warning_tuple(*warnings))

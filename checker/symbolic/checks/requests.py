@@ -18,11 +18,11 @@ from ...targets.settings import defined_by_option, state_predicates
 from ..audit import require_available
 from ..finite import Bounds
 from ..results import ProofResult
-from ..solver import SolverOptions
+from ..solver import Budget, SolverOptions
 from ..specifications import Specification, specification_of
 from .cross_check import Guide, Loader
 from .induction import Claim
-from .strategy import prove_any_size, prove_for_model
+from .strategy import prove_any_size, prove_for_model, prove_within_budget
 
 if TYPE_CHECKING:
     from ..inference.infer import Inference
@@ -73,6 +73,20 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
         if request.any_size:
             return prove_any_size(load, request.keep, bounds, options, _guide(target, request, loaded))
         return prove_for_model(load, bounds, options)
+
+
+def load_listed_proof(target: Target) -> tuple[Problem, Claim]:
+    """Load the model and the claim of a suite's proof. Raise SpecError if that fails."""
+    return _claim_loader(target, _bundled_proof(target, ProofRequest(())), None)(())
+
+
+def run_listed_proof(target: Target, problem: Problem, claim: Claim, resources: int) -> ProofResult:
+    """Try a proof that `load_listed_proof` has loaded, up to its first failure or the end of its `resources`."""
+    request = _bundled_proof(target, ProofRequest(()))
+    bounds = Bounds(request.max_length, request.max_size, request.max_integer)
+    options = SolverOptions(budget=Budget(resources))
+    with ORDER_LOCK:
+        return prove_within_budget(problem, claim, bounds, options, any_size=request.any_size)
 
 
 def run_inference(

@@ -62,6 +62,13 @@ def prove_for_model(load: Loader, bounds: Bounds, options: SolverOptions) -> Pro
     return replace(proof, seconds=time.monotonic() - started)
 
 
+def prove_within_budget(
+    problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions, *, any_size: bool
+) -> ProofResult:
+    """Prove a claim with one prover and without a cross-check, since only that prover keeps to `options.budget`."""
+    return _prove_first_order(problem, claim, (), options) if any_size else prove(problem, claim, bounds, options)
+
+
 def prove_without_bounds(load: Loader, bounds: Bounds, options: SolverOptions) -> ProofResult | None:
     """Run the prover for any size for the model's constants. Return None if it finds no proof."""
     problem, claim = load(())
@@ -96,6 +103,6 @@ def _prove_first_order(
     from ..anysize.obligations import Goals
     from ..anysize.proof import prove_for_any_size  # most proofs for a model do not need it
 
-    goals = Goals(claim.invariant, claim.implied, claim.refined, claim.original, only=claim.only)
+    goals = Goals(claim.invariant, claim.implied, claim.refined, claim.original, only=claim.only, changes=claim.changes)
     proof = prove_for_any_size(problem, goals, keep, options=options, refuter=refuter)
     return replace(proof, warnings=warning_tuple(*problem.warnings, *proof.warnings))

@@ -1,12 +1,12 @@
 """Tests the check of a copy on a tiny protocol, which stands in for a bundled one."""
 
-import itertools
 import json
 import shutil
 from pathlib import Path
 
+import comitia
 import pytest
-from comitia.checker.hunts.edits import aiming, proofs
+from comitia.checker.hunts.edits import origins, proofs
 from comitia.checker.targets.catalog import Suite
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
@@ -21,21 +21,28 @@ Fill(n) == MayFill /\ level' = level + n /\ UNCHANGED turns
 Drain == level > 0 /\ level' = level - 1 /\ UNCHANGED turns
 Turn == turns < Top /\ turns' = turns + 1 /\ UNCHANGED level
 Next == Fill(1) \/ Drain \/ Turn
+Spare == 0
+Highest == 4
 Margin == level < 6
-NoSpill == level < 8"""
+NoSpill == level < 8
+FewTurns == turns < 9"""
 MODULES = {
     "Tank": TANK,
     "MCTank": "EXTENDS Tank\nStep == IF level = 0 THEN Fill(1) ELSE level > 0 /\\ Next",
-    "TankProof": "EXTENDS Tank\nInv == level \\in 0..4 /\\ turns \\in 0..Top",
+    "TankProof": r"""EXTENDS Tank
+ASSUME Top \in Nat
+TypeOK == level \in Nat /\ turns \in Nat
+Low == level <= Highest
+Inv == TypeOK /\ Low""",
     "Gauge": "EXTENDS Naturals\nCONSTANT Top\nVARIABLE x\nInit == x = 0\nNext == x' = (x + 1) % Top\nLow == x < 9",
 }
 FILES = {
     **{f"{name}.tla": f"---- MODULE {name} ----\n{body}\n====" for name, body in MODULES.items()},
-    "MCTank.cfg": "INIT Init NEXT Step CONSTANT Top = 1 INVARIANTS Margin NoSpill",
+    "MCTank.cfg": "INIT Init NEXT Step CONSTANT Top = 1 INVARIANTS Margin NoSpill FewTurns",
     "TankProof.cfg": "INIT Init NEXT Next CONSTANT Top = 1",
     "Gauge.cfg": "INIT Init NEXT Next CONSTANT Top = 2 INVARIANT Low",
     "origin.toml": 'digest = "1"',
-    "models.toml": """warnings_version = 4
+    "models.toml": """warnings_version = 5
 lemmas = ["Margin"]
 [[model]]
 name = "standard"
@@ -47,7 +54,11 @@ name = "gauge"
 module = "Gauge.tla"
 """,
 }
-PROOF = '[[proof]]\nname = "bounded"\nmodule = "TankProof.tla"\ninvariant = "Inv"\nconstants.Top = 6\nseconds = 1\n'
+PROOF = '[[proof]]\nname = "bounded"\nmodule = "TankProof.tla"\ninvariant = "Inv"\nimplies = ["NoSpill"]\nseconds = 1\n'
+FINITE = "constants.Top = 6\nmax_integer = 9\n"
+ANY_SIZE = "any_size = true\n"
+BOTH_PROVERS = pytest.mark.parametrize("options", [FINITE, ANY_SIZE], ids=["finite", "any-size"])
+NEEDS_SEVEN_TURNS = "Tank.tla", "level > 0", r"level + turns \div 7 > 0"
 ONE_MORE = "Tank.tla", "level < 3", r"level < 3 + turns \div 4"
 
 
@@ -60,8 +71,8 @@ def copy(tmp_path, monkeypatch):
         (bundled / "tank" / name).write_text(text)
     shutil.copytree(bundled / "tank", "mine")
     monkeypatch.setitem(FOLLOWED_MODULES, "tank", "Tank")
-    monkeypatch.setattr(aiming, "specs_folder", lambda: bundled)
-    monkeypatch.setattr(aiming, "bundled_suite", lambda name: Suite(name, bundled))
+    monkeypatch.setattr(origins, "specs_folder", lambda: bundled)
+    monkeypatch.setattr(origins, "bundled_suite", lambda name: Suite(name, bundled))
 
 
 def edit(file, old, new):
@@ -70,8 +81,22 @@ def edit(file, old, new):
     path.write_text(path.read_text().replace(old, new))
 
 
-def add_proof():
-    Path("mine/models.toml").write_text(FILES["models.toml"] + PROOF)
+def add_proof(options=FINITE, seconds=1):
+    for folder in ("bundled/tank", "mine"):
+        entry = PROOF.replace("seconds = 1", f"seconds = {seconds}")
+        Path(folder, "models.toml").write_text(FILES["models.toml"] + entry + options)
+
+
+def exercises(report):
+    return {each["name"]: each["exercise"] for each in report["comparison"]["edits"]}
+
+
+def proved_actions(report):
+    """Return the actions of the only proof, or None for the whole. The proof of all actions must agree."""
+    (proof,) = report["comparison"]["proof_reports"]
+    assert proof["answer"] == "proved"
+    assert run("prove", "inductive", "mine/bounded").exit_code == 0
+    return proof["actions"]
 
 
 def check(*options, exit_code=0):
@@ -94,7 +119,7 @@ def test_an_unchanged_copy_takes_few_steps(compiler):
 @pytest.mark.parametrize(
     ("change", "options", "brief_hunts"),
     [
-        (("MCTank.cfg", "NoSpill", "NoSpill CHECK_DEADLOCK FALSE"), (), 1),
+        (("MCTank.cfg", "FewTurns", "FewTurns CHECK_DEADLOCK FALSE"), (), 1),
         (("models.toml", "constants.Top = 4", "constants.Top = 3"), (), 1),
         (("models.toml", 'module = "Gauge.tla"', 'module = "Gauge.tla"\ninvariant = "x < 7"'), (), 1),
         (("MCTank.tla", "level > 0", "level >= 1"), (), 1),
@@ -129,7 +154,7 @@ def test_a_new_step_is_shown_and_is_no_finding(compiler):
             [("Tank.tla", r"level = 0 /\ turns", r"level \in 0..1 /\ turns")],
             "an initial state that the original forbids",
         ),
-        ([("TankProof.tla", "0..4", "0..3")], "no comparison was made: no hunt has read an edited module"),
+        ([("TankProof.tla", "<= Highest", "< Highest")], "Low: not tested, since no model of this check uses it"),
         ([("Tank.tla", "level, turns", "turns, level")], "no comparison was made: the copy has other variables"),
         (
             [
@@ -155,7 +180,7 @@ def test_a_new_step_is_shown_and_is_no_finding(compiler):
 def test_a_pass_says_what_was_compared(compiler, edits, line):
     for change in edits:
         edit(*change)
-    output, _ = check("--strict")
+    output, _ = check()
     assert line in output
     assert ("differs from" in output) == ("unknown" not in line)
 
@@ -164,7 +189,7 @@ def test_a_pass_says_what_was_compared(compiler, edits, line):
 def test_an_error_in_the_original_is_reported_and_is_no_finding(compiler):
     Path("bundled/tank/Tank.tla").write_text(FILES["Tank.tla"].replace("level < 3", r"6 \div (3 - level) > 0"))
     edit("Tank.tla", "MayFill ==", "Unused == 0\nMayFill ==")
-    output, _ = check("--strict")
+    output, _ = check()
     assert "some steps were not compared: the original cannot be evaluated" in output
 
 
@@ -173,32 +198,113 @@ def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compile
     monkeypatch.setattr("comitia.checker.report.progress._is_same_file", lambda *streams: True)
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 4")
     output, report = check(exit_code=12)
-    assert output.startswith("progress: the complete search passed: 8 states the lemma Margin is violated with Top = 4")
+    assert output.startswith(
+        "progress: the edit of MayFill in Tank.tla is used by models: standard; no proof "
+        "progress: the complete search passed: 8 states the lemma Margin is violated with Top = 4"
+    )
     assert (report["violated"], report["lemmas"]["has_harm"]) == ("NoSpill", True)
     assert {state["#meta"]["action"] for state in report["trace"]["states"][1:]} == {"Fill", "Turn"}
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
 @pytest.mark.pinned
-def test_a_failed_proof_is_a_warning(compiler):
-    add_proof()
-    edit("Tank.tla", "level < 3", "level < 5")
-    output, report = check()
-    assert "warning: the proof mine/bounded fails: Fill does not preserve" in output
-    assert report["comparison"]["proofs"] == {"bounded": "not proved"}
+def test_each_edit_is_judged_alone(compiler):
+    edit(*ONE_MORE)
+    edit(*NEEDS_SEVEN_TURNS)
+    edit("Tank.tla", "Turn == turns < Top", "Turn == IsCalm /\\ turns < Top")
+    edit("Tank.tla", "Init ==", "IsCalm == level # 2\nInit ==")
+    edit("Tank.tla", "Spare == 0", "Spare == 1")
+    edit("Tank.tla", "turns < 9", "turns < 8")
+    output, report = check("--strict", "--workers", "1", exit_code=1)
+    assert exercises(report) == {
+        "MayFill": "exercised",
+        "Drain": "not reached",
+        "Turn": "only removes steps",
+        "Spare": "unused",
+        "FewTurns": "checked as written",
+    }
+    assert "mine/standard: no error found, but the edit of Drain, Spare is not tested (try larger constants" in output
+    assert check("--workers", "3")[1]["comparison"] == report["comparison"]
+
+
+def test_new_actions_and_initial_states_are_judged_alone(compiler):
+    actions = r"""Splash == level = 3 /\ level' = 1 /\ UNCHANGED turns
+Leak == turns = 7 /\ level' = 0 /\ UNCHANGED turns
+Next == Splash \/ Leak \/ """
+    edit("Tank.tla", "Next == ", actions)
+    edit("Tank.tla", r"level = 0 /\ turns", r"level \in 0..1 /\ turns")
+    edit("MCTank.cfg", "NEXT Step", "NEXT Next")
+    expected = {"Init": "exercised", "Splash": "exercised", "Leak": "not reached", "Next": "exercised"}
+    assert exercises(check()[1]) == expected
+
+
+@pytest.mark.pinned
+def test_an_untested_edit_fails_only_a_strict_check_of_a_new_suite_that_does_not_expect_it(compiler):
+    edit(*NEEDS_SEVEN_TURNS)
     check("--strict", exit_code=1)
-    edit("models.toml", PROOF, "")
-    assert "the proof" not in check()[0]
+    edit("models.toml", "warnings_version = 5", "warnings_version = 4")
+    assert "is not tested" in check("--strict")[0]
+    edit("models.toml", "warnings_version = 4", "warnings_version = 5")
+    edit("models.toml", "check_default = true", 'check_default = true\nwarnings.untested_edit = ["Drain"]')
+    assert "is not tested" in check("--strict")[0]
+    for options in (("--record",), ("--strict",)):
+        result = run("test", "mine/standard", *options)
+        assert result.exit_code == 0, result.output
+    assert "Drain" in Path("mine/models.toml").read_text()
 
 
-def test_a_proof_beyond_its_time_is_not_proved(compiler, monkeypatch):
-    monkeypatch.setattr(proofs, "CPU_SECONDS", 0.1)
-    monkeypatch.setattr(proofs, "_run", lambda _proof: all(itertools.repeat(True)))
-    add_proof()
-    edit("Tank.tla", "level < 3", "level < 2")
+def test_the_hunts_that_use_an_edit_run_first(compiler):
+    edit("Gauge.tla", "(x + 1)", "(x + 2)")
+    edit("models.toml", 'name = "gauge"', 'name = "gauge"\ninvariant = "x # 4"')
+    edit("models.toml", "constants.Top = 4", "constants.Top = 9")
+    assert comitia.check("./mine").hunted_in == "gauge, Top = 5"  # the first listed hunt would fail too
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("turns", [1, 4], ids=["search", "hunt"])
+def test_a_failure_marks_the_first_step_that_the_original_forbids(compiler, turns):
+    edit("Tank.tla", "level < 3", rf"level < 3 \/ turns = {turns}")
+    output, report = check(exit_code=12)
+    levels = [state["level"] for state in report["trace"]["states"]]
+    assert report["comparison"]["new_step"]["number"] == levels.index(4)
+    assert "differs from tank: MayFill in Tank.tla" in output
+    assert f"the first step that the original forbids is step {levels.index(4) + 1}" in output
+    assert output.count("the original forbids this") == 1
+
+
+# --- proofs -----------------------------------------------------------------------------------------------------------
+
+
+@pytest.mark.pinned
+@BOTH_PROVERS
+def test_only_the_edited_action_is_proved(compiler, options):
+    add_proof(options)
+    edit("Tank.tla", "level < 3", "level < 4")
+    output, report = check("--strict")
+    assert proved_actions(report) == ["Fill"]
+    assert "the step of Fill holds, which proves only NoSpill" in output
+
+
+@pytest.mark.pinned
+@BOTH_PROVERS
+def test_a_failed_proof_is_a_warning(compiler, options):
+    add_proof(options)
+    edit("Tank.tla", "level < 3", "level < 5")
     output, report = check("--strict", exit_code=1)
-    assert "no longer ends within its limits" in output
+    assert "no error found, but MayFill is edited and its proof fails (safe edits break proofs too; try" in output
+    assert "preserve Low" in output
     assert report["comparison"]["proofs"] == {"bounded": "not proved"}
+    edit("models.toml", "check_default = true", 'check_default = true\nwarnings.failed_proof = ["bounded"]')
+    check("--strict")
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("seconds", "exit_code"), [(6, 1), (7, 0)])
+def test_an_older_suite_is_strict_only_about_the_proofs_that_its_release_ran(compiler, seconds, exit_code):
+    add_proof(seconds=seconds)
+    edit("models.toml", "warnings_version = 5", "warnings_version = 4")
+    edit("Tank.tla", "level < 3", "level < 5")
+    assert "its proof fails" in check("--strict", exit_code=exit_code)[0]
 
 
 @pytest.mark.pinned
@@ -207,20 +313,81 @@ def test_the_constants_of_a_failed_proof_aim_a_hunt(compiler):
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 6")
     _, report = check(exit_code=12)
     assert (report["violated"], report["hunted_in"]) == ("NoSpill", "Top = 6")
+    assert report["comparison"]["new_step"]["action"] == "Fill(1)"
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
-def test_only_a_proof_that_reads_an_edit_is_run(compiler):
+@pytest.mark.pinned
+def test_a_proof_that_claims_something_else_replaces_no_hunt(compiler):
+    add_proof(ANY_SIZE)
+    edit("Tank.tla", "turns < Top", r"(turns < Top \/ turns >= 4)")
+    assert run("prove", "inductive", "mine/bounded").exit_code == 0
+    assert check(exit_code=12)[1]["violated"] == "FewTurns"
+    edit("Tank.tla", "turns >= 4", "turns >= 5")
+    output, report = check()
+    assert "Turn: not tested, since no walk met a step that it adds; nothing is proved of it" in output
+    assert report["comparison"]["proofs"] == {}
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("options", "exit_code"), [(FINITE, 1), (ANY_SIZE, 0)], ids=["finite", "any-size"])
+def test_only_a_proof_for_any_size_covers_what_the_walks_do_not_reach(compiler, options, exit_code):
+    add_proof(options)
+    edit("Tank.tla", "level < 3", r"level < 3 + ((turns \div 7) % 2)")
+    assert proved_actions(check("--strict", exit_code=exit_code)[1]) == ["Fill"]
+
+
+@pytest.mark.pinned
+@BOTH_PROVERS
+def test_nothing_is_proved_of_an_edit_that_no_action_of_the_proof_uses(compiler, options):
+    add_proof(options)
+    edit("Tank.tla", "Spare == 0", "Spare == 1")
+    edit("Tank.tla", "Drain == ", "Drain == FALSE /\\ ")
+    edit("MCTank.cfg", "INVARIANTS", "CHECK_DEADLOCK FALSE INVARIANTS")
+    _, report = check()
+    assert report["comparison"]["proofs"] == {}
+    assert [each["proved_by"] for each in report["comparison"]["edits"]] == [[], []]
+
+
+@pytest.mark.pinned
+@BOTH_PROVERS
+@pytest.mark.parametrize(
+    "change",
+    [
+        ("Tank.tla", "Highest == 4", "Highest == 2"),
+        ("Tank.tla", r"level = 0 /\ turns", r"level = 5 /\ turns"),
+        ("Tank.tla", "level < 8", r"level < 8 /\ level # 4"),
+        ("TankProof.cfg", "Top = 1", "Top = 1 Highest = 2"),
+    ],
+    ids=["invariant", "init", "property", "configuration"],
+)
+def test_an_edit_of_what_the_release_has_proved_needs_the_whole_proof(options, change):
+    """The edit of Drain is harmless, so the step of that action alone would hold."""
+    add_proof(options)
+    edit("Tank.tla", "level > 0", "level >= 1")
+    edit(*change)
+    _, report = check("--engine", "interpreted")
+    assert report["comparison"]["proofs"] == {"bounded": "not proved"}
+
+
+def test_a_proof_that_the_release_lacks_runs_whole():
     add_proof()
-    edit("Gauge.tla", "x < 9", "x < 8")
-    assert check()[1]["comparison"]["proofs"] == {}
-    edit(*ONE_MORE)
-    assert check("--strict")[1]["comparison"]["proofs"] == {"bounded": "proved"}
+    Path("bundled/tank/models.toml").write_text(FILES["models.toml"])
+    edit("Tank.tla", "level > 0", "level >= 1")
+    assert proved_actions(check("--engine", "interpreted")[1]) is None
 
 
-def test_a_missing_prover_fails_no_check(monkeypatch):
+@pytest.mark.parametrize(("seconds", "resources"), [(1, 1), (100, proofs.RESOURCES)], ids=["solver", "entry"])
+def test_a_proof_that_needs_too_much_work_is_neither_proved_nor_failed(monkeypatch, seconds, resources):
+    monkeypatch.setattr(proofs, "RESOURCES", resources)
+    add_proof(seconds=seconds)
+    edit("Tank.tla", "level < 3", "level < 5")
+    output, _ = check("--engine", "interpreted")
+    assert "bounded is not run: it needs more work than a check allows" in output
+
+
+def test_a_missing_prover_fails_no_check(compiler, monkeypatch):
     monkeypatch.setattr(proofs, "find_spec", lambda _name: None)
     add_proof()
     edit(*ONE_MORE)
-    output, _ = check("--strict", "--engine", "interpreted")
-    assert "bounded is not run" in output
+    assert "bounded is not run" in check("--strict")[0]

@@ -1,7 +1,10 @@
 """Tests which definitions of a copy count as edited, and which copies have a known original."""
 
+import gc
+
 import pytest
-from comitia.checker.hunts.edits.differences import ORIGIN, differences, origin_text, stems_from
+from comitia.checker.hunts.edits.differences import by_file, edits_of, origin_text
+from comitia.checker.hunts.edits.origins import ORIGIN, original_of
 from comitia.checker.targets.catalog import specs_folder
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
@@ -25,15 +28,16 @@ def test_the_origin_of_each_protocol_is_current(protocol, regenerate):
 
 
 @pytest.mark.pinned
-def test_only_a_copy_with_the_same_origin_is_compared(tmp_path):
-    original = specs_folder() / "zab"
+def test_only_a_copy_with_a_known_origin_is_compared(tmp_path):
     assert run("new", str(tmp_path), "--from", "zab").exit_code == 0
-    assert stems_from(tmp_path, original)
-    assert differences(tmp_path, original) == {}
-    (tmp_path / ORIGIN).write_text('digest = "0"')
-    assert not stems_from(tmp_path, original)
+    original = original_of(tmp_path, "zab")
+    assert original.folder == specs_folder() / "zab"
+    assert edits_of(tmp_path, original.folder) == []
+    for text in ('digest = "0"', "digest ="):
+        (tmp_path / ORIGIN).write_text(text)
+        assert original_of(tmp_path, "zab") is None
     (tmp_path / ORIGIN).unlink()  # as in the copies of 0.7.0
-    assert not stems_from(tmp_path, original)
+    assert original_of(tmp_path, "zab") is None
 
 
 @pytest.mark.parametrize(
@@ -54,4 +58,16 @@ def test_definitions_are_compared_as_parsed(old, new, names, tmp_path):
     for name, body in {"original": BODY, "copy": BODY.replace(old, new)}.items():
         (tmp_path / name).mkdir()
         (tmp_path / name / "M.tla").write_text(f"---- MODULE M ----\n{body}====")
-    assert differences(tmp_path / "copy", tmp_path / "original") == ({"M.tla": names} if names else {})
+    assert by_file(edits_of(tmp_path / "copy", tmp_path / "original")) == ({"M.tla": names} if names else {})
+
+
+@pytest.mark.pinned
+def test_a_copy_of_an_earlier_release_has_its_own_original(tmp_path):
+    (tmp_path / ORIGIN).write_text('digest = "86ed2346bddd4820"')  # Raft in 0.8.0
+    original = original_of(tmp_path, "raft")
+    assert "86ed2346bddd4820" in origin_text(original.folder)
+    assert "FeaturesNext" in by_file(edits_of(specs_folder() / "raft", original.folder))["MCRaftFeatures.tla"]
+    folder = original.folder
+    del original
+    gc.collect()
+    assert not folder.exists()

@@ -3,6 +3,9 @@
 // If the original specification is safe, harm can only follow a *new step*: one that the original does not allow. It
 // usually also follows a broken lemma. The generated code has both among its predicates, and the process's argument
 // `roles` says which predicate is which.
+//
+// If there are several edits, each has a *probe*: a predicate that is FALSE on a step that needs this edit. A probe is
+// *met* once it is FALSE on a new step. It does not steer the walks.
 #pragma once
 
 #include <vector>
@@ -13,7 +16,7 @@
 enum Suspicion : u8 { NO_SIGN, AFTER_NEW_STEP, AFTER_BROKEN_LEMMA, SUSPICIONS };
 
 // The letters of the argument `roles`, which has one for each invariant, initial property and action property.
-enum class Role : char { CHECKED = 'c', ORIGINAL = 'o', LEMMA = 'l' };
+enum class Role : char { CHECKED = 'c', ORIGINAL = 'o', LEMMA = 'l', PROBE = 'p' };
 
 // Read the roles. Predicates without a letter are checked.
 void assign_roles(const char* letters);
@@ -26,6 +29,7 @@ struct Signs {
     std::vector<Suspicion> suspicions = {};  // for each state
     u32 new_step = NO_STATE;                 // the index of the state that its first new step leads to
     const char* failure = nullptr;           // the error, if the original could not be evaluated
+    std::vector<u32> met_probes = {};        // those that no earlier round has met, by their position among all probes
 };
 
 // Examine a walk, whose first state is at `level`. That state is examined only if it is an initial state.

@@ -1,0 +1,94 @@
+"""Tests the comparison of formulas, and which parts of the bundled proofs an edit changes."""
+
+import shutil
+
+import pytest
+from comitia.checker.hunts.edits.changes import changes_between
+from comitia.checker.hunts.edits.shapes import Shapes
+from comitia.checker.symbolic.checks.requests import load_listed_proof
+from comitia.checker.targets.catalog import Suite, Target, bundled_suite, specs_folder
+from comitia.checker.targets.loading import load_problem
+
+pytestmark = pytest.mark.pinned
+
+HEAD = r"""---- MODULE M ----
+EXTENDS Naturals
+VARIABLE x
+A == x > 1
+B == x < 5
+Is(n) == x = n
+Above(n) == x = n /\ A
+RECURSIVE Even(_), Odd(_)
+Even(n) == n = 0 \/ Odd(n - 1)
+Odd(n) == n # 0 /\ Even(n - 1)
+Init == x = 0
+Next == x' = x
+"""
+
+
+def load(folder, text):
+    folder.mkdir(exist_ok=True)
+    (folder / "M.tla").write_text(f"{text}\n====")
+    (folder / "M.cfg").write_text("INIT Init NEXT Next")
+    return load_problem(Target("M", folder / "M.tla", folder / "M.cfg"))
+
+
+@pytest.mark.parametrize(
+    ("stronger", "weaker", "is_implied"),
+    [
+        (r"A /\ B", "B", True),
+        ("A", r"B \/ A", True),
+        (r"\E n \in 1..2 : Above(n)", r"\E n \in 1..2 : Is(n) \/ Above(n)", True),
+        (r"(A \/ B) => Is(1)", "A => Is(1)", True),
+        (r"(A /\ B) = TRUE", "A = TRUE", True),
+        (r"IF A THEN B /\ Is(1) ELSE B", "IF A THEN B ELSE B", True),
+        (r"~(A /\ B)", "~A", False),
+        (r"(A /\ B) = FALSE", "A = FALSE", False),
+        (r"IF A /\ B THEN Is(1) ELSE Is(2)", "IF A THEN Is(1) ELSE Is(2)", False),
+        (r"\E n \in 1..3 : Is(n)", r"\E n \in 1..2 : Is(n)", False),
+        (r"\E n \in 1..2 : Is(n)", r"\A n \in 1..2 : Is(n)", False),
+        ("Is(1)", "Is(2)", False),
+        ("Is(1)", "Is(TRUE)", False),
+        ("LET n == 1 IN Is(n)", "LET n == 2 IN Is(n)", False),
+    ],
+)
+def test_only_a_narrower_formula_implies_another(tmp_path, stronger, weaker, is_implied):
+    problem = load(tmp_path, f"{HEAD}S == {stronger}\nW == {weaker}")
+    first, second = (problem.module.definitions[name].body for name in "SW")
+    assert Shapes(problem).implies(first, second) == is_implied
+    assert not Shapes(problem).implies(second, first)
+
+
+def test_an_edit_changes_the_shape_of_each_definition_in_its_recursion(tmp_path):
+    problems = load(tmp_path / "old", HEAD), load(tmp_path / "new", HEAD.replace("n = 0", "n = 1"))
+    old = Shapes(problems[0])
+    new = Shapes(problems[1], beside=old)
+    for name, is_same in (("Even", False), ("Odd", False), ("Above", True)):
+        first, second = (problem.module.definitions[name] for problem in problems)
+        assert (old.of(first) == new.of(second)) == is_same
+
+
+def changes(folder, protocol, proof, file, old, new):
+    copy = shutil.copytree(specs_folder() / protocol, folder / "mine")
+    text = (copy / file).read_text(encoding="utf-8")
+    assert old in text
+    (copy / file).write_text(text.replace(old, new, 1), encoding="utf-8")
+    suites = Suite("mine", folder), bundled_suite(protocol)
+    entries = [next(entry for entry in suite.proofs if entry.name.endswith(f"/{proof}")) for suite in suites]
+    return changes_between(*(load_listed_proof(entry.target()) for entry in entries), any_size=entries[0].any_size)
+
+
+def test_the_actions_behind_a_history_are_separate(tmp_path):
+    found = changes(tmp_path, "epaxos", "visibility", "EPaxos.tla", "c.agreeing = Card", "c.agreeing >= Card")
+    assert found.actions == {"Conclude"}
+
+
+def test_a_new_action_must_be_followed_by_the_history(tmp_path):
+    edit = "PBFT.tla", "\nNext ==", "\nNop == UNCHANGED vars\nNext ==\n  \\/ Nop"
+    found = changes(tmp_path, "pbft", "refinement-any-size", *edit)
+    assert (found.actions, found.followed) == (set(), {"Nop"})
+
+
+def test_an_edit_of_the_abstract_specification_needs_the_whole_proof(tmp_path):
+    edit = "PBFTCore.tla", "\nCoreNext ==", "\nCoreNext ==\n  \\/ FALSE"
+    assert changes(tmp_path, "pbft", "refinement-any-size", *edit) is None
