@@ -200,7 +200,10 @@ def _configuration_for(trace: SavedTrace, target: Target) -> Target:
     constants = target.without_overridden(trace.constants)
     hunts = target.model.hunts if target.model is not None else ()
     if hunts and constants and target.model is not None:
-        # After a failed proof, a check may hunt with some of its constants.
+        from ..hunts.edits.growth import grown
+
+        # The check of a copy may hunt with more nodes, or with some constants of a failed proof.
+        hunts += tuple(filter(None, map(grown, hunts)))
         proofs = Suite(target.model.protocol, target.model.root).proofs
         hunts += tuple(CatalogHunt(proof.settings.constants, steps=0) for proof in proofs)
     for hunt in hunts:

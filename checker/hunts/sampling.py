@@ -420,7 +420,9 @@ class Hunts:
         if result.error is not None and may_not_suit and self._may_come_from_options(result.error):
             raise LeftOut(result.error.message, is_expected=True)
         if result.verdict is Verdict.ASSUMPTION and configuration.hunt not in self._model.hunts:
-            raise LeftOut("an assumption is false with the constants of a proof", is_expected=True)
+            raise LeftOut("an assumption is false with these larger constants", is_expected=True)
+        if result.error is not None and configuration.hunt not in self._model.hunts and not _is_suspect(visit):
+            raise LeftOut(result.error.message, is_expected=True)
         if result.verdict is Verdict.ASSUMPTION and self._target.changed_constants:
             raise LeftOut("an assumption is false with the given constants", is_expected=may_not_suit)
         if result.verdict is Verdict.INCOMPLETE and result.stats.depth <= 1:
@@ -450,6 +452,11 @@ class Hunts:
                 raise
             # `_configure` has loaded this model, so the cause is an expression of `--watch`.
             raise LeftOut(error.message, is_expected=True) from error
+
+
+def _is_suspect(visit: Visit | None) -> bool:
+    """Test whether an error may be due to an edit. Otherwise the model does not suit the unlisted constants."""
+    return visit is not None and bool(visit.signs.level)
 
 
 def _replaced(hunt: CatalogHunt) -> frozenset[str]:

@@ -11,7 +11,8 @@ no finding, since a safe variant has some too.
 3. The proofs are repeated for the actions that have changed.
 4. The saved steps go to further hunts, which repeat with other seeds those that have met a new step, or else all that
    use an edit. Raft and PBFT get some more, and so do the edits in a failed proof. If that proof's constants have
-   larger numbers than the model, one hunt takes those. The search for harm has longer further hunts.
+   larger numbers than the model, one hunt takes those. An edit that is not tested yet gets a hunt with more nodes.
+   The search for harm has longer further hunts.
 
 An edit of the steps is *tested* if a walk has taken a new step that needs it, or if it only removes steps. If the walks
 meet no such step, a proof for any size of the edited action suffices too.
@@ -22,6 +23,7 @@ uses: finds the edits that a model uses.
 shapes: compares formulas by their structure.
 original: adds the original's Init and Next to a model of the copy.
 probes: tells which edit a new step needs.
+growth: adds nodes to a hunt.
 new_steps: describes a new step for the report.
 changes, proofs: decide which part of a proof must be repeated, and run it.
 aiming: decides which hunts get how many steps, and gathers what they have met. `hunts/sampling.py` calls it.

@@ -26,6 +26,7 @@ from ...targets.catalog import CatalogHunt, Suite, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules
 from .differences import Edit, by_file, config_words, copied_protocol, edits_of
+from .growth import cluster_size, grown
 from .original import ORIGINAL, NotComparable, in_original, with_original
 from .origins import original_of
 from .probes import PROBE, own_edits, with_probes
@@ -44,6 +45,8 @@ PROOF_UNITS = 2
 FAILED_STEP_UNITS = 6
 FAILED_STEP_HUNTS = 3
 """So much more work goes to so many of the hunts that have met a new step of an edit whose proof fails."""
+GROWN_UNITS = 2
+"""The work of a hunt with more nodes. Its steps are slow, so it takes at most UNIT_STEPS."""
 PROOF_SECONDS = 4
 """For each listed hunt, the allowance for the proofs, in the `seconds` of their entries."""
 UNKNOWN_ORIGINAL = "the original is unknown, since `origin.toml` is missing, or is that of no release"
@@ -211,8 +214,20 @@ class CopyCheck:
         saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._visits)
         units = FURTHER_UNITS.get(self._original.name if self._original else "", 0) + saved
         steps = Counter(dict(self._hunts_of_failed_proof(model)))
+        steps.update(dict(self._grown_hunts()))
         steps.update(dict(_shares(hunts, units)))
         return list(steps.items())
+
+    def _grown_hunts(self) -> list[tuple[CatalogHunt, int]]:
+        """Return a hunt with more nodes for each edit that is untested because no walk has reached it."""
+        largest: list[CatalogHunt] = []
+        for edit in self._reports:
+            report = self._report_of(edit)
+            if report.exercise is Exercise.NOT_REACHED and not report.is_tested:
+                users = [hunt for hunt, visit in self._visits if (edit, Exercise.NOT_REACHED) in visit.exercises]
+                largest.append(max(users, key=cluster_size))
+        hunts = filter(None, map(grown, dict.fromkeys(largest)))
+        return [(hunt, min(hunt.steps * GROWN_UNITS, UNIT_STEPS)) for hunt in hunts]
 
     def _hunts_of_failed_proof(self, model: Problem) -> list[tuple[CatalogHunt, int]]:
         """Return the hunts that have exercised the edits of a failed proof, and one with its larger constants."""

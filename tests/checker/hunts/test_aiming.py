@@ -253,6 +253,32 @@ def test_an_untested_edit_fails_only_a_strict_check_of_a_new_suite_that_does_not
     assert "Drain" in Path("mine/models.toml").read_text()
 
 
+def add_nodes(assumption="TRUE"):
+    for folder in ("bundled/tank", "mine"):
+        for file, old, new in (
+            ("Tank.tla", "Naturals\nCONSTANT Top", f"Naturals, FiniteSets\nCONSTANTS Top, Node\nASSUME {assumption}"),
+            ("MCTank.cfg", "Top = 1", "Top = 1 Node = {n1}"),
+            ("models.toml", "Top = 4", 'Top = 4, constants.Node = "{n1, n2, n3}"'),
+        ):
+            Path(folder, file).write_text(FILES[file].replace(old, new))
+    edit("Tank.tla", "level < 3", r"level < 3 + 9 * (Cardinality(Node) \div 7)")
+
+
+@pytest.mark.pinned
+def test_an_edit_that_no_walk_reaches_gets_more_nodes(compiler):
+    add_nodes()
+    output, report = check(exit_code=12)
+    assert "Node={n1, n2, n3, n4, n5, n6, n7}" in output
+    assert report["violated"] in ("Margin", "NoSpill")
+    assert run("replay", "mine/standard", "report.json").exit_code == 12
+
+
+@pytest.mark.parametrize("assumption", ["Cardinality(Node) < 7", "<<TRUE, TRUE, TRUE>>[Cardinality(Node)]"])
+def test_a_model_that_does_not_suit_more_nodes_is_no_finding(compiler, assumption):
+    add_nodes(assumption)
+    assert "MayFill is not tested" in check()[0]
+
+
 def test_the_hunts_that_use_an_edit_run_first(compiler):
     edit("Gauge.tla", "(x + 1)", "(x + 2)")
     edit("models.toml", 'name = "gauge"', 'name = "gauge"\ninvariant = "x # 4"')
