@@ -266,6 +266,10 @@ class PbftCore:
             self._reply(request.client, request.timestamp, result)
         if self._restarts_timer(oldest):
             self._elapsed_ticks = self._attempts = 0
+        elif self._is_in_new_view(execution.sequence):
+            # A lagging replica fetches these batches one by one, and would time out alone. A faulty primary gains
+            # little: it cannot add to them, and the backups commit them without it.
+            self._elapsed_ticks = 0
         if execution.is_checkpoint and outcome.state is not None:
             self._take_checkpoint(ReplicaState(self.executed, outcome.state, self.clients.records))
         self._propose()
@@ -931,6 +935,12 @@ class PbftCore:
             return not self.is_waiting_for_quorum
         has_accepted = any(slot.sequence > self.executed and slot.digest is not None for slot in self.log)
         return has_accepted or bool(self.clients.pending)
+
+    def _is_in_new_view(self, sequence: int) -> bool:
+        """Return True if the NEW-VIEW of the current view has a pre-prepare for `sequence`."""
+        if self._new_view is None or self._new_view.content.view != self.view:
+            return False
+        return any(message.content.sequence == sequence for message in self._new_view.content.pre_prepares)
 
     def _vote_again(self, view_change: Signed[ViewChange] | None) -> None:
         """Rebuild this replica's own votes after a restart. They are resent only in answer to a status."""

@@ -79,6 +79,9 @@ SIGHTINGS_SECONDS = 2.0
 # Leases need a clock that keeps running while the machine is suspended.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 
+_STRANDED = "is stranded: it has left the view alone, and takes no part until the next view change"
+_CURE = "Stop the primary cleanly, and start it again; see docs/run/troubleshoot.md"
+
 
 class Replica(Receiver):
     """The replica `name` of the service `machine`. `nodes` maps the replicas' names to addresses (`host:port`).
@@ -175,6 +178,7 @@ class Replica(Receiver):
         self._connected: Mapping[str, str] | None = None
         self._reported_at = self._sightings_saved_at = 0.0
         self._logged_leader: str | None = None
+        self._was_stranded = False
         self._checkpoints = Checkpoints(
             self._storage, self._writer, checked, compact_bytes, self.counters, self.log, self._is_awake.set
         )
@@ -212,12 +216,15 @@ class Replica(Receiver):
         It also fails if other members disagree with its results or its state, and no majority agrees. A PBFT replica
         that has left its view alone takes no part.
         """
+        deadline = time.monotonic() + (TIMEOUT_SECONDS if timeout is None else timeout)
         await self._probe(timeout)
-        if self._member.is_stranded:
-            raise ServiceError(
-                f"{self.name} is stranded: it has left the view alone, and takes no part until the next view change."
-                " Stop the primary cleanly, and start it again; see docs/run/troubleshoot.md"
-            )
+        # Only time tells a stranded member from the first one in a view change.
+        while self._member.is_alone:
+            if self._member.is_stranded:
+                raise ServiceError(f"{self.name} {_STRANDED}. {_CURE}")
+            if time.monotonic() >= deadline:
+                raise ServiceError(f"{self.name} has left the view, and takes no part until the others follow")
+            await asyncio.sleep(self._tick_seconds)
         if dispute := self._dispute():
             raise ServiceError(dispute)
 
@@ -654,6 +661,9 @@ class Replica(Receiver):
         if member.leader != self._logged_leader:
             self._logged_leader = member.leader
             self.log.info("the leader has changed", extra={"leader": member.leader})
+        if member.is_stranded and not self._was_stranded:
+            self.log.warning(f"this member {_STRANDED}", extra={"advice": _CURE})
+        self._was_stranded = member.is_stranded
 
         # Messages and answers leave before the state machine or the disk can delay them.
         self._post(done.early)

@@ -111,8 +111,13 @@ class Member(ABC):
         """The member that clients should ask, as far as this one knows."""
 
     @property
+    def is_alone(self) -> bool:
+        """True if this member has left its view, and knows of no quorum that has followed."""
+        return False
+
+    @property
     def is_stranded(self) -> bool:
-        """True if this member has left its view alone, and takes no part until the others change the view too."""
+        """True if this member stays alone, and so takes no part until the others change the view too."""
         return False
 
     @property

@@ -92,7 +92,7 @@ class PbftMember(ByzantineMember):
         # The peers that were heard since the last quorum, and the ticks for which that quorum lets the timer run.
         self._heard: set[str] = set()
         self._contact_ticks = 0
-        # The ticks since this member has left its view without a quorum.
+        # The ticks for which this member has been alone, although it has heard a quorum.
         self._lone_ticks = 0
         self._trace: TracedCore | None = None
         if trace is not None:
@@ -103,9 +103,13 @@ class PbftMember(ByzantineMember):
         return self.core.primary if self.core.is_active else None
 
     @property
+    def is_alone(self) -> bool:
+        return self.core.is_waiting_for_quorum
+
+    @property
     def is_stranded(self) -> bool:
         # Every view change begins with one replica, so the others get a timeout to follow.
-        return self._lone_ticks >= self.core.config.request_timeout_ticks
+        return self.is_alone and self._lone_ticks >= self.core.config.request_timeout_ticks
 
     def message_received(self, sender: str, frame: bytes) -> None:
         super().message_received(sender, frame)
@@ -117,7 +121,10 @@ class PbftMember(ByzantineMember):
     def _tick(self, done: Round) -> None:
         self._pause_timer_without_quorum()
         self._carry_out(self._give(Tick(self.slow_peers)), done)
-        self._lone_ticks = self._lone_ticks + 1 if self.core.is_waiting_for_quorum else 0
+        if not self.is_alone:
+            self._lone_ticks = 0
+        elif self._contact_ticks:
+            self._lone_ticks += 1
 
     def _pause_timer_without_quorum(self) -> None:
         """Pause the timer for this tick, unless a quorum was heard recently.

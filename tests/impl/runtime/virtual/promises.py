@@ -23,15 +23,22 @@ from comitia.impl.runtime import (
 )
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.machine import CheckedMachine
+from comitia.impl.runtime.metrics import HEALTH_SECONDS
 from comitia.impl.runtime.network.routes import REREAD_SECONDS
 
 from .coordination import LOCK
 from .deployment import Deployment
-from .hosts import Host
+from .hosts import Host, until
 from .traces import around
 from .workload import forked
 
 DAY_SECONDS = 86_400
+
+
+def _leave_view(hosts: list[Host]) -> None:
+    """Let the timers of these PBFT members expire, as under overload."""
+    for host in hosts:
+        host.replica._member.core.abandon_view()
 
 
 class Promises:
@@ -405,8 +412,77 @@ class Promises:
         # PBFT needs its client's timeout of 0.6 s and its backups' of 1 s, so its timer must not pause here.
         assert await self._seconds_of(store.put("k", "")) < (1.9 if self._cluster.protocol == "pbft" else 10)
 
+    async def stranded_members_that_lag_are_cured(self) -> None:
+        """Strand the next primary, and then a backup. Each needs more than a timeout to fetch what it has missed."""
+        if self._cluster.protocol != "pbft":
+            return
+        store = await self._store()
+        for distance in (1, 2):
+            view = self._hosts[0].status()["view"]
+            primary, stranded = (self._hosts[(view + step) % len(self._hosts)] for step in (0, distance))
+            _leave_view([stranded])
+            while primary.status()["applied"] % 64 != 40:
+                await store.put("k", "")
+            # The client repeats this request to all members, so it waits at the stranded one, behind all the others.
+            self._pause([primary], 0.8)
+            await store.put("k", "")
+            await asyncio.sleep(2)
+            assert stranded.status().get("stranded")
+
+            self._world.network._latency = 0.03
+            await primary.stop()
+            primary.start()
+            await asyncio.sleep(8)
+            self._world.network._latency = self._world.latency
+            assert [host.status()["view"] for host in self._hosts] == [view + 1] * len(self._hosts)
+        await self._require_all_to_take_part(store)
+
+    async def only_a_stranded_member_says_so(self) -> None:
+        if self._cluster.protocol != "pbft":
+            return
+
+        async def check_health(host: Host) -> None:
+            assert await until(host.status, 5)
+            await self._loop.spawn(host.process, host.replica.check_health(HEALTH_SECONDS))
+
+        def count_warnings() -> int:
+            return sum("is stranded" in line for line in self._world.story)
+
+        store = await self._store()
+        *others, last = self._hosts
+        _leave_view([last])
+        await asyncio.sleep(0.1)
+        for starts in (1, 2):
+            last.start()
+            await self._seconds_of(check_health(last), ServiceError)
+            await asyncio.sleep(3)
+            assert count_warnings() == starts
+            await last.stop()
+
+        # The others change the view, and then stop. The member that starts first is alone, but not stranded.
+        _leave_view(others)
+        await asyncio.sleep(1)
+        for host in self._hosts:
+            host.kill()
+        last.start()
+        await asyncio.sleep(3)
+        self._cluster.end_faults()
+        await self._require_all_to_take_part(store)
+
+        # One member begins an ordinary view change, and is asked before the others follow.
+        _leave_view([last])
+        await asyncio.sleep(0.1)
+        self._loop.call_later(0.5, _leave_view, others)
+        await check_health(last)
+        assert count_warnings() == 2
+
 
 PROMISES = [name for name in vars(Promises) if not name.startswith("_")]
+
+
+def needs_real_thresholds(seed: int) -> bool:
+    """Return True if frequent checkpoints would leave the seed's case nothing to test."""
+    return PROMISES[seed % len(PROMISES)] == "stranded_members_that_lag_are_cured"
 
 
 async def check_promise(cluster: Deployment, seed: int) -> None:

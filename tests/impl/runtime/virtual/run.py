@@ -18,7 +18,7 @@ from .edits import EditedDeployment, Editor
 from .hosts import Failure
 from .leases_trace import LeasesRecorder
 from .operator import Operator
-from .promises import check_promise
+from .promises import check_promise, needs_real_thresholds
 from .releases import Release
 from .replacements import disturb_replacement
 from .reverted import REVERTS
@@ -80,7 +80,7 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
     for release in (first, settings.current):
         use_cheap_signatures(release.ed25519)
         release.runtime.cluster.SIGNING_CLIENTS = 16
-    if not is_upgrade:
+    if not is_upgrade and not (settings.checks_promise and needs_real_thresholds(seed)):
         lower_thresholds(world.draw)
     if settings.revert:
         REVERTS[settings.revert]()

@@ -109,6 +109,13 @@ def test_a_pbft_replica_leaves_its_view_only_with_a_quorum(tmp_path):
     assert [outcome["failure"] for outcome in outcomes] == [""] * 3
 
 
+@pytest.mark.pinned
+def test_a_stranded_pbft_replica_is_reported_and_cured(tmp_path):
+    promises = "stranded_members_that_lag_are_cured", "only_a_stranded_member_says_so"
+    outcomes = simulate(tmp_path / "out", "pbft", "--promises", *seeds_between(*promises))
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 2
+
+
 @pytest.mark.pinned("2dbf04e")
 @pytest.mark.parametrize("commit", PREVIOUS_COMMITS)
 def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
