@@ -103,13 +103,14 @@ class LockedProgram:
         if process.returncode is not None:
             return process.returncode
 
+        trouble = self._tenure.trouble
         tree = ProcessTree(process.pid)
         tree.send(signal.SIGTERM)
         with suppress(subprocess.TimeoutExpired):
             await asyncio.to_thread(process.wait, max(0, self._tenure.seconds_left - POLL_SECONDS))
         tree.kill()
         await asyncio.to_thread(process.wait)
-        raise LeaseExpired(f"the lease of the lock {name!r} was not renewed in time, so {self._command[0]} was stopped")
+        raise LeaseExpired(f"the lease of the lock {name!r} {trouble}, so {self._command[0]} was stopped")
 
     def _signal_received(self, number: int, task: asyncio.Task[object]) -> None:
         if self._process is not None:

@@ -109,6 +109,7 @@ def make_client(
     timeout: float = TIMEOUT_SECONDS,
     borrow: Callable[[], Sequence[Credentials]] = tuple,
     find_other: FindOther = find_no_other,
+    first_revision: int | None = None,
 ) -> ByzantineClient:
     """Return a client that signs with the credentials `own`."""
     return ByzantineClient(
@@ -122,4 +123,5 @@ def make_client(
         timeout=timeout,
         borrow=borrow,
         find_other=find_other,
+        first_revision=first_revision,
     )

@@ -155,7 +155,7 @@ class ByzantineClient:
     Commands that wait at the same time share one request. Each of its `credentials` can have one request in flight;
     more than one is used only if the commands do not fit, or if some member has not been upgraded. The replicas run the
     protocol `title`. With `asks_all`, requests go to all of them at once. After a fork, `borrow` gives the child other
-    credentials. With `find_other`, the client follows a replacement.
+    credentials. With `find_other` and `first_revision`, the client and its leases outlast a replacement.
     """
 
     def __init__(
@@ -171,10 +171,11 @@ class ByzantineClient:
         timeout: float = TIMEOUT_SECONDS,
         borrow: Callable[[], Sequence[Credentials]] = tuple,
         find_other: FindOther = find_no_other,
+        first_revision: int | None = None,
     ) -> None:
         self.nodes = dict(nodes)
         self.timeout = timeout
-        self.identity = client_identity(cluster, tls)
+        self.identity = client_identity(cluster, tls, first_revision)
         self._title = title
         self._config = config
         self._asks_all = asks_all
@@ -570,7 +571,8 @@ class ByzantineClient:
         if other is not None and other.is_successor:
             self._fail_calls(other.error)
         elif is_refused:
-            self._fail_calls(partial(ClusterReplaced, refusals[0]))
+            keeps_leases = sum(link.keeps_leases for link in self._links.values()) >= self._config.witness
+            self._fail_calls(partial(ClusterReplaced, refusals[0], keeps_leases=keeps_leases))
         return False
 
     def _count_connections(self) -> int:
@@ -630,7 +632,7 @@ class ByzantineClient:
         if self._process != os.getpid():
             self._process = os.getpid()
             self._loop = None
-            self.identity = client_identity(self.identity.cluster, self.identity.tls)
+            self.identity = client_identity(self.identity.cluster, self.identity.tls, self.identity.first_revision)
             keep_inherited(self._links, self._tasks)
             for credentials in self._credentials:
                 credentials.release()

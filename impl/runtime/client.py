@@ -148,8 +148,8 @@ class Client:
             result = await client.submit(b"command")
 
     Many commands may be in flight. Each is applied once, however often it is sent. `timeout`, in seconds, is the
-    default for all calls. After a fork, the child gets a session of its own. `open_client` sets `find_other`, with
-    which the client follows a replacement.
+    default for all calls. After a fork, the child gets a session of its own. `open_client` sets `find_other` and
+    `first_revision`, with which the client and its leases outlast a replacement.
 
     A call raises NotLeader if no leader has answered in time and nothing was changed, OutcomeUnknown if something may
     have been changed, CommandFailed if the state machine raised, and ServiceError if the replicas refuse.
@@ -164,12 +164,13 @@ class Client:
         timeout: float = TIMEOUT_SECONDS,
         local: Local | None = None,
         find_other: FindOther = find_no_other,
+        first_revision: int | None = None,
     ) -> None:
         if not nodes:
             raise ValueError("a client needs at least one node")
         self.nodes = {name: parse_address(address) for name, address in nodes.items()}
         self.timeout = timeout
-        self._routes = Routes(self.nodes, client_identity(cluster, tls), local, find_other)
+        self._routes = Routes(self.nodes, client_identity(cluster, tls, first_revision), local, find_other)
         self._process = os.getpid()
         self._session: _Session | None = None
         self._opening = asyncio.Lock()
@@ -345,7 +346,7 @@ class Client:
         """Begin again in a forked process, whose commands would otherwise have the same numbers as its parent's."""
         keep_inherited(self._routes)
         identity = self._routes.identity
-        self._routes = self._routes.renewed(client_identity(identity.cluster, identity.tls))
+        self._routes = self._routes.renewed(client_identity(identity.cluster, identity.tls, identity.first_revision))
         self._process = os.getpid()
         self._loop = None
         self._session = None
@@ -482,9 +483,9 @@ class Client:
             await asyncio.wait([reply], timeout=PAUSE_SECONDS)
 
 
-def client_identity(cluster: str, tls: Tls | None) -> Identity:
+def client_identity(cluster: str, tls: Tls | None, first_revision: int | None) -> Identity:
     """Return an identity that no other client has."""
-    return Identity(cluster, f"client-{uuid.uuid4().hex[:12]}", "client", tls)
+    return Identity(cluster, f"client-{uuid.uuid4().hex[:12]}", "client", tls, first_revision=first_revision)
 
 
 def keep_inherited(*owners: object) -> None:

@@ -234,7 +234,14 @@ def client_of(
 ) -> ServiceClient:
     """Return a client of `cluster`, which was read from `file`. Without `find_other`, it follows no successor."""
     if cluster.protocol not in BYZANTINE:
-        client = Client(cluster.nodes, cluster=cluster.cluster, tls=tls, timeout=timeout, find_other=find_other)
+        client = Client(
+            cluster.nodes,
+            cluster=cluster.cluster,
+            tls=tls,
+            timeout=timeout,
+            find_other=find_other,
+            first_revision=cluster.first_revision,
+        )
         client.follow_nodes(partial(_changed_nodes, working_folder() / file, cluster, dict(cluster.nodes)))
         return client
     from .byzantine import make_client
@@ -242,7 +249,16 @@ def client_of(
 
     borrow = partial(borrow_credentials, file.parent / KEYS_FOLDER, cluster.clients, public_keys_of(cluster), parallel)
     return make_client(
-        cluster.protocol, cluster.nodes, cluster.clients, borrow(), cluster.cluster, tls, timeout, borrow, find_other
+        cluster.protocol,
+        cluster.nodes,
+        cluster.clients,
+        borrow(),
+        cluster.cluster,
+        tls,
+        timeout,
+        borrow,
+        find_other,
+        cluster.first_revision,
     )
 
 

@@ -47,13 +47,15 @@ class ClusterReplaced(NotLeader):
     """Another cluster has taken the place of this one, and the client has not followed. Nothing was changed.
 
     If it `is_final`, the new cluster may lack acknowledged writes, and the program must connect again. Otherwise a
-    retry is useless until the client has the new cluster file.
+    retry is useless until the client has the new cluster file. It `keeps_leases` if the new members report that no
+    write was lost, so that leases and locks still hold.
     """
 
     is_final = False
 
-    def __init__(self, answers: str) -> None:
+    def __init__(self, answers: str, *, keeps_leases: bool = False) -> None:
         super().__init__(None, answers)
+        self.keeps_leases = keeps_leases
         self.args = (answers,)
 
 

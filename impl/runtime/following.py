@@ -8,6 +8,9 @@ A restore or recovery founds a successor too, but may lose writes that the progr
 
 Only the file decides, and never a member, which may lie. The file gets a successor only once the old cluster has
 stopped serving for good (see `seal`), so a client need not wait until a member refuses it.
+
+Until the file arrives, a holder must still know whether its lease holds. So the successor's refusal names its first
+revision, and the client compares that with its own; see `ClusterReplaced.keeps_leases`.
 """
 
 from __future__ import annotations

@@ -166,7 +166,9 @@ class Replica(Receiver):
         )
         self._listen_at = listen or nodes[name]
         self._tick_seconds = _tick_length(election_timeout, tick_seconds, self._protocol.traits)
-        self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces))
+        # A successor without an initial state has lost every write, whatever its first revision.
+        announced_revision = None if initial_state is None else first_revision
+        self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces), announced_revision)
         self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._router.request_here))
 
         self._writer = ThreadPoolExecutor(1, f"{name}-disk")

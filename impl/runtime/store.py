@@ -51,6 +51,7 @@ MAX_RENEWAL_SECONDS = 10.0
 ENTRY_SHARE = 1 / 4
 """A block is entered only while more than this share of its time to live is left."""
 
+_NOT_RENEWED = "was not renewed in time"
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -84,12 +85,14 @@ def holder_clock() -> float:
 class Tenure:
     """The time of `holder_clock` `until` which a lease is known to last. `has_ended` is set once it is over.
 
-    It counts only in the holder's `process`, because a forked one does not learn of the end.
+    It counts only in the holder's `process`, because a forked one does not learn of the end. `trouble` says why no more
+    time is left, as the predicate of a sentence about the lease.
     """
 
     until: float = 0.0
     has_ended: bool = False
     process: int = 0
+    trouble: str = _NOT_RENEWED
 
     @property
     def seconds_left(self) -> float:
@@ -300,7 +303,7 @@ class AsyncStore:
         deadline = time.monotonic() + (wait.answer_seconds or max(ttl, MIN_ANSWER_SECONDS))
         while tenure.seconds_left <= ENTRY_SHARE * ttl:
             if tenure.has_ended or time.monotonic() > deadline:
-                raise LeaseExpired(f"the lease {lease} was not renewed in time; try a longer ttl")
+                raise LeaseExpired(f"the lease {lease} {_NOT_RENEWED}; try a longer ttl")
             await asyncio.sleep(FIRST_POLL_SECONDS)
 
     async def _keep_alive(self, lease: int, ttl: float, tenure: Tenure) -> None:
@@ -319,14 +322,22 @@ class AsyncStore:
             # A later answer is worthless, and a short limit makes the client leave a hung member sooner.
             is_renewed = await self.send(wire.Renew(lease), bool, timeout=min(ttl, MAX_RENEWAL_SECONDS))
         except ClusterReplaced as error:
-            # Until the new cluster file arrives, it is unknown whether a restore has released the lease's locks.
-            tenure.until = min(tenure.until, sent_at)
+            if error.keeps_leases:
+                tenure.trouble = f"{_NOT_RENEWED} ({error})"
+            else:
+                # A restore or recovery releases all locks.
+                tenure.until = min(tenure.until, sent_at)
+                tenure.trouble = f"may have ended with its cluster ({error})"
             if not error.is_final:
                 await asyncio.sleep(LAST_POLL_SECONDS)
             return not error.is_final
         except ServiceError as error:
             # A successor has no leases until its members have met.
-            return isinstance(error, NotLeader | OutcomeUnknown | NotUpgraded)
+            if isinstance(error, NotLeader | OutcomeUnknown | NotUpgraded):
+                return True
+            tenure.trouble = f"cannot be renewed ({error})"
+            return False
+        tenure.trouble = _NOT_RENEWED if is_renewed else "has expired or was revoked"
         if is_renewed:
             tenure.until = sent_at + ttl
         return is_renewed

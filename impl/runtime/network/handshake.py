@@ -91,12 +91,17 @@ class _OldVersion(Refused):
 
 
 class Superseded(Refused):
-    """The other side belongs to a cluster that has replaced this side's."""
+    """The other side belongs to a cluster that has replaced this side's. It `keeps_leases` if no write was lost."""
+
+    keeps_leases = False
 
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """The local side of connections. Only a member has an `address`, and clusters that its own `replaces`."""
+    """The local side of connections. Only a member has an `address`, and clusters that its own `replaces`.
+
+    `first_revision` is the cluster's, if it is known. A replacement keeps it, and a loss of writes raises it.
+    """
 
     cluster: str
     name: str
@@ -104,6 +109,13 @@ class Identity:
     tls: Tls | None = None
     address: str = ""
     replaces: frozenset[str] = frozenset()
+    first_revision: int | None = None
+
+
+def advice_for_predecessor(identity: Identity) -> str:
+    """Return the end of the refusal REPLACED. It has the first revision as text, since `Welcome` cannot grow."""
+    revision = "" if identity.first_revision is None else f" (first revision {identity.first_revision})"
+    return f"{revision}; use the new cluster file"
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -226,7 +238,10 @@ class Dialled(Greeted):
         elif refusal.startswith(OTHER_VERSION):
             self.close(_OldVersion(message))
         elif refusal.startswith(REPLACED):
-            self.close(Superseded(message))
+            error = Superseded(message)
+            if self.identity.first_revision is not None:
+                error.keeps_leases = refusal.endswith(advice_for_predecessor(self.identity))
+            self.close(error)
         else:
             self.close(Refused(message))
 

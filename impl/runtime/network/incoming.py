@@ -20,6 +20,7 @@ from .handshake import (
     Refused,
     Role,
     Welcome,
+    advice_for_predecessor,
 )
 from .tls import names_in
 
@@ -80,7 +81,7 @@ class Incoming(Greeted):
         if hello.magic != MAGIC or hello.version not in (OLD_VERSION, VERSION):
             return f"{OTHER_VERSION} {hello.magic} {hello.version}, not {MAGIC} {OLD_VERSION} or {VERSION}"
         if hello.cluster in own.replaces:
-            return f"{REPLACED} by {own.cluster!r}; use the new cluster file"
+            return f"{REPLACED} by {own.cluster!r}{advice_for_predecessor(own)}"
         if hello.cluster != own.cluster:
             return f"it is of the cluster {hello.cluster!r}, not of {own.cluster!r}"
         if hello.dest != own.name:

@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
+from comitia.impl.commands.locking import POLL_SECONDS, LockedProgram
+from comitia.impl.runtime import AsyncStore, LeaseExpired, connect_async
 from comitia.impl.runtime import cluster as cluster_module
+from comitia.impl.runtime import store as store_module
 from comitia.impl.runtime.admin.succession import after_loss, renamed, successor_of
 from comitia.impl.runtime.cluster import Cluster, write_cluster
+from comitia.impl.runtime.coordination import Revoke
+from comitia.impl.runtime.keyvalue import KeyValueStore
 
-from .deployment import deployed
-from .support import run
+from .deployment import PATIENCE_SECONDS, deployed
+from .support import run, until
 
 
 def restored(cluster):
@@ -71,5 +78,51 @@ def test_a_burst_of_calls_does_not_read_the_file_for_each(tmp_path, monkeypatch)
             monkeypatch.setattr(cluster_module, "_read_again", readings.append)
             await asyncio.gather(*[cluster.client.submit(b"1") for _ in range(300)])
             assert len(readings) < 100
+
+    run(main)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("protocol", ["zab", "pbft"])
+@pytest.mark.parametrize("event", ["replacement", "restore", "empty successor", "revocation"])
+def test_a_locked_program_runs_only_while_its_lease_holds(tmp_path, monkeypatch, protocol, event):
+    """The holder never gets the new cluster file. Its clock moves only on demand, and it renews only after `event`."""
+    holder = SimpleNamespace(now=0, may_renew=asyncio.Event())
+    keep_alive = AsyncStore._keep_alive
+
+    async def keep_alive_later(*arguments):
+        await holder.may_renew.wait()
+        await keep_alive(*arguments)
+
+    monkeypatch.setattr(AsyncStore, "_keep_alive", keep_alive_later)
+    monkeypatch.setattr(store_module, "holder_clock", lambda: holder.now)
+    trouble = {"replacement": "was not renewed in time .*new cluster file", "revocation": "has expired or was revoked"}
+
+    async def main():
+        async with deployed(tmp_path / "nodes", protocol, size=1, machine=KeyValueStore) as cluster:
+            copy = shutil.copytree(cluster.folder, tmp_path / "holder", ignore=shutil.ignore_patterns("n1"))
+            async with connect_async(copy / cluster.file.name, timeout=PATIENCE_SECONDS) as store:
+                program = LockedProgram(["sleep", "100"], 600)
+                running = asyncio.ensure_future(program.run(store, "job", None))
+                await until(lambda: program._process, PATIENCE_SECONDS)
+                if event == "revocation":
+                    await store.send(Revoke(min(store._tenures)), bool)
+                else:
+                    await cluster.stop()
+                    make_successor = restored if event == "restore" else successor_of
+                    successor = make_successor(cluster_module.read_cluster(cluster.file))
+                    write_cluster(cluster.file, replace(successor, backup=""))
+                    await cluster.start(initial_state=None if event == "empty successor" else KeyValueStore().save())
+
+                holder.now = 250
+                holder.may_renew.set()
+                if event == "replacement":
+                    await until(lambda: "new cluster file" in program._tenure.trouble, PATIENCE_SECONDS)
+                    await asyncio.sleep(5 * POLL_SECONDS)
+                    assert program._process.poll() is None
+                    holder.now = 510
+                with pytest.raises(LeaseExpired, match=trouble.get(event, "may have ended with its cluster")):
+                    await running
+                assert program._process.returncode < 0
 
     run(main)

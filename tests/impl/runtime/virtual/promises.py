@@ -340,8 +340,9 @@ class Promises:
             await asyncio.sleep(8)
             if self._cluster.protocol != "raft":
                 error = await self._refusal_of(anext(changes))
-                # For all that the client knows, this successor comes from a restore.
-                assert "use the new cluster file" in str(error) and not error.is_final and not store.holds(token)
+                assert "use the new cluster file" in str(error) and not error.is_final
+                # A renewal has been refused by now, and the lease still runs.
+                assert store.holds(token) and not store.holds(token, 7.5)
             self._cluster.inform_clients()
             assert (await anext(changes)).key == "k"
             await asyncio.sleep(3)
@@ -366,7 +367,7 @@ class Promises:
         await restore(backup, file, in_place=True)
         await self._start_successor(self._hosts)
         await self._cluster.await_contact()
-        await self._refusal_of(late.get("k"))
+        assert not (await self._refusal_of(late.get("k"))).keeps_leases
         self._cluster.inform_clients()
         await require_refusal(early)
 
