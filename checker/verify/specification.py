@@ -132,9 +132,12 @@ class Specification:
         for child in ir.children(node):
             yield from self._called_actions(child)
 
-    def gaps(self) -> list[Notice]:
+    def gaps(self, *, is_core: bool) -> list[Notice]:
         """Describe what the events leave unchecked. Raise SpecError if they check nothing."""
         if not self._search_for.cache_info().currsize:  # No event was ever looked up.
+            if is_core:
+                problem = f"the core takes no step in this model, so nothing is compared with {self.name}"
+                raise CodeError(problem, hint="a model sets the timeouts; take them from the constructor's arguments")
             raise CodeError(f"no handler calls `trace`, so nothing is compared with {self.name}")
         return list(self._binder.finish().gaps)
 

@@ -138,6 +138,8 @@ class Stages(Report):
             return
         self.result = replace(self.result, verdict=Verdict.PASS)
         remark = f", but {LOST_TOLERANCE}" if has_lost_tolerance else ""
+        if self._tests_alone and (broken := len(self._alone.broken_timer_rules)):
+            remark += f"{' and' if remark else ', but the core'} breaks {quantity(broken, 'timer rule')}"
         remark += f"; the core does not fit {quantity(excused, 'small model')}" if excused else ""
         if remark:
             self._headline = f"no error found{remark}"

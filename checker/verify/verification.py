@@ -293,7 +293,7 @@ class Verification(Report):
         system = self.system
         rules = self._parts.rules
         if self.spec is not None:
-            yield from self.spec.gaps()
+            yield from self.spec.gaps(is_core=self._core_model is not None)
         elif not system.invariants and system.history is None:
             yield old_warning("the system has no invariants, so only exceptions were looked for")
         for timer in system.timeouts:

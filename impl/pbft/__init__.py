@@ -1,6 +1,7 @@
 """PBFT (Castro and Liskov 1999) as pure cores for replicas and clients. Of 3f + 1 replicas, f may be faulty.
 
 paper           the paper's algorithm in one file, as `PaperPbft`. Read that first
+paper_snapshots shows its state to the tests
 core            the replica that the services run
 client          the client
 effects         the contract with the driver
@@ -47,6 +48,7 @@ from .messages import (
     ViewChange,
     fault_of,
 )
+from .paper_snapshots import snapshot_of
 from .state import DurableState, SlotPicture, Snapshot
 from .tracing import Tracer
 
@@ -122,4 +124,5 @@ __all__ = [
     "ViewChange",
     "digest_of",
     "fault_of",
+    "snapshot_of",
 ]

@@ -77,7 +77,6 @@ from comitia.impl.pbft import (
     Request,
     Send,
     Signed,
-    SlotPicture,
     Snapshot,
     StableCheckpoint,
     StateBody,
@@ -85,6 +84,7 @@ from comitia.impl.pbft import (
     ViewChange,
     digest_of,
     fault_of,
+    snapshot_of,
 )
 from comitia.impl.signing import Signature, are_votes_for, make_votes, signers_of
 
@@ -205,16 +205,6 @@ class PaperPbft:
     def _reply(self, record: ClientRecord) -> None:
         reply = Reply(self.view, record.timestamp, record.client, record.result)
         self._send(self.authentication.seal(reply, [record.client]), record.client)
-
-    def _remember(self, record: ClientRecord) -> None:
-        """Keep a client's last reply, and end its wait. A later request of that client goes to the end of the queue."""
-        self.last_replies[record.client] = record
-        # Not in the paper: only the longest wait restarts the timer. A faulty primary could otherwise starve a client.
-        if not self.waiting or record.client == next(iter(self.waiting)):
-            self.timers.waited_ticks = self.timers.attempts = 0
-        request = self.waiting.pop(record.client, None)
-        if request is not None and request.content.timestamp > record.timestamp:
-            self.waiting[record.client] = request
 
     # 4.2 Normal-case operation ---------------------------------------------------------------------------------------
 
@@ -337,7 +327,8 @@ class PaperPbft:
         self.executed = execution.sequence
         for request, result in zip(execution.requests, outcome.results, strict=True):
             record = ClientRecord(request.client, request.timestamp, digest_of(request), result)
-            self._remember(record)
+            self.last_replies[record.client] = record
+            self._end_wait(record)
             self._reply(record)
         if execution.is_checkpoint and outcome.state is not None:
             self._take_checkpoint(outcome.state)
@@ -408,7 +399,8 @@ class PaperPbft:
         self.executed = state.sequence
         for record in state.clients:
             if record.timestamp > self._last_timestamp(record.client):
-                self._remember(record)
+                self.last_replies[record.client] = record
+                self._end_wait(record)
 
     def _is_between_water_marks(self, sequence: int) -> bool:
         """Return True if h < n <= H. The high mark keeps a faulty primary from using up the numbers [InWindow]."""
@@ -435,6 +427,18 @@ class PaperPbft:
         self.timers.waited_ticks = self.timers.waited_ticks + 1 if is_running else 0
         if self.timers.waited_ticks >= self.timeout_ticks or self.timers.abandoned_view == self.view:
             self._send_view_change(self.view + 1)
+
+    def _end_wait(self, record: ClientRecord) -> None:
+        """Restart the timer when a request has been executed, since others may still wait (section 4.4).
+
+        Not in the paper: only the longest wait restarts it. A faulty primary could otherwise starve a client.
+        """
+        if not self.waiting or record.client == next(iter(self.waiting)):
+            self.timers.waited_ticks = self.timers.attempts = 0
+        # A later request of the same client goes to the end of the queue.
+        request = self.waiting.pop(record.client, None)
+        if request is not None and request.content.timestamp > record.timestamp:
+            self.waiting[record.client] = request
 
     def _views_asked_from(self, first: int) -> list[int]:
         return [message.content.view for message in self.view_changes.values() if message.content.view >= first]
@@ -785,34 +789,8 @@ class PaperPbft:
         return list(self.checkpoints.values())
 
     def snapshot(self) -> Snapshot:
-        """Return a frozen copy of the state, from which `Tracer` derives the steps of the specification."""
-        return Snapshot(
-            view=self.view,
-            is_active=self.is_active,
-            low=self.low,
-            executed=self.executed,
-            slots={sequence: self._picture(sequence, slot) for sequence, slot in sorted(self.log.items())},
-            checkpoints={sequence: _digests(votes) for sequence, votes in self.checkpoint_votes.items()},
-            view_changes={sender: message.content.view for sender, message in self.view_changes.items()},
-            timestamps={client: record.timestamp for client, record in self.last_replies.items()},
-            waiting={client: request.content.timestamp for client, request in self.waiting.items()},
-            is_missing_state=self.executed < self.latest_stable.sequence,
-            last_checkpoint=self.last_checkpoint,
-        )
-
-    def _picture(self, sequence: int, slot: Slot) -> SlotPicture:
-        vote = None if slot.pre_prepare is None else slot.pre_prepare.content
-        return SlotPicture(
-            sequence=sequence,
-            view=None if vote is None else vote.view,
-            digest=None if vote is None else vote.digest,
-            prepares=_digests(slot.prepares),
-            commits=_digests(slot.commits),
-            is_prepared=self.replica_id in slot.commits,
-            is_committed=self._committed_local(slot),
-            prepared=None if slot.certificate is None else (slot.certificate.view, slot.certificate.digest),
-            has_body=vote is not None and slot.body_of(vote.digest) is not None,
-        )
+        """Return a frozen copy of the public attributes, from which `Tracer` derives the specification's steps."""
+        return snapshot_of(self, self._committed_local)
 
     def __repr__(self) -> str:
         view = f"{'view' if self.is_active else 'changing to view'} {self.view}"
@@ -829,10 +807,6 @@ def _add_vote(votes: dict[str, Signed[Any]], message: Signed[Any]) -> Refusal | 
 
 def _matching(votes: Mapping[str, Signed[Any]], digest: bytes) -> list[Signed[Any]]:
     return [vote for vote in votes.values() if vote.content.digest == digest]
-
-
-def _digests(votes: Mapping[str, Signed[Any]]) -> dict[str, bytes]:
-    return {sender: vote.content.digest for sender, vote in votes.items()}
 
 
 def _signature(message: Signed[Any] | None) -> bytes:

@@ -21,7 +21,7 @@ from comitia.impl.simulator.registry import SIMULATORS
 from ..protocols.runs import run_seeds
 
 TARGET_PERCENT = 97
-NO_CORE = "tracing.py", "paper.py"
+NO_CORE = "tracing.py", "paper.py", "paper_snapshots.py"
 
 
 def core_files(protocol: str) -> list[Path]:

@@ -14,7 +14,8 @@ raft: Raft's harness. `raft_draws` draws recipes for inputs, which `raft_peers` 
 `raft_events` reports to the specification, and `raft_reads` and `raft_duties` check what that leaves open. `raft_probe`
 detects a core that needs other peers.
 
-paper_raft: the harness of a core of figure 2, with its peers in `paper_raft_peers`.
+paper_raft: the harness of a core of figure 2, with its peers in `paper_raft_peers` and its timer rules in
+`paper_raft_timer`.
 
 pbft: PBFT's harness.
 """

@@ -38,6 +38,8 @@ class Harness(ABC):
     """The module that the core follows, if it is not that of the protocol's full core."""
     RULES: ClassVar[Mapping[str, str]]
     """The rules that `require` checks outside the specification, each with a sentence that states it."""
+    TIMER_RULES: ClassVar[Mapping[str, str]] = {}
+    """The rules that `expect` checks. A safe core may time its steps in another way, so a breach is only a warning."""
     MOVES: ClassVar[int]
     """The number of moves in a run."""
 
@@ -46,6 +48,8 @@ class Harness(ABC):
         self.events: list[Event] = []
         self.exercised = Counter[str]()
         """The number of checks of each rule."""
+        self.departures: dict[str, str] = {}
+        """The first breach of each of `TIMER_RULES`."""
 
     @classmethod
     def probe(cls, make_core: MakeCore) -> None:
@@ -101,3 +105,9 @@ class Harness(ABC):
         self.exercised[rule] += 1
         if not holds:
             raise BrokenRule(rule, detail)
+
+    def expect(self, rule: str, holds: bool, detail: str) -> None:
+        """Count a check of one of `TIMER_RULES`, and record a breach. The run goes on."""
+        self.exercised[rule] += 1
+        if not holds:
+            self.departures.setdefault(rule, detail)

@@ -22,14 +22,22 @@ from ....impl.raft.tracing import (
 from ....impl.trace import Event, Header
 from ..cores.raft import entry_text
 from ..display import text_of
+from . import paper_raft_timer
 from .harness import Harness, Json, MakeCore
 from .paper_raft_peers import OPTIONS, PaperPeers, draw_recipe
+from .paper_raft_timer import HEARTBEAT_TICKS, TIMEOUT_TICKS, RaftTimer
 from .raft_logs import COMMANDS, NEW_TERM, OWN, extended, last_term
 
-HEARTBEAT_TICKS = 2
-TIMEOUT_TICKS = 6
 SILENT_TICKS = 200 * TIMEOUT_TICKS
 """The time after which any timer must have expired. It leaves room for a back-off."""
+NOISES: dict[str, Json] = {
+    "an old leader": {"kind": "entries", "later": -1},
+    "an old candidate": {"kind": "candidate", "later": -1},
+    "a refused candidate": {"kind": "candidate"},
+    "a refused vote": {"kind": "vote", "refuses": 0},
+    "a late acknowledgement": {"kind": "acknowledgement"},
+}
+"""The recipes of the messages that must not put off an election."""
 PEERS = "bc", "bc", "bcd", "bcde"
 WEIGHTS = {
     Role.FOLLOWER: {"entries": 8, "candidate": 4, "vote": 1, "acknowledgement": 1, "duplicate": 2, "ticks": 3,
@@ -55,8 +63,10 @@ class PaperRaftHarness(Harness):
         "ReturnPosition": "A leader returns the index and the term of a command's entry. Any other server refuses it.",
         "EnterLaterTerm": "A server takes the term of any message whose term is later than its own.",
         "CampaignWithCause": "A server does not campaign while it hears its leader.",
-        "ActOnSilence": "If only earlier terms are heard, a server campaigns. A leader sends to each follower.",
+        "ActOnSilence": "A server that hears no leader and grants no vote campaigns. A leader sends to each follower.",
+        "NameLeader": "`leader` is the leader of the current term once the server has heard it, and None until then.",
     }
+    TIMER_RULES = paper_raft_timer.RULES
 
     def __init__(self, start: Json, make_core: MakeCore | None) -> None:
         super().__init__(start, make_core)
@@ -85,17 +95,19 @@ class PaperRaftHarness(Harness):
             return draw_recipe(rng, kind, self._others)
         if kind == "ticks":
             return {"kind": kind, "count": rng.randrange(1, TIMEOUT_TICKS)}
-        if kind == "silence" and (noise := rng.choice((None, None, "entries", "candidate"))):
-            return {"kind": kind, "noise": noise}
+        if kind == "silence" and rng.random() < 0.5:
+            return {"kind": kind, "noise": rng.choice(list(NOISES))}
         return {"kind": kind}
 
     def header(self) -> Header:
         return make_header((OWN, *self._others), [command.encode() for command in COMMANDS])
 
     def boot(self) -> None:
-        self._core = self._make_core(OWN, self._others, self._config, lambda: TIMEOUT_TICKS, self._disk)
+        self._timer = RaftTimer(self, self._others)
+        self._core = self._make_core(OWN, self._others, self._config, self._timer.draw_timeout_ticks, self._disk)
         self._state: Snapshot = self._core.snapshot()
         self._applied = 0
+        self._leader: str | None = None
         self._ticks_since_leader = TIMEOUT_TICKS
         if self.events:
             self.events += crash_event(OWN), restart_event(OWN, self._state)
@@ -154,15 +166,17 @@ class PaperRaftHarness(Harness):
             self._ticks_since_leader = 0
 
     def _await_campaign(self, noise: str | None) -> None:
-        """Let time pass until the core campaigns. Stale messages of the kind `noise` must not stop it."""
+        """Let time pass until the core campaigns. Messages of the kind `noise` must not stop it."""
         term = self._state.current_term
         for tick in range(SILENT_TICKS):
             if noise and tick % (TIMEOUT_TICKS - 1) == 0:
-                self._deliver({"kind": noise, "from": self._others[0], "later": -1})
+                sender = next(peer for peer in self._others if peer != self._state.voted_for)
+                self._deliver(NOISES[noise] | {"from": sender})
             self._tick()
             if self._state.current_term != term:
                 break
-        detail = f"the core never campaigns, although {SILENT_TICKS:,} ticks pass."
+        detail = f"the core never campaigns, although it hears {f'only {noise}' if noise else 'nothing'}"
+        detail += f" for {SILENT_TICKS:,} ticks."
         self.require("ActOnSilence", self._state.current_term != term, detail)
 
     def _await_heartbeats(self) -> None:
@@ -194,6 +208,20 @@ class PaperRaftHarness(Harness):
             self.events.append(Event(OWN, "CarryOutEffects", arguments, observe_all(OWN, after)))
         self._write(effects)
         self._apply(effects)
+        self._check_leader(cause, before)
+        self._timer.watch(cause, before, sent, after)
+
+    def _check_leader(self, cause: Tick | Proposal | Receipt, before: Snapshot) -> None:
+        state = self._state
+        message = cause.message if isinstance(cause, Receipt) else None
+        if state.role is Role.LEADER:
+            self._leader = OWN
+        elif isinstance(message, AppendRequest) and message.term == state.current_term:
+            self._leader = message.source
+        elif state.current_term != before.current_term or self._leader == OWN:
+            self._leader = None
+        named = self._core.leader
+        self.require("NameLeader", named == self._leader, f"`leader` is {named!r}, and not {self._leader!r}.")
 
     def _write(self, effects: Effects) -> None:
         disk = self._disk = self._disk.after(effects.persist)

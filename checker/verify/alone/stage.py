@@ -12,6 +12,7 @@ from ....model.diagnostics import TraceError, place_object
 from ....model.gc_pause import gc_paused
 from ....model.source import Span
 from ....model.structs import replace, values_of
+from ....model.warning_kinds import Notice, WarningKind
 from ...conformance.diagnosis.refusal import Refusal
 from ...conformance.reports.answer import trace_answer
 from ...page.answer import Answer
@@ -32,12 +33,13 @@ from .harness import Harness, Json, Unsupported
 from .judge import Finding, Judge
 from .paper_raft import PaperRaftHarness
 from .pbft.harness import PbftHarness
+from .pbft.paper import PaperPbftHarness
 from .raft import RaftHarness
 from .runs import Run, draw_run, repeat_run
 from .shrinking import Shrinker
 
 HARNESSES: dict[str, type[Harness]] = {"raft": RaftHarness, "pbft": PbftHarness}
-PAPER_HARNESSES = HARNESSES | {"raft": PaperRaftHarness}
+PAPER_HARNESSES: dict[str, type[Harness]] = {"raft": PaperRaftHarness, "pbft": PaperPbftHarness}
 MADE_UP = (
     "The starting state and the inputs were made up; no cluster has run. See docs/reference/python-systems.md.",
     "`--save FILE` keeps this run for `--replay FILE`.",
@@ -60,6 +62,7 @@ class Alone(Report):
         self._folder = folder
         self._protocol = folder.protocol
         self._checks = Counter[str]()
+        self.broken_timer_rules: set[str] = set()
         is_paper = subclass is not None and subclass.is_paper
         self._harness_class = (PAPER_HARNESSES if is_paper else HARNESSES)[folder.protocol]
         self._make_core = subclass.make_core if subclass else None
@@ -95,13 +98,21 @@ class Alone(Report):
             stats.seconds = time.perf_counter() - started
             if finding is not None:
                 return
+            self._warn_of_departures(run.harness)
             progress(stats)
 
         actions = {name: self._judge.actions[name] for name in self._judge.followed_actions()}
-        rules = dict.fromkeys(self._harness_class.RULES, 0) | self._checks
+        rules = dict.fromkeys([*self._harness_class.RULES, *self._harness_class.TIMER_RULES], 0) | self._checks
         self.exercised = Exercised(actions=actions, rules=rules)
         self.result = replace(self.result, verdict=Verdict.PASS)
         self._explanation = "This is a test with random inputs, and no proof."
+
+    def _warn_of_departures(self, harness: Harness) -> None:
+        for rule, detail in harness.departures.items():
+            if rule not in self.broken_timer_rules:
+                self.broken_timer_rules.add(rule)
+                text = f"the core breaks the timer rule `{rule}`: {detail}. {harness.TIMER_RULES[rule]}"
+                self._warn(Notice(WarningKind.EXCEEDED_BUDGET, text, rule))
 
     def _require_unedited(self, finding: Finding) -> None:
         """Raise Unsupported if the broken rule restates one that the copy has edited. The peers assume it too."""

@@ -72,6 +72,7 @@ def test_a_bug_in_a_copy_is_found(bug, verify_copy):
 def test_a_safe_copy_passes_all_stages(edit, verify_copy):
     result = verify_copy(SAFE_EDITS.get(edit, ()))
     assert result and {stage["outcome"] for stage in result.stages} == {"pass"}, result.report
+    assert "timer rule" not in result.report
 
 
 @pytest.mark.pinned("none")

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import chain, pairwise
 from random import Random
-from typing import Any
+from typing import Any, ClassVar
 
 from .....impl.common.paper_cores import is_paper_core
 from .....impl.common.printing import brief
@@ -45,6 +45,7 @@ class PbftHarness(Harness):
         **duties.RULES,
     }
     MOVES = 40
+    DRIVER: ClassVar[type[Driver]] = Driver
 
     def __init__(self, start: Json, make_core: MakeCore | None) -> None:
         super().__init__(start, make_core)
@@ -116,7 +117,7 @@ class PbftHarness(Harness):
             disk = after_executing(self._peers, disk)
         if start["has_left"]:
             disk = after_leaving(self._peers, disk)
-        self._driver = Driver(self, self._peers, make_core, disk)
+        self._driver = self.DRIVER(self, self._peers, make_core, disk)
         self._duties = Duties(self._driver, self._peers)
 
     def draw(self, rng: Random) -> Json:
