@@ -200,7 +200,8 @@ class CopyCheck:
     # --- further hunts ------------------------------------------------------------------------------------------------
 
     def prove(self) -> None:
-        self._proofs.run(PROOF_SECONDS * len(self._model.hunts))
+        removing = {edit for edit in self._reports if self._exercise_of(edit) is Exercise.REMOVES_STEPS}
+        self._proofs.run(PROOF_SECONDS * len(self._model.hunts), removing)
 
     def further_hunts(self, model: Problem, *, checks_lemmas: bool) -> list[tuple[CatalogHunt, int]]:
         """Choose the hunts that follow the listed ones, each with its steps. `model` is the checked one."""

@@ -8,6 +8,7 @@ starts. The solver's count of resources ends one that an edit has made much hard
 
 from __future__ import annotations
 
+from collections.abc import Set
 from functools import partial
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
@@ -101,11 +102,16 @@ class Proofs:
         uses = self._edits.uses(problem, _claimed(claim))
         return uses.anywhere if uses.may_change_result else None
 
-    def run(self, allowance_seconds: float) -> None:
-        """Run the strongest proofs first, and none after a failure. Leave out one that would show nothing further."""
+    def run(self, allowance_seconds: float, removing: Set[Edit]) -> None:
+        """Run the strongest proofs first, and none after a failure. Leave out one that would show nothing further.
+
+        The edits in `removing` only remove steps. They can do no harm, so they are worth only a quick proof.
+        """
         by_strength = sorted(self._affected, key=lambda pair: _weakness(pair[0]))
         for proof, used in by_strength:
             if used and all(self._is_proved(edit, proof) for edit in used):
+                continue
+            if used and used <= removing and proof.seconds > QUICK_SECONDS:
                 continue
             if find_spec("z3") is None:
                 outcome = Outcome(proof, ProofReport.NOT_RUN, "the prover is not installed")

@@ -396,6 +396,13 @@ def test_an_edit_of_what_the_release_has_proved_needs_the_whole_proof(options, c
     assert report["comparison"]["proofs"] == {"bounded": "not proved"}
 
 
+@pytest.mark.parametrize(("seconds", "answers"), [(6, {"bounded": "proved"}), (7, {})])
+def test_an_edit_that_only_removes_steps_gets_only_a_quick_proof(compiler, seconds, answers):
+    add_proof(seconds=seconds)
+    edit("Tank.tla", "level < 3", r"level < 3 /\ level # 2")
+    assert check("--strict")[1]["comparison"]["proofs"] == answers
+
+
 def test_a_proof_that_the_release_lacks_runs_whole():
     add_proof()
     Path("bundled/tank/models.toml").write_text(FILES["models.toml"])
