@@ -113,6 +113,7 @@ def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
         ("raft/RaftExtended.tla", "StopReading(i) ==", "[answered EXCEPT ![i] = NoAnswers]", "answered"),
         ("epaxos/EPaxos.tla", "Recover(id, b) ==", "q.voted <= p.voted", "TRUE"),
         ("epaxos/EPaxos.tla", "Agreeing(P, offer) ==", r'"preaccepted" /\ p.deps = offer.deps}', '"preaccepted"}'),
+        ("raft/RaftExtended.tla", "ReadLaterByLease(i, n) ==", "n >= IndexToRead(i)", "n >= commitIndex[i]"),
     ],
     ids=[
         "quorum-rounded-down",
@@ -126,6 +127,7 @@ def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
         "answers-of-an-earlier-term",
         "recovery-takes-any-vote",
         "recovery-counts-other-dependencies",
+        "stale-read-in-an-optional-step",
     ],
 )
 def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_at_a_lemma):
@@ -179,3 +181,19 @@ def test_an_unsafe_edit_is_shown_with_its_harm(file, old, new, violated, tmp_pat
     module.write_text(module.read_text().replace(old, new))
     result = comitia.check(module.parent)
     assert (result.violated, result.lemmas.has_harm) == (violated, True)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "size"),
+    [
+        ("/\\ c.agreeing = Cardinality(c.quorum) - E\n     /\\ \\E x", "/\\ \\E x", 5),
+        ("N - E\n      /\\ fast'", "N - F\n      /\\ fast'", 7),
+    ],
+    ids=["after-a-failed-step", "with-more-replicas"],
+)
+def test_a_further_hunt_finds_harm_in_epaxos(old, new, size, tmp_path):
+    module = shutil.copytree(specs_folder() / "epaxos", tmp_path / "mine", copy_function=shutil.copyfile) / "EPaxos.tla"
+    module.write_text(module.read_text().replace(old, new))
+    result = comitia.check(module.parent)
+    assert result.violated == "Agreement"
+    assert result.hunted_in.startswith(f"{size} replicas")
