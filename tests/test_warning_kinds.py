@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[1]
-OLD_WARNINGS = 164
+OLD_WARNINGS = 163
 """The number of calls of `old_warning`. Lower it when one is removed."""
 DEFINE_OTHER = {"model/warning_kinds.py", "checker/targets/expected_warnings.py"}
 REPLACE_OTHER_WARNINGS = {
