@@ -6,6 +6,7 @@ from dataclasses import asdict
 
 import pytest
 from comitia.impl.raft import Config
+from comitia.impl.simulator import violations
 
 from ..guides import ROOT, follow_and_record
 
@@ -31,12 +32,14 @@ def test_the_table_of_rafts_config_has_each_field_with_its_defaults():
 
 
 def guarantees_in(source: str) -> set[str]:
-    """Return the names that `source` passes to `Finding` or `over_budget`, directly or through a variable `oracle`."""
+    """Return the names that `source` passes to `Finding` or `over_budget`, directly or through a name."""
     names = set()
     for node in ast.walk(ast.parse(source)):
         match node:
             case ast.Call(func=ast.Name("Finding" | "over_budget"), args=[ast.Constant(name), *_]):
                 names.add(name)
+            case ast.Call(func=ast.Name("over_budget"), args=[ast.Name(constant), *_]) if constant.isupper():
+                names.add(getattr(violations, constant))
             case ast.Call(func=ast.Name("Finding")):
                 assert ast.unparse(node.args[0]) == "oracle"
             case ast.Assign(targets=[ast.Name("oracle")]):

@@ -45,6 +45,7 @@ def test_results_equal_those_of_one_process(tmp_path: Path, config: str, options
 
 
 @pytest.mark.parametrize("seconds", ["0", "1e9"], ids=["equal rounds", "growing rounds"])
+@pytest.mark.pinned
 def test_the_length_of_its_rounds_does_not_change_a_simulation(tmp_path: Path, monkeypatch, seconds: str) -> None:
     mail_model(tmp_path, PLAIN)
     program = RANK_PROGRAM.replace("main()", f"simulation.ROUND_SECONDS = {seconds}\nmain()")

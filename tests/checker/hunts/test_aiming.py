@@ -227,6 +227,7 @@ def test_each_edit_is_judged_alone(compiler):
     assert check("--workers", "3")[1]["comparison"] == report["comparison"]
 
 
+@pytest.mark.pinned
 def test_new_actions_and_initial_states_are_judged_alone(compiler):
     actions = r"""Splash == level = 3 /\ level' = 1 /\ UNCHANGED turns
 Leak == turns = 7 /\ level' = 0 /\ UNCHANGED turns
