@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from comitia.checker.results.check_result import Verdict
@@ -35,8 +36,17 @@ class Example:
     generated: int | None
     distinct: int | None
 
+    def copied_to(self, root: Path) -> Example:
+        """Copy the model's folder below `root`, from where some models open their data. A test may edit the copy."""
+        folder = root / self.folder.name
+        module, config = (folder / path.relative_to(self.folder) for path in (self.module, self.config))
+        shutil.copytree(self.module.parent, module.parent)
+        return replace(self, folder=folder, module=module, config=config)
+
     def difference(self, outcome: Outcome) -> str | None:
         """Describe how an outcome differs from the manifest, or return None if it matches."""
+        if any(self.module.parent.glob("*.class")):
+            return None if "cannot run Java" in outcome.message else f"a refusal of Java expected, got {outcome}"
         if outcome.verdict not in VERDICTS[self.result]:
             return f"{self.result} expected, got {outcome}"
         for name in ("generated", "distinct"):

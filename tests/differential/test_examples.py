@@ -14,7 +14,6 @@ from __future__ import annotations
 import multiprocessing
 import os
 import queue
-import shutil
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -59,7 +58,7 @@ def test_a_public_model(
     record_property("model", str(example.config.relative_to(example.folder)))
     start = time.monotonic()
     check = check_along_paths if request.config.getoption("--examples-paths") else check_in_child
-    outcome, engine = check(example, tmp_path, request, max(60, PATIENCE * example.seconds))
+    outcome, engine = check(example.copied_to(tmp_path), tmp_path, request, max(60, PATIENCE * example.seconds))
     for name in ("generated", "distinct", "depth"):
         record_property(name, f"{getattr(outcome, name) or 0:,}")
     record_property("seconds", f"{time.monotonic() - start:.1f}")
@@ -68,12 +67,10 @@ def test_a_public_model(
 
 
 def check_along_paths(example: Example, folder: Path, request: pytest.FixtureRequest, seconds: int) -> Answer:
-    """Check a copy of the model, since one path edits it."""
     request.getfixturevalue("monkeypatch").delenv(FLAGS_VARIABLE)
     runtime_objects(request.getfixturevalue("compiler"))  # as in a wheel
-    copy = shutil.copytree(example.module.parent, folder / "copy")
-    arguments = [example.module.name, "--config", os.path.relpath(example.config, example.module.parent)]
-    walk = Walk(copy, arguments, request.config.stash[RUN_FOLDER], seconds=seconds)
+    arguments = [str(example.module), "--config", str(example.config)]
+    walk = Walk(folder, arguments, request.config.stash[RUN_FOLDER], seconds=seconds)
     if request.config.getoption("--examples-paths") == "all":
         walk.take_all_paths()
     else:
