@@ -11,7 +11,7 @@ no finding, since a safe variant has some too.
 3. The proofs are repeated for the actions that have changed.
 4. The saved steps go to further hunts, which repeat with other seeds those that have met a new step, or else all that
    use an edit. Raft and PBFT get some more, and so do the edits in a failed proof. If that proof's constants have
-   larger numbers than the model, one hunt takes those. An edit that is not tested yet gets a hunt with more nodes.
+   larger numbers than the model, one hunt takes those. An edit that may add steps gets more nodes.
    The search for harm has longer further hunts.
 
 An edit of the steps is *tested* if a walk has taken a new step that needs it, or if it only removes steps. If the walks

@@ -47,6 +47,8 @@ FAILED_STEP_HUNTS = 3
 """So much more work goes to so many of the hunts that have met a new step of an edit whose proof fails."""
 GROWN_UNITS = 2
 """The work of a hunt with more nodes. Its steps are slow, so it takes at most UNIT_STEPS."""
+MOST_GROWN = 2
+"""The most hunts with more nodes."""
 PROOF_SECONDS = 4
 """For each listed hunt, the allowance for the proofs, in the `seconds` of their entries."""
 UNKNOWN_ORIGINAL = "the original is unknown, since `origin.toml` is missing, or is that of no release"
@@ -220,15 +222,18 @@ class CopyCheck:
         return list(steps.items())
 
     def _grown_hunts(self) -> list[tuple[CatalogHunt, int]]:
-        """Return a hunt with more nodes for each edit that is untested because no walk has reached it."""
-        largest: list[CatalogHunt] = []
-        for edit in self._reports:
-            report = self._report_of(edit)
-            if report.exercise is Exercise.NOT_REACHED and not report.is_tested:
-                users = [hunt for hunt, visit in self._visits if (edit, Exercise.NOT_REACHED) in visit.exercises]
-                largest.append(max(users, key=cluster_size))
-        hunts = filter(None, map(grown, dict.fromkeys(largest)))
-        return [(hunt, min(hunt.steps * GROWN_UNITS, UNIT_STEPS)) for hunt in hunts]
+        """Return a hunt with more nodes for each model in which an edit may add a step or weaken a rule.
+
+        One new step does not excuse an edit, and neither does a proof, which may cover other properties.
+        """
+        edits = {edit for edit in self._reports if self._exercise_of(edit) is not Exercise.REMOVES_STEPS}
+        by_model: dict[str | None, list[CatalogHunt]] = {}
+        for hunt, _ in self._visits:
+            uses = self._uses.get(hunt, Uses())
+            if uses.has_declaration or not edits.isdisjoint(uses.anywhere):
+                by_model.setdefault(hunt.model, []).append(hunt)
+        hunts = list(filter(None, (grown(max(users, key=cluster_size)) for users in by_model.values())))
+        return [(hunt, min(hunt.steps * GROWN_UNITS, UNIT_STEPS)) for hunt in hunts[:MOST_GROWN]]
 
     def _hunts_of_failed_proof(self, model: Problem) -> list[tuple[CatalogHunt, int]]:
         """Return the hunts that have exercised the edits of a failed proof, and one with its larger constants."""

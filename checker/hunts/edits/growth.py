@@ -1,4 +1,4 @@
-"""Enlarges the cluster of a hunt, for an edit that changes nothing at the listed sizes.
+"""Enlarges the cluster of a hunt, for an edit that may be harmless only at the listed sizes.
 
 Two rules for a quorum may agree for up to six nodes. Larger numbers, such as more views, make each step much slower,
 and have shown no bug. So only the nodes grow.

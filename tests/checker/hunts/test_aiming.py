@@ -274,6 +274,14 @@ def test_an_edit_that_no_walk_reaches_gets_more_nodes(compiler):
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
+@pytest.mark.pinned
+def test_a_harmless_new_step_does_not_spare_an_edit_more_nodes(compiler):
+    add_nodes()
+    edit("Tank.tla", "level < 3 + 9", "level < 4 + 9")
+    output, _ = check(exit_code=12)
+    assert "Node={n1, n2, n3, n4, n5, n6, n7}" in output
+
+
 @pytest.mark.parametrize("assumption", ["Cardinality(Node) < 7", "<<TRUE, TRUE, TRUE>>[Cardinality(Node)]"])
 def test_a_model_that_does_not_suit_more_nodes_is_no_finding(compiler, assumption):
     add_nodes(assumption)
