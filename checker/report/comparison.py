@@ -24,7 +24,7 @@ REMEDIES = {
     Exercise.NOT_HUNTED: "try a hunt that uses it",
     Exercise.UNUSED: "try a model that uses it",
 }
-"""What to try for an edit that is not tested."""
+"""The advice for an edit that is not tested."""
 SAFE_EDITS_FAIL = "safe edits break proofs too"
 
 

@@ -310,7 +310,7 @@ class NewStep(Struct, eq=True):
 
 
 class Exercise(StrEnum):
-    """What the hunts have shown of one edit. The last four members mean that they have not tested it."""
+    """The result of the hunts for one edit. The last four members mean that they have not tested it."""
 
     EXERCISED = "exercised"
     """A walk has taken a new step that needs the edit."""

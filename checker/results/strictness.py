@@ -22,8 +22,9 @@ def strict_refusal(code: int, warnings: Iterable[str]) -> str | None:
     from ...model.exit_codes import SUCCESS
     from ...model.warning_kinds import WarningKind, kind_of
 
-    # That a search was not compiled depends on the machine, so that warning does not count.
-    count = len({warning for warning in warnings if kind_of(warning) is not WarningKind.FALLBACK})
+    # These warnings depend on the machine, so they do not count.
+    exempt = (WarningKind.FALLBACK, WarningKind.WALKS_LEFT_OUT)
+    count = len({warning for warning in warnings if kind_of(warning) not in exempt})
     return f"failed because of {quantity(count, 'warning')}" if count and code == SUCCESS else None
 
 

@@ -70,7 +70,7 @@ class Visit(Struct):
     """The reason why its steps were not compared with the original's, although it reads an edit."""
     signs: Signs = Signs()
     exercises: tuple[tuple[Edit, Exercise], ...] = ()
-    """What the hunt has shown of each edit in its behaviour."""
+    """The result of the hunt for each edit in its behaviour."""
 
 
 class CopyCheck:

@@ -22,6 +22,7 @@ from comitia.checker.interpreted import display
 from comitia.checker.mutation import trial
 from comitia.checker.report.progress import ProgressLine
 from comitia.checker.results.check_result import Verdict
+from comitia.checker.results.strictness import strict_refusal
 from comitia.checker.runs import compiled_attempt, handover, reductions, side_hunt
 from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.hunted import NOT_REPLAYED, NOT_SHORTEST
@@ -443,7 +444,9 @@ def test_the_interpreter_says_that_it_takes_no_walks(tmp_path, monkeypatch):
     monkeypatch.setattr(Run, "first_walks", 1_000)
     model = problem(tmp_path, BUGGY + " VIEW Noise", MODULE)
     result = InterpretedEngine().check(model, options=Options(tests_reduction=True))
-    assert WarningKind.WALKS_LEFT_OUT in map(kind_of, result.warnings)
+    left_out = [warning for warning in result.warnings if kind_of(warning) is WarningKind.WALKS_LEFT_OUT]
+    assert left_out
+    assert strict_refusal(result.exit_code, left_out) is None  # release 0.8.0 passes such a check under `--strict`
 
 
 @pytest.mark.pinned

@@ -35,7 +35,7 @@ class Machine:
 
 
 IDLE = Machine()
-"""What a user has. The real clock decides."""
+"""A user's machine. The real clock decides."""
 FAST = Machine(processors=1, tick_seconds=0)
 """No budget of processor time ends, and the interpreter never hands over."""
 SLOW = Machine(
