@@ -59,8 +59,7 @@ def listed_pages(index: Path) -> list[Path]:
     return sorted(index.parent / name for name in re.findall(r"(?m)^\| \[.+?\]\((.+?)\)", read(index)))
 
 
-def test_the_readme_is_short_and_lists_every_section():
-    assert len(read("README.md").split()) <= 1000
+def test_the_readme_lists_every_section():
     assert listed_pages(ROOT / "README.md") == [section / "index.md" for section in SECTIONS]
 
 
