@@ -23,11 +23,12 @@ from .values import TRUE, model_value
 
 STANDARD_MODULES = ("Integers", "Sequences", "FiniteSets", "Bags", "TLC")
 """The modules that an expression of the command line may use, even if the root module does not extend them."""
-TEMPORAL_HINTS = {
-    "INVARIANT": "a temporal formula is checked as a property: `PROPERTY {}`",
-    "INIT": "a whole specification replaces both INIT and NEXT: `SPECIFICATION {}`",
+LEVEL_HINTS = {
+    ("INVARIANT", Level.ACTION): "a condition on each step is checked as a PROPERTY, defined as `[][{}]_vars`",
+    ("INVARIANT", Level.TEMPORAL): "a temporal formula is checked as a property: `PROPERTY {}`",
+    ("INIT", Level.TEMPORAL): "a whole specification replaces both INIT and NEXT: `SPECIFICATION {}`",
 }
-"""The hint for a temporal formula in each `use`."""
+"""The hint for each `use` of a formula whose level is too high."""
 
 
 def require_formula(problem: Problem, name: ConfigName, use: str, max_level: Level) -> NamedExpr:
@@ -53,7 +54,7 @@ def require_definition(problem: Problem, name: ConfigName, use: str, max_level: 
         if error is not None:
             raise error
     if level > max_level:
-        hint = TEMPORAL_HINTS.get(use) if level == Level.TEMPORAL else None
+        hint = LEVEL_HINTS.get((use, level))
         raise ConfigError(
             f"`{name.name}` cannot be used as {use}",
             name.span,

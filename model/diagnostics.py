@@ -296,6 +296,21 @@ def description(error: SpecError) -> str:
     return "\n".join([error.message, *details])
 
 
+NOTATION_KINDS = (ParseError.kind, SemanticError.kind, EvaluationError.kind)
+NOTATION_HINT = "`comitia eval --help` lists the notation of TLA+, beside Python"
+
+
+def terminal_text(error: SpecError) -> str:
+    """Format an error for a terminal. A mistake in TLA+ that has no hint of its own points to the notation.
+
+    `str(error)` lacks that line, because it is part of some warnings, which suites record by their text.
+    """
+    record = error_object(error)
+    if error.kind in NOTATION_KINDS and not error.hint:
+        record["hint"] = NOTATION_HINT
+    return render(record)
+
+
 def render(record: Record) -> str:
     """Format the record of an error as plain text, with its source excerpt, hint and notes."""
     place = _place_text(record, "{}: ")

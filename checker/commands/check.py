@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import InternalError, SpecError, require_posix
+from ...model.diagnostics import InternalError, SpecError, require_posix, terminal_text
 from ...model.problem import Problem
 from ...model.structs import replace
 from ..checking import Request, generate_cpp, run_check
@@ -225,7 +225,7 @@ def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
 
         click.echo("\n".join(watch_lines(result.trace)))
     if result.error is not None and not has_report:
-        click.echo(str(result.error), err=True)
+        click.echo(terminal_text(result.error), err=True)
 
 
 def _write_files(result: CheckResult, name: str, parsed: CheckOptions, code: int) -> None:

@@ -17,6 +17,7 @@ from typing import Any, TextIO
 import click
 
 from ... import __version__  # pyright: ignore[reportMissingImports]
+from ...model.diagnostics import terminal_text
 from ..control.interrupts import exit_code_of, keeping_interrupts
 from ..control.notices import listening
 from .conventions import Group, as_spec_error, reporting_usage, uniform
@@ -126,14 +127,21 @@ class Commands(Group):
             raise
         except Exception as error:
             failure = as_spec_error(error)
-        click.echo(str(failure), err=True)
+        click.echo(terminal_text(failure), err=True)
         ctx.exit(failure.exit_code)
 
 
 @click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
 @click.version_option(__version__, prog_name="comitia")
 def main() -> None:
-    """Consensus protocols specified in TLA+, model-checked, implemented, and held together by trace validation."""
+    """Find the bug in a distributed protocol before production does.
+
+    Comitia tries every order of delays and crashes in a small cluster, and shows you the shortest one that fails. To
+    see it find a planted bug in Raft, run this, and open bug.html:
+
+    \b
+      comitia check raft/lesson-forget-vote --html bug.html
+    """
 
 
 # --- TLC's flags ------------------------------------------------------------------------------------------------------

@@ -38,7 +38,7 @@ from ..report.json_style import json_style
 from ..results.outcome import Outcome
 from ..targets.other_commands import command_hint, hint_from_name
 from .ci_options import write_ci_reports
-from .help import write_example, write_options
+from .help import write_example, write_notation, write_options
 from .output import OWED, STANDARD_OUTPUT, require_distinct, require_report, write_json
 
 WITHOUT_REPORT = ("repl", "explore", "cluster", "node", "lock", "merge", "scenarios", "watch", "lsp")
@@ -205,6 +205,7 @@ class Command(click.Command):
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         write_example(ctx, formatter)
         write_options(ctx, formatter)
+        write_notation(ctx, formatter)
 
     def invoke(self, ctx: click.Context) -> None:
         for name in ctx.params.keys() & FILE_LISTS:

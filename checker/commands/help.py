@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import click
+
+from ...model.diagnostics import NOTATION_HINT
+
+NOTATION = Path(__file__).with_name("notation.txt")
+"""The page docs/reference/tla.md as plain text, which `pytest tests/test_notation.py --regenerate` writes."""
 
 MAIN_COMMANDS = {
     "Check a design": {
@@ -143,8 +150,7 @@ def write_main_commands(formatter: click.HelpFormatter, all_names: list[str]) ->
     with formatter.section("Other commands"):
         formatter.write_text(", ".join(sorted(others)))
     formatter.write_paragraph()
-    formatter.write_text("Begin with `comitia check raft`. `comitia COMMAND -h` shows an example.")
-    formatter.write_text("`comitia --help` describes every command.")
+    formatter.write_text("`comitia COMMAND -h` shows an example, and `comitia --help` describes every command.")
 
 
 def write_example(ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -152,6 +158,17 @@ def write_example(ctx: click.Context, formatter: click.HelpFormatter) -> None:
     if name in EXAMPLES:
         with formatter.section("Example"):
             formatter.write_text(f"comitia {name} {EXAMPLES[name]}")
+
+
+def write_notation(ctx: click.Context, formatter: click.HelpFormatter) -> None:
+    """End the help of `eval` with the notation of TLA+. The manual has a page for it instead, and `-h` names it."""
+    if _command_name(ctx) != "eval":
+        return
+    formatter.write_paragraph()
+    if "--help" in ctx.meta.get("arguments", ()):
+        formatter.write(NOTATION.read_text(encoding="utf-8"))
+    else:
+        formatter.write_text(f"{NOTATION_HINT}.")
 
 
 def write_options(ctx: click.Context, formatter: click.HelpFormatter) -> None:

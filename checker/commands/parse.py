@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import ErrorTag, SemanticError, SpecError, error_object
+from ...model.diagnostics import ErrorTag, SemanticError, SpecError, error_object, terminal_text
 from ...model.modules.loader import load_module
 from ...model.semantics.resolved import ResolvedModule
 from ..lint import lint
@@ -59,7 +59,7 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
         try:
             module = _load(require_module(file), library)
         except SpecError as error:
-            click.echo(str(error), err=True)
+            click.echo(terminal_text(error), err=True)
             code = code or error.exit_code
             results.append({"file": str(file), "module": None, "error": error_object(error), "warnings": []})
             continue

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from ...model.diagnostics import ErrorTag, SpecError
+from ...model.diagnostics import ErrorTag, SpecError, terminal_text
 from ...model.values import show, to_itf
 from ..interactive.repl import Repl
 from ..interactive.session import Session
@@ -90,7 +90,7 @@ def repl(target: str | None, config: Path | None, library: Folders, constants: t
         except SpecError as error:
             if error.tag is ErrorTag.END_OF_TEXT and line.strip():
                 continue  # the input goes on in the next line
-            click.echo(str(error), err=True)
+            click.echo(terminal_text(error), err=True)
             code = code or error.exit_code
         text = ""
 

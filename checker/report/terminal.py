@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, TextIO
 
-from ...model.diagnostics import excerpt, quantity
+from ...model.diagnostics import excerpt, quantity, terminal_text
 from ..results.check_result import CheckResult, Counterexample, Fingerprints, Verdict, Violation
 from .checked import checked_lines, failure_lines, hides_names
 from .headlines import HEADLINES, UNNAMED, headline, statistics_line
@@ -63,7 +63,7 @@ def print_result(
         style = UNTESTED_STYLE
     printer.print(Text(f"{model}: {title}", style=style))
     if errors is not None and result.error is not None:
-        Printer(errors).print(str(result.error))
+        Printer(errors).print(terminal_text(result.error))
     _print_wrapped(printer, summary, report.width)
     scope = _scope_lines(result, model, is_short=listing is None)
     report.print_finding(result, [part for line in scope for part in fitted(line, stream)])

@@ -13,6 +13,8 @@ def unknown_name_error(resolver: Resolver, name: str, candidates: list[str], spa
     hint = resolver.state.later_definition(name, span) or resolver.state.hidden_definition(name)
     shown = "prefix `-`" if name == "-." else f"`{name}`"
     home = None
+    if hint is None and name == "/":  # Reals defines it, but Comitia cannot evaluate it
+        hint = r"integer division is written `a \div b`"
     if hint is None and resolver.is_checked:
         home = _defining_module(resolver, name)
         if home is not None:

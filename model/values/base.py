@@ -148,7 +148,7 @@ def kind_of(value: Value) -> str:
     if type(value) is tuple:
         domain = value[0]  # a function is the tuple (domain, v1, …, vn)
         if not len(domain):
-            return "empty function"
+            return "empty sequence"
         if domain.is_sequence:
             return "tuple"
         return "record" if all(type(key) is str for key in domain.keys_in_order) else "function"

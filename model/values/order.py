@@ -397,7 +397,8 @@ def incomparable(a: Value, b: Value) -> EvaluationError:
 def not_a_set(value: Value) -> EvaluationError:
     """Build the error for using another kind of value as a set."""
     elements = "{s[i] : i \\in DOMAIN s}"
-    hint = f"the set of the elements of a sequence s is {elements}" if kind_of(value) == "tuple" else None
+    is_sequence = kind_of(value) in ("tuple", "empty sequence")
+    hint = f"the set of the elements of a sequence s is {elements}" if is_sequence else None
     text = _brief(value)
     error = EvaluationError(f"{text} is not a set", expected="a set", got=kind_of(value), hint=hint)
     return tagged(error, ErrorTag.NOT_A_SET, text)

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.model.diagnostics import NOTATION_HINT
 from comitia.model.syntax import lalr
 
 from ...archive import Archive, read_archive
@@ -43,7 +44,15 @@ def said(case: Archive, folder: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     result = CliRunner().invoke(main, case.command, catch_exceptions=False)
     text = result.stderr or "\n".join(result.stdout.splitlines()[:-1])
     assert str(folder) not in text, "a file is shown as it was given"
-    return f"exit code {result.exit_code}\n{text.rstrip()}\n"
+    return f"exit code {result.exit_code}\n{without_pointer(text).rstrip()}\n"
+
+
+def without_pointer(text: str) -> str:
+    """Check that a mistake in TLA+ has a hint, and remove the general one, which hundreds of cases would repeat."""
+    first_error = text.partition("\n\n")[0]
+    if re.match(r".* (syntax|semantic|evaluation) error: ", first_error):
+        assert "\n  hint: " in first_error
+    return text.replace(f"\n  hint:     {NOTATION_HINT}", "")
 
 
 @every_case

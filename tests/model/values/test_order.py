@@ -94,7 +94,7 @@ def test_only_a_set_is_sorted_and_one_element_is_never_compared():
 def test_an_error_names_the_kinds():
     long = PersistentSequence.of(seq(*range(40)))
     values = [1, TRUE, "z", M, set_of(), NAT, seq(), seq(1), long, record({"z": 1}), function({0: 1}), lazy_seq(1)]
-    kinds = "integer,boolean,string,model value,set,set,empty function,tuple,tuple,record,function,function"
+    kinds = "integer,boolean,string,model value,set,set,empty sequence,tuple,tuple,record,function,function"
     assert list(map(kind_of, values)) == kinds.split(",")
     with pytest.raises(EvaluationError, match='the integer 1 with the string "z"'):
         compare(1, "z")
