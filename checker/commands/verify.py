@@ -93,7 +93,7 @@ def verify(
         write_json(save, report.steps)
 
     outcomes = _outcomes(report, target, has_passed=not code)
-    code = shared.conclude("verify", code, report.json, outcomes, report.result.warnings)
+    code = shared.conclude("verify", code, report.json, outcomes, task.strict_warnings() if shared.is_strict else ())
     if html_file is not None:
         write_page(html_file, [report.page()])
     ctx.exit(code)

@@ -5,10 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 from ...model.diagnostics import InputError, TraceError
+from ...model.warning_kinds import Notice, WarningKind, kind_of
 from ..control.interface import HUNT, Limits
 from ..report.progress import ProgressLine
 from ..results.check_result import Verdict
+from ..targets.catalog import Suite
 from ..targets.code_models import ALONE, paper_stage_sizes, stage_sizes
+from ..targets.expected_warnings import newer_than
 from ..targets.protocol_folders import COPY_HINT, ProtocolFolder
 from .errors import CodeError
 from .report import Report
@@ -55,6 +58,24 @@ class Task:
             self.report.suggest_reporting(self._subclass.reporter)
         if not folder.is_copy:
             self.report.suggest_copy(folder.protocol)
+
+    def strict_warnings(self) -> tuple[Notice, ...]:
+        """Return the warnings that fail `--strict`. A command that 0.8.0 passed must not fail for a budget.
+
+        A lost tolerance fails a bundled protocol all the same, since such a core does not keep that protocol's promise.
+        """
+        warnings = self.report.result.warnings
+        budgets = [warning for warning in warnings if kind_of(warning) is WarningKind.EXCEEDED_BUDGET]
+        if not budgets or self._core_target is None or (self._subclass and self._subclass.is_paper):
+            return warnings
+        from .simulations import is_lost_tolerance
+
+        folder = self._core_target.folder
+        if folder.is_copy:
+            excused = newer_than(Suite(folder.path.name, folder.path.parent).file.warnings_version, budgets)
+        else:
+            excused = [warning for warning in budgets if not is_lost_tolerance(warning)]
+        return tuple(warning for warning in warnings if warning not in excused)
 
     def _run(self, progress: ProgressLine | None, seed: int, hunt_seconds: float | None) -> None:
         saved = self._saved

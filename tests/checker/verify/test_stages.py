@@ -150,6 +150,19 @@ def test_an_exceeded_budget_is_a_warning_for_a_subclass(shrink):
     assert comitia.verify("raft", core=Hoarding, strict=True).exit_code == 1
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(("version", "exit_code"), [(None, 0), (4, 0), (5, 1)], ids=["bundled", "old-copy", "new-copy"])
+def test_a_budget_fails_no_strict_command_of_an_earlier_release(shrink, tmp_path, version, exit_code):
+    shrink(random_seeds=1)
+    target = "raft" if version is None else str(tmp_path / "mine")
+    if version is not None:
+        assert CliRunner().invoke(main, ["new", target, "--from", "raft"]).exit_code == 0
+        suite = tmp_path / "mine/models.toml"
+        suite.write_text(re.sub(r"warnings_version = \d+", f"warnings_version = {version}", suite.read_text()))
+    result = command(target, "--core", f"{__name__}:Hoarding", "--strict")
+    assert (result.exit_code, "exceeds the budget `memory`" in result.output) == (exit_code, True), result.output
+
+
 class AcceptsAnyBallot(PaxosCore):
     def _may_accept(self, ballot):
         return True
