@@ -133,6 +133,11 @@ class Result(_Reported, eq=True):
         """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""
         return self.passed
 
+    def __repr__(self) -> str:
+        # pytest shows only some 200 characters of a failed assertion's value.
+        title, _, _ = self.report.partition("\n")
+        return f"<Result {title or self.verdict}; see .report>"
+
 
 class Validation(_Reported, eq=True):
     """The outcome of `validate`. It is truthy only if the trace conforms."""
