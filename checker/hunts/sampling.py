@@ -55,7 +55,8 @@ from .lemmas import with_violated_lemmas, without_lemmas
 
 if TYPE_CHECKING:
     from .ahead import HuntsAhead
-    from .edits.aiming import CopyCheck, Visit
+    from .edits.aiming import CopyCheck
+    from .edits.evidence import Visit
 
 
 class Load(Protocol):

@@ -13,13 +13,17 @@ EXERCISES = {
     Exercise.EXERCISED: "a walk has taken a step that it adds",
     Exercise.REMOVES_STEPS: "it only removes steps",
     Exercise.AS_WRITTEN: "it is in no step, and is checked as you wrote it",
+    Exercise.NARROWS: "it is stricter, and no walk met a step that it adds",
     Exercise.NOT_REACHED: "no walk met a step that it adds",
+    Exercise.IN_PROPERTY: "it is in no step, so the walks cannot tell where it changes a property",
     Exercise.NOT_COMPARED: "the walks could not be compared with the original",
     Exercise.NOT_HUNTED: "no hunt that uses it has run",
     Exercise.UNUSED: "no model of this check uses it",
 }
 REMEDIES = {
+    Exercise.NARROWS: "try larger constants",
     Exercise.NOT_REACHED: "try larger constants",
+    Exercise.IN_PROPERTY: "try `--reachable` with a state that needs it",
     Exercise.NOT_COMPARED: "try `--reachable` with a state that needs it",
     Exercise.NOT_HUNTED: "try a hunt that uses it",
     Exercise.UNUSED: "try a model that uses it",

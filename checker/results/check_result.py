@@ -310,14 +310,18 @@ class NewStep(Struct, eq=True):
 
 
 class Exercise(StrEnum):
-    """The result of the hunts for one edit. The last four members mean that they have not tested it."""
+    """The result of the hunts for one edit. Only the first three members mean that they have tested it."""
 
     EXERCISED = "exercised"
     """A walk has taken a new step that needs the edit."""
     REMOVES_STEPS = "only removes steps"
     AS_WRITTEN = "checked as written"
-    """The edit is in a property, a constraint, an assumption or a proof, and in no step."""
+    """The edit is a property, or is in a lemma, a constraint, an assumption or a proof. It is in no step."""
+    NARROWS = "narrows"
+    """The definition implies its original, and no walk has met a new step. Under a negation it could still add one."""
     NOT_REACHED = "not reached"
+    IN_PROPERTY = "read by a property"
+    """The edit is in no step, but a safety property reads it. So the edit may matter only at other sizes."""
     NOT_COMPARED = "not compared"
     NOT_HUNTED = "not hunted"
     UNUSED = "unused"

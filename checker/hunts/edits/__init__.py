@@ -15,7 +15,7 @@ no finding, since a safe variant has some too.
    The search for harm has longer further hunts.
 
 An edit of the steps is *tested* if a walk has taken a new step that needs it, or if it only removes steps. If the walks
-meet no such step, a proof for any size of the edited action suffices too.
+meet no such step, a proof for any size suffices only for a definition that has become stricter.
 
 origins: finds the original, also that of an earlier release.
 differences: recognises a copy, and lists the definitions that differ.
@@ -26,5 +26,6 @@ probes: tells which edit a new step needs.
 growth: adds nodes to a hunt.
 new_steps: describes a new step for the report.
 changes, proofs: decide which part of a proof must be repeated, and run it.
-aiming: decides which hunts get how many steps, and gathers what they have met. `hunts/sampling.py` calls it.
+evidence: decides whether each edit is tested.
+aiming: decides which hunts get how many steps, and summarises them. `hunts/sampling.py` calls it.
 """

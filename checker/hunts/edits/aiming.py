@@ -15,17 +15,17 @@ from math import ceil
 from ....model.diagnostics import SpecError
 from ....model.files import is_file
 from ....model.problem import Problem
-from ....model.structs import Struct, replace
+from ....model.structs import replace
 from ....model.values.order import current_order
 from ....model.warning_kinds import Notice, WarningKind
 from ...control.interface import Aim
 from ...report.comparison import EXERCISES, REMEDIES
-from ...results.check_result import CheckResult, Comparison, EditReport, Exercise, NewStep, ProofReport
-from ...results.signs import Signs
+from ...results.check_result import CheckResult, Comparison, EditReport, Exercise, NewStep
 from ...targets.catalog import CatalogHunt, Suite, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules
-from .differences import Edit, by_file, config_words, copied_protocol, edits_of
+from .differences import by_file, config_words, copied_protocol, edits_of
+from .evidence import Evidence, Visit
 from .growth import cluster_size, grown
 from .original import ORIGINAL, NotComparable, in_original, with_original
 from .origins import original_of
@@ -58,21 +58,6 @@ Walk = Callable[[Problem, int, Aim], CheckResult]
 """Takes a number of steps in a model."""
 
 
-class Visit(Struct):
-    """How one hunt has treated the edits, and what it has met."""
-
-    scope: str
-    is_brief: bool = False
-    is_further: bool = False
-    reads_edit: bool = False
-    is_compared: bool = False
-    obstacle: str | None = None
-    """The reason why its steps were not compared with the original's, although it reads an edit."""
-    signs: Signs = Signs()
-    exercises: tuple[tuple[Edit, Exercise], ...] = ()
-    """The result of the hunt for each edit in its behaviour."""
-
-
 class CopyCheck:
     """The edits of a copy, and the visits of its hunts. `original` is None if it is unknown."""
 
@@ -87,10 +72,7 @@ class CopyCheck:
         self._edits = Edits(self._folder, edits)
         self._proofs = Proofs(Suite(self._model.protocol, self._model.root), original, self._edits)
         self._has_own_seed = has_own_seed
-        self._uses: dict[CatalogHunt | None, Uses] = {}
-        """Those of each listed hunt that can be loaded, and under None those of the complete search."""
-        self._reports: dict[Edit, EditReport] = {}
-        self._visits: list[tuple[CatalogHunt, Visit]] = []
+        self._evidence = Evidence()
         self._failed: list[CatalogHunt] = []
 
     @staticmethod
@@ -109,7 +91,6 @@ class CopyCheck:
         """Find the models and proofs that use each edited definition. Helpers are left out of the result."""
         if not self._differences:
             return []
-        own: set[Edit] = set()
         by_family: dict[object, Uses | None] = {}
         for hunt in (None, *self._model.hunts):
             family = (
@@ -117,23 +98,18 @@ class CopyCheck:
             )
             if family not in by_family:
                 problem = searched if hunt is None else load(hunt)
-                uses = by_family[family] = problem and self._edits.uses(problem)
-                if problem is not None and uses is not None:
-                    own |= own_edits(problem, self._edits, uses.in_behaviour) | (uses.anywhere - uses.in_behaviour)
+                lemmas = (self._target if hunt is None else self._target.of_hunt(hunt)).lemmas
+                by_family[family] = problem and self._evidence.examine(problem, self._edits, lemmas)
             if (uses := by_family[family]) is not None:
-                self._uses[hunt] = uses
+                self._evidence.uses[hunt] = uses
 
         self._proofs.survey()
-        for edit in self._edits.definitions:
-            users = [hunt for hunt, uses in self._uses.items() if edit in uses.anywhere]
-            if edit in own or not users:
-                models = dict.fromkeys((hunt and hunt.model) or self._model.name.rpartition("/")[2] for hunt in users)
-                self._reports[edit] = EditReport(edit.name, edit.file, tuple(models), self._proofs.using(edit))
-        return list(self._reports.values())
+        self._evidence.list_edits(self._edits, self._model.name.rpartition("/")[2], self._proofs)
+        return list(self._evidence.reports.values())
 
     def rank(self, hunt: CatalogHunt) -> tuple[bool, bool]:
         """Return a key that sorts first the hunts whose steps use an edit, and then those whose properties do."""
-        uses = self._uses.get(hunt, Uses())
+        uses = self._evidence.uses.get(hunt, Uses())
         return not uses.in_behaviour, not uses.may_change_result
 
     # --- one hunt -----------------------------------------------------------------------------------------------------
@@ -174,7 +150,7 @@ class CopyCheck:
 
     def original_of(self, hunt: CatalogHunt, target: Target) -> Target | None:
         """Return the model of a listed hunt with the original's modules, if the hunt will be compared with that."""
-        if self._original is None or not self._uses.get(hunt, Uses()).may_change_steps:
+        if self._original is None or not self._evidence.uses.get(hunt, Uses()).may_change_steps:
             return None
         return in_original(target, self._original.folder)
 
@@ -193,7 +169,7 @@ class CopyCheck:
         return _inputs(configuration.target) == _inputs(bundled)
 
     def note(self, hunt: CatalogHunt, visit: Visit) -> None:
-        self._visits.append((hunt, visit))
+        self._evidence.visits.append((hunt, visit))
 
     def note_failure(self, hunt: CatalogHunt) -> None:
         """Remember a hunt with a violation. If that is a lemma's, the search for harm takes it first."""
@@ -202,19 +178,19 @@ class CopyCheck:
     # --- further hunts ------------------------------------------------------------------------------------------------
 
     def prove(self) -> None:
-        removing = {edit for edit in self._reports if self._exercise_of(edit) is Exercise.REMOVES_STEPS}
+        removing = self._evidence.removing()
         self._proofs.run(PROOF_SECONDS * len(self._model.hunts), removing)
 
     def further_hunts(self, model: Problem, *, checks_lemmas: bool) -> list[tuple[CatalogHunt, int]]:
         """Choose the hunts that follow the listed ones, each with its steps. `model` is the checked one."""
-        suspects = [(hunt, visit.signs) for hunt, visit in self._visits if _has_sign(visit)]
+        suspects = [(hunt, visit.signs) for hunt, visit in self._evidence.visits if _has_sign(visit)]
         # Walks reach a deep new step late, so they have taken the fewest steps after it.
         suspects.sort(key=lambda suspect: (not suspect[1].has_broken_lemma, -suspect[1].level))
-        affected = [hunt for hunt, visit in self._visits if visit.reads_edit]
+        affected = [hunt for hunt, visit in self._evidence.visits if visit.reads_edit]
         hunts = list(dict.fromkeys([*self._failed, *(hunt for hunt, _ in suspects)] or affected))
         if not checks_lemmas:
             return _shares(hunts, HARM_UNITS * len(self._model.hunts))
-        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._visits)
+        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._evidence.visits)
         units = FURTHER_UNITS.get(self._original.name if self._original else "", 0) + saved
         steps = Counter(dict(self._hunts_of_failed_proof(model)))
         steps.update(dict(self._grown_hunts()))
@@ -226,10 +202,10 @@ class CopyCheck:
 
         One new step does not excuse an edit, and neither does a proof, which may cover other properties.
         """
-        edits = {edit for edit in self._reports if self._exercise_of(edit) is not Exercise.REMOVES_STEPS}
+        edits = self._evidence.reports.keys() - self._evidence.removing()
         by_model: dict[str | None, list[CatalogHunt]] = {}
-        for hunt, _ in self._visits:
-            uses = self._uses.get(hunt, Uses())
+        for hunt, _ in self._evidence.visits:
+            uses = self._evidence.uses.get(hunt, Uses())
             if uses.has_declaration or not edits.isdisjoint(uses.anywhere):
                 by_model.setdefault(hunt.model, []).append(hunt)
         hunts = list(filter(None, (grown(max(users, key=cluster_size)) for users in by_model.values())))
@@ -241,7 +217,7 @@ class CopyCheck:
         if failure is None:
             return []
         signs = {(edit, Exercise.EXERCISED) for edit in failure.edits}
-        suspects = [(hunt, visit) for hunt, visit in self._visits if signs.intersection(visit.exercises)]
+        suspects = [(hunt, visit) for hunt, visit in self._evidence.visits if signs.intersection(visit.exercises)]
         suspects.sort(key=lambda suspect: -suspect[1].signs.level)
         further = _shares([hunt for hunt, _ in suspects[:FAILED_STEP_HUNTS]], FAILED_STEP_UNITS)
         if constants := larger_constants(failure.proof, model):
@@ -259,7 +235,7 @@ class CopyCheck:
         """Summarise a pass. `load` loads the model of a hunt."""
         if self._original is None:
             return Comparison(None, not_compared=(UNKNOWN_ORIGINAL,))
-        visits = [visit for _, visit in self._visits]
+        visits = [visit for _, visit in self._evidence.visits]
         reasons = [visit.obstacle for visit in visits]
         reasons += [f"{NO_VALUE}: {visit.signs.failure}" for visit in visits if visit.signs.failure]
         proofs = tuple(outcome.report() for outcome in self._proofs.outcomes)
@@ -272,7 +248,7 @@ class CopyCheck:
             brief_hunts=tuple(visit.scope for visit in visits if visit.is_brief),
             further_hunts=tuple(visit.scope for visit in visits if visit.is_further),
             proofs={proof.short_name: proof.answer for proof in proofs},
-            edits=tuple(map(self._report_of, self._reports)),
+            edits=tuple(self._evidence.report_of(edit, self._proofs.outcomes) for edit in self._evidence.reports),
             proof_reports=proofs,
         )
 
@@ -282,7 +258,7 @@ class CopyCheck:
         """Compare the counterexample of a failure with the original. `problem` is its model, loaded from `target`."""
         if self._original is None:
             return Comparison(None, not_compared=(UNKNOWN_ORIGINAL,))
-        comparison = Comparison(self._original.name, self._differences, edits=tuple(self._reports.values()))
+        comparison = Comparison(self._original.name, self._differences, edits=tuple(self._evidence.reports.values()))
         if failed.counterexample is None or not self._edits.uses(problem).may_change_steps:
             return comparison
         from .new_steps import first_new_step
@@ -295,40 +271,8 @@ class CopyCheck:
             return replace(comparison, not_compared=(str(reason).partition("\n")[0],))
         return replace(comparison, compared_hunts=1, new_step=step)
 
-    def _report_of(self, edit: Edit) -> EditReport:
-        outcomes = [outcome for outcome in self._proofs.outcomes if edit in outcome.edits]
-        proved = [outcome for outcome in outcomes if outcome.answer == ProofReport.PROVED]
-        failed = [outcome for outcome in outcomes if outcome.answer == ProofReport.NOT_PROVED]
-        exercise = self._exercise_of(edit)
-        if exercise is Exercise.UNUSED and any(edit not in outcome.in_steps for outcome in (*proved, *failed)):
-            exercise = Exercise.AS_WRITTEN  # a lemma of a proof
-        # A proof for one size may miss the edit as the walks have. And a proof never stands in for a missing hunt.
-        is_covered = exercise is Exercise.NOT_REACHED and any(outcome.proof.any_size for outcome in proved)
-        return replace(
-            self._reports[edit],
-            exercise=exercise,
-            proved_by=tuple(outcome.report().short_name for outcome in proved),
-            fails=tuple(outcome.report().short_name for outcome in failed),
-            is_tested=exercise not in REMEDIES or is_covered,
-        )
-
-    def _exercise_of(self, edit: Edit) -> Exercise:
-        """Combine what the hunts have shown of an edit."""
-        shown = {exercise for _, visit in self._visits for visited, exercise in visit.exercises if visited == edit}
-        for exercise in (Exercise.EXERCISED, Exercise.NOT_COMPARED, Exercise.NOT_REACHED, Exercise.REMOVES_STEPS):
-            if exercise in shown:
-                return exercise
-        if any(edit in uses.in_behaviour for uses in self._uses.values()):
-            return Exercise.NOT_HUNTED
-        if edit in self._uses[None].anywhere:
-            return Exercise.AS_WRITTEN
-        users = {hunt for hunt, uses in self._uses.items() if edit in uses.anywhere}
-        if not users:
-            return Exercise.UNUSED
-        return Exercise.AS_WRITTEN if any(hunt in users for hunt, _ in self._visits) else Exercise.NOT_HUNTED
-
     def _shortest_new_step(self, load: Callable[[CatalogHunt], Problem]) -> NewStep | None:
-        met = [(hunt, visit) for hunt, visit in self._visits if visit.signs.level]
+        met = [(hunt, visit) for hunt, visit in self._evidence.visits if visit.signs.level]
         if not met:
             return None
         from .new_steps import new_step_of

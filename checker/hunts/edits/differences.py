@@ -11,7 +11,7 @@ from ....model.diagnostics import SpecError
 from ....model.files import is_file, read_data, read_source
 from ....model.pluscal.reading import read_module
 from ....model.source import Span
-from ....model.structs import Struct, names_of
+from ....model.structs import Struct, names_of, replace
 from ....model.syntax import tree
 from ...targets.protocol_folders import FOLLOWED_MODULES
 
@@ -42,6 +42,7 @@ class Edit(Struct, eq=True):
     """True if the original has no such definition with as many parameters."""
     is_declaration: bool = False
     """True if it may change the meaning of a module, even if no formula lies in its text."""
+    is_in_new_module: bool = False
 
     def covers(self, span: Span) -> bool:
         return self.extent is not None and self.extent[0] <= (span.line, span.column) <= self.extent[1]
@@ -68,7 +69,8 @@ def edits_of(copy: Path, original: Path) -> list[Edit]:
 def by_file(edits: Iterable[Edit]) -> dict[str, tuple[str, ...]]:
     names: dict[str, tuple[str, ...]] = {}
     for edit in edits:
-        names[edit.file] = (*names.get(edit.file, ()), edit.name)
+        if not edit.is_in_new_module:
+            names[edit.file] = (*names.get(edit.file, ()), edit.name)
     return names
 
 
@@ -84,9 +86,9 @@ def _files(folder: Path) -> list[Path]:
 
 def _edits_in(copy: Path, original: Path) -> list[Edit]:
     whole = [Edit(copy.name, CONFIGURATION if copy.suffix == ".cfg" else WHOLE_MODULE, is_declaration=True)]
-    if not is_file(original):
-        return whole
     try:
+        if not is_file(original):
+            return whole if copy.suffix == ".cfg" else [*whole, *_new_definitions(copy)]
         if read_data(copy) == read_data(original):
             return []
         if copy.suffix == ".cfg":
@@ -97,6 +99,11 @@ def _edits_in(copy: Path, original: Path) -> list[Edit]:
     bundled = _units(original)
     names = [name for name in edited | bundled if _shape(edited.get(name)) != _shape(bundled.get(name))]
     return [_edit(copy.name, name, edited.get(name, ()), bundled.get(name, ())) for name in names]
+
+
+def _new_definitions(module: Path) -> list[Edit]:
+    edits = (_edit(module.name, name, units, ()) for name, units in _units(module).items())
+    return [replace(edit, is_in_new_module=True) for edit in edits if not edit.is_declaration]
 
 
 def _edit(file: str, name: str, units: tuple[object, ...], former: tuple[object, ...]) -> Edit:

@@ -4,8 +4,9 @@ If the copy implies its reverted form, the edit only removes steps. Otherwise a 
 reverted form forbids it. A *probe* is the formula that is FALSE on such a step. If only one edit can add steps, it
 needs no probe, since all new steps are its own.
 
-A definition that the original lacks is reverted to FALSE if it is an action of Next. Any other one is a *helper*: it is
-part of the edits that call it. So is a definition whose number of parameters has changed.
+A definition that the original lacks is reverted to FALSE if it is an action of Next. Any other one is a *helper*,
+unless unedited text calls it. A helper is part of the edits that call it. So is a definition whose number of parameters
+has changed.
 """
 
 from __future__ import annotations
@@ -41,20 +42,28 @@ class Probed(Struct):
     """The edits that only remove steps."""
     sole: Edit | None
     """The only edit that can add steps, if there is just one."""
+    narrowing: frozenset[Edit] = frozenset()
+    """The edits whose definitions imply the original's."""
 
     def exercise_of(self, edit: Edit, signs: Signs) -> Exercise:
         if edit in self.removing:
             return Exercise.REMOVES_STEPS
         is_met = any(self.probed[position] == edit for position in signs.met_probes)
-        return Exercise.EXERCISED if is_met or (edit == self.sole and signs.level) else Exercise.NOT_REACHED
+        if is_met or (edit == self.sole and signs.level):
+            return Exercise.EXERCISED
+        return Exercise.NARROWS if edit in self.narrowing else Exercise.NOT_REACHED
 
 
 def own_edits(problem: Problem, edits: Edits, used: Iterable[Edit]) -> frozenset[Edit]:
     """Return those of the edits in a model's behaviour that are no helpers."""
     helpers = {edit for edit in used if edit.is_new}
-    if helpers and problem.next is not None:
-        helpers -= {edits.at(action.span) for action in actions_of(problem, problem.next)}
+    if helpers:
+        helpers -= _edited_actions(problem, edits) | edits.replacements(problem, (problem.init, problem.next))
     return frozenset(used) - helpers
+
+
+def _edited_actions(problem: Problem, edits: Edits) -> set[Edit | None]:
+    return set() if problem.next is None else {edits.at(action.span) for action in actions_of(problem, problem.next)}
 
 
 def with_probes(compared: Compared, edits: Edits, own: frozenset[Edit]) -> Probed:
@@ -64,8 +73,6 @@ def with_probes(compared: Compared, edits: Edits, own: frozenset[Edit]) -> Probe
     shapes = Shapes(problem)
     if shapes.implies(problem.init, compared.init) and shapes.implies(problem.next, compared.next):
         return Probed(problem, (), own, None)
-    if len(own) == 1:
-        return Probed(problem, (), frozenset(), *own)
 
     copies = _definitions(problem, problem.init, problem.next)
     originals = _definitions(problem, compared.init, compared.next)
@@ -75,8 +82,9 @@ def with_probes(compared: Compared, edits: Edits, own: frozenset[Edit]) -> Probe
         if not (reverter.is_exact and all(shapes.implies(x, reverter.copy(x)) for x in (problem.init, problem.next))):
             adding[edit] = reverter
     removing = own.difference(adding)
+    narrowing = frozenset(edit for edit, reverter in adding.items() if reverter.is_narrowing(shapes))
     if len(adding) < 2:
-        return Probed(problem, (), removing, next(iter(adding), None))
+        return Probed(problem, (), removing, next(iter(adding), None), narrowing)
 
     exact = {edit: reverter for edit, reverter in adding.items() if reverter.is_exact}
     initial = {edit: each.probe(problem.init) for edit, each in exact.items() if each.affects(problem.init)}
@@ -86,7 +94,7 @@ def with_probes(compared: Compared, edits: Edits, own: frozenset[Edit]) -> Probe
         initial_properties=[*problem.initial_properties, *initial.values()],
         action_properties=[*problem.action_properties, *steps.values()],
     )
-    return Probed(problem, (*initial, *steps), removing, None)
+    return Probed(problem, (*initial, *steps), removing, None, narrowing)
 
 
 def _key(definition: ir.Definition) -> Key:
@@ -129,12 +137,19 @@ class _Reverter:
         edited = [each for group in copies.values() for each in group if edits.at(each.span) == edit]
         self._reverted: dict[ir.Definition, ir.Definition] = {}
         for definition in edited:
-            if edit.is_new:
+            if edit.is_new and edit in _edited_actions(problem, edits):
                 self._reverted[definition] = replace(definition, body=ir.Literal(definition.body.span, False))
             elif definition in former:
                 self._reverted[definition] = former[definition]
         self.is_exact = bool(edited) and len(self._reverted) == len(edited)
         """False if the edit cannot be reverted alone, as that of an INSTANCE."""
+
+    def is_narrowing(self, shapes: Shapes) -> bool:
+        """Test whether the edited definition implies the original's."""
+        return self.is_exact and all(
+            shapes.of(edited.params) == shapes.of(former.params) and shapes.implies(edited.body, former.body)
+            for edited, former in self._reverted.items()
+        )
 
     def affects(self, node: ir.Node) -> bool:
         """Test whether a node uses the edit, directly or through calls."""

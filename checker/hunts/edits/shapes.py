@@ -14,6 +14,9 @@ from ....model.structs import names_of
 from ....model.values import show
 from ...analysis.actions import entered_definition
 
+NARROWER_RELATIONS = {("<", r"\leq"), ("=", r"\leq"), (">", r"\geq"), ("=", r"\geq"), ("<", "#"), (">", "#")}
+"""The first relation of each pair implies the second, for the same operands."""
+
 
 class Shapes:
     """Numbers the shapes of one model's formulas. Numbers are comparable with those of the model `beside`."""
@@ -77,7 +80,7 @@ class Shapes:
         return head, body
 
     def implies(self, stronger: ir.Argument, weaker: ir.Argument) -> bool:
-        """Test whether a formula differs from another only by further conjuncts and missing disjuncts."""
+        """Test whether a formula differs from another only by more conjuncts, fewer disjuncts or stricter bounds."""
         pair = (stronger, weaker)
         if pair not in self._implications:
             self._implications[pair] = self.of(stronger) == self.of(weaker) or self._is_narrower(stronger, weaker)
@@ -106,6 +109,8 @@ class Shapes:
                 return self._is_narrower_call(stronger, weaker)
             case ir.Builtin(), ir.Builtin() if stronger.operator is weaker.operator:
                 return self._is_narrower_operation(stronger, weaker)
+            case ir.Builtin(), ir.Builtin() if (stronger.operator.name, weaker.operator.name) in NARROWER_RELATIONS:
+                return self.of(stronger.args) == self.of(weaker.args)
             case _:
                 return False
 

@@ -5,7 +5,8 @@ An expression belongs to the edit in whose text it stands. That also holds for o
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
+from functools import partial
 from pathlib import Path
 
 from ....model.problem import Problem
@@ -13,7 +14,7 @@ from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Span
 from ....model.structs import Struct
-from ...analysis.reachable import evaluated, nodes_of
+from ...analysis.reachable import definition_of, evaluated, nodes_of, reachable
 from ...targets.installed import installed_name
 from .differences import Edit
 
@@ -67,6 +68,25 @@ class Edits:
         nodes = nodes_of(problem, *filter(None, roots))
         return frozenset(filter(None, (self.at(node.span) for node in nodes)))
 
+    def replacements(self, problem: Problem, formulas: Iterable[ir.Node | None]) -> frozenset[Edit]:
+        """Return the new definitions that unedited text calls, such as a rule that has moved to another module."""
+        roots = list(filter(None, formulas))
+        calls = (node for node in nodes_of(problem, *roots) if isinstance(node, ir.Call | ir.OperatorRef))
+        # The roots come from the configuration, and so do the values of constants.
+        calls = (call for call in calls if isinstance(call.target, ir.Definition) and call not in roots)
+        called = (definition_of(problem, call) for call in calls if self.at(call.span) is None)
+        edits = (self.at(definition.span) for definition in called if definition and not definition.is_let_bound)
+        return frozenset(edit for edit in edits if edit is not None and edit.is_new)
+
+    def rules_in_properties(self, problem: Problem, lemmas: Container[str]) -> frozenset[Edit]:
+        """Return the edits that a safety property reads, except its own conjuncts and the helpers of other edits."""
+        formulas = (*problem.invariants, *problem.initial_properties, *problem.action_properties)
+        roots = [formula.expr for formula in formulas if formula.name not in lemmas]
+        asserted = reachable(roots, partial(_conjuncts, problem))
+        replacements = self.replacements(problem, roots)
+        read = self.used_by(problem, roots).difference(self.at(node.span) for node in asserted)
+        return frozenset(edit for edit in read if not edit.is_new or edit in replacements)
+
     def uses(self, problem: Problem, claims: Iterable[ir.Node] = ()) -> Uses:
         """Return the uses in a model. `claims` are further formulas, such as those of a proof."""
         files = {path.name for path in own_files(problem.module)}
@@ -75,6 +95,19 @@ class Edits:
             return Uses(has_declaration=has_declaration)
         in_behaviour = self.used_by(problem, (problem.init, problem.next))
         return Uses(in_behaviour, self.used_by(problem, [*evaluated(problem), *claims]), has_declaration)
+
+
+def _conjuncts(problem: Problem, formula: ir.Expr) -> Iterable[ir.Expr]:
+    """Return the parts of a formula that must each hold."""
+    match formula:
+        case ir.Junction(is_and=True):
+            return formula.items
+        case ir.Quantifier(is_forall=True) | ir.Let():
+            return [formula.body]
+        case ir.Call() if definition := definition_of(problem, formula):
+            return [definition.body]
+        case _:
+            return []
 
 
 def own_files(module: ResolvedModule) -> list[Path]:

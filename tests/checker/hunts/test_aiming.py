@@ -254,6 +254,38 @@ def test_an_untested_edit_fails_only_a_strict_check_of_a_new_suite_that_does_not
     assert "Drain" in Path("mine/models.toml").read_text()
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("invariant", "old", "new", "expected"),
+    [
+        ("NoSpill", "level >= 8", "level >= 9", {"Spills": "read by a property"}),
+        ("Margin", "level >= 8", "level >= 9", {"Spills": "checked as written"}),
+        ("NoSpill", "turns >= 0", "turns + 1 > 0", {"Counts": "checked as written"}),
+    ],
+    ids=["rule", "lemma", "conjunct"],
+)
+def test_a_rule_that_only_a_safety_property_reads_is_not_tested(compiler, invariant, old, new, expected):
+    definitions = f"Spills == level >= 8\nCounts == turns >= 0\n{invariant} == Counts /\\ ~Spills /\\"
+    for folder in ("bundled/tank", "mine"):
+        text = FILES["Tank.tla"].replace(f"{invariant} ==", definitions)
+        Path(folder, "Tank.tla").write_text(text)
+    edit("Tank.tla", old, new)
+    _, report = check("--strict", exit_code=int("read by a property" in expected.values()))
+    assert exercises(report) == expected
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("rule", "exercise"), [("n + 7 < 10", "not reached"), (r"n < 3 + t \div 4", "exercised")])
+def test_a_rule_that_has_moved_to_a_new_module_is_judged(compiler, rule, exercise):
+    original = FILES["Tank.tla"].replace("MayFill == level < 3", "Has(n, t) == n < 3\nMayFill == Has(level, turns)")
+    Path("bundled/tank/Tank.tla").write_text(original)
+    Path("mine/Tank.tla").write_text(original.replace("Has(n, t) == n < 3", "").replace("Naturals", "Rules"))
+    Path("mine/Rules.tla").write_text(f"---- MODULE Rules ----\nEXTENDS Naturals\nHas(n, t) == {rule}\nIdle == 0\n====")
+    _, report = check()
+    assert exercises(report) == {"Has": exercise}
+    assert report["comparison"]["differences"]["Rules.tla"] == ["the whole module"]
+
+
 def add_nodes(assumption="TRUE"):
     for folder in ("bundled/tank", "mine"):
         for file, old, new in (
@@ -365,11 +397,24 @@ def test_a_proof_that_claims_something_else_replaces_no_hunt(compiler):
 
 
 @pytest.mark.pinned
-@pytest.mark.parametrize(("options", "exit_code"), [(FINITE, 1), (ANY_SIZE, 0)], ids=["finite", "any-size"])
-def test_only_a_proof_for_any_size_covers_what_the_walks_do_not_reach(compiler, options, exit_code):
+@BOTH_PROVERS
+def test_a_proof_does_not_cover_what_the_walks_do_not_reach(compiler, options):
     add_proof(options)
     edit("Tank.tla", "level < 3", r"level < 3 + ((turns \div 7) % 2)")
-    assert proved_actions(check("--strict", exit_code=exit_code)[1]) == ["Fill"]
+    output, report = check("--strict", exit_code=1)
+    assert proved_actions(report) == ["Fill"]
+    assert "MayFill is not tested" in output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("options", "exit_code"), [(FINITE, 1), (ANY_SIZE, 0)], ids=["finite", "any-size"])
+def test_a_proof_for_any_size_covers_a_stricter_rule(compiler, options, exit_code):
+    add_proof(options)
+    for folder in ("bundled/tank", "mine"):
+        Path(folder, "Tank.tla").write_text(FILES["Tank.tla"].replace("== MayFill", "== (MayFill <=> TRUE)"))
+    edit("Tank.tla", "level < 3", r"level < 3 /\ level # 2")
+    _, report = check("--strict", exit_code=exit_code)
+    assert (exercises(report), proved_actions(report)) == ({"MayFill": "narrows"}, ["Fill"])
 
 
 @pytest.mark.pinned
