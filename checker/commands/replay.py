@@ -13,12 +13,12 @@ import click
 from ...model import exit_codes
 from ...model.diagnostics import InputError, quantity
 from ...model.problem import Problem
+from ..explain.answer import answer_of
 from ..interactive.refusal import Refusal, refusal_of
 from ..interactive.replay_page import replay_run
 from ..interactive.saved import Replayed, SavedTrace, ends_in_deadlock, read_trace, replay
 from ..interactive.session import Session
 from ..interpreted.display import with_watches
-from ..page.answer import answer_of
 from ..page.data import run_data
 from ..page.options import DiagramOptions
 from ..page.run import ShownRun
@@ -28,7 +28,7 @@ from ..report.json_report import trace_object
 from ..report.layout import width_of, wrapped
 from ..report.steps import loop_mark
 from ..report.styled import Printer, Text
-from ..report.terminal import short_step_lines
+from ..report.timeline_text import TimelineText
 from ..report.watches import watch_lines
 from ..results.check_result import Counterexample
 from ..targets.catalog import CatalogHunt, Suite, Target, find_entry
@@ -151,7 +151,7 @@ def _print_replay(
             lines += answer_lines(answer, width)
     if behaviour.steps:
         marks = loop_mark(behaviour) | dict.fromkeys(violated.values(), "violation")
-        lines += [Text(""), *short_step_lines(run, behaviour, None, width, marks)]
+        lines += [Text(""), *TimelineText(run.answer, behaviour, width, None, run.departures).lines(marks)]
 
     printer = Printer(stream)
     for line in lines:

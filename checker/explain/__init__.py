@@ -5,7 +5,7 @@ all engines, and cost a passing check nothing. An expression that fails, or has 
 nothing is said about it.
 
 evaluator: evaluates subexpressions, enters calls and enumerates quantifiers, within a budget.
-operands: the values that a formula reads.
+operands, paths: the node of a formula, with the values that it reads and the parts of the state that it names.
 relations: the part of a value that breaks a relation.
 predicates: why a formula is TRUE or FALSE in a state or on a step.
 guards, actions: why an action is disabled, or refuses a step.
@@ -20,7 +20,8 @@ initial_choices: the variables whose values Init chooses.
 growth: which variables keep a search from ending. This is a heuristic, and the only part that runs during a search.
 violations: the entry points, which combine these parts for each verdict.
 labels, quoting: recognise PlusCal's labels; quote formulas, comments and values.
+answer, facts, steps: the short form of an explanation, and the changes that matter to it. They evaluate nothing.
 
 Start with `Scope` and `Evaluator` in evaluator.py, which the other parts use. `results/explanation.py` defines the data
-that they return, and `report/explanation_text.py` prints it.
+that they return: a tree of `Reason`s. Reports only render its fields, and never parse the text of a formula.
 """

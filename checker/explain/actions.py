@@ -21,9 +21,9 @@ from ..results.explanation import ActionStatus, Binding, Reason
 from .evaluator import BudgetExhausted, Evaluator, Scope
 from .guards import Guard, Names, bound_values, false_guards, join_refusals
 from .labels import TERMINATING, label_test
-from .operands import binding
+from .operands import binding, quoted
 from .predicates import NOT_ALL_COMPARED, empty_choice, explain
-from .quoting import formula_text, guard_keyword
+from .quoting import guard_keyword
 from .ranking import Closeness, Conjunct, Ranking, has_step, scored
 
 T = TypeVar("T")
@@ -314,7 +314,7 @@ def _reasons(evaluator: Evaluator, refused: Refused) -> tuple[Reason, ...]:
     for guard in _shown_guards(evaluator, refused):
         expr = guard.expr
         scope = guard.scope
-        whole = Reason(expr.span, formula_text(expr), False, reads_next=evaluator.reads_next(expr, scope))
+        whole = replace(quoted(evaluator, expr, scope, False), reads_next=evaluator.reads_next(expr, scope))
         # A guard without a value reads a next value that is still unassigned. It can only have failed for lack of a
         # choice: it is `\E x \in S : …` or `x' \in S`, and S is empty.
         if isinstance(expr, ir.Quantifier) and evaluator.truth(expr, scope) is None:

@@ -18,7 +18,7 @@ from ..interpreted.program import State
 from ..results.check_result import Step
 from ..results.explanation import DROPPED, Binding, Departure, Reason
 from .evaluator import Evaluator, Scope
-from .operands import binding, values_read
+from .operands import binding, quoted, values_read
 from .predicates import explain
 from .quoting import comment_above, formula_text
 
@@ -99,7 +99,7 @@ def _reason(intact: Evaluator, formula: _Difference, innermost: _Difference) -> 
     is_deeper = innermost.expr is not formula.expr
     values = values_read(intact, [innermost.expr], innermost.scope) if is_deeper or not because else ()
     note = f"the dropped guard changes {formula_text(innermost.expr)}" if is_deeper else None
-    return Reason(span, formula_text(formula.expr), holds, values=values, because=because, note=note)
+    return replace(quoted(intact, formula.expr, formula.scope, holds), values=values, because=because, note=note)
 
 
 def _used_names(intact: Evaluator, formula: _Difference) -> tuple[Binding, ...]:

@@ -8,10 +8,12 @@ from functools import partial
 from ...model.semantics import ir
 from ...model.semantics.names import free_names
 from ...model.source import Span
+from ...model.structs import replace
 from ...model.values import Value, is_member
-from ..results.explanation import Binding
+from ..results.explanation import Binding, Form, Reason
 from .evaluator import Evaluator, Scope, attempt
-from .quoting import source_text, value_text
+from .paths import bound_indices, paths_named
+from .quoting import called_name, formula_text, source_text, value_text, with_indices
 
 MAX_VALUES = 8
 """The most values that are shown with one formula."""
@@ -21,6 +23,7 @@ SHORT = 80
 """The length up to which a constant, or a value within a note, is shown."""
 NAMING = (ir.VariableRef, ir.FunctionApplication, ir.Call, ir.Prime, ir.SetFilter, ir.SetMap, ir.Choose)
 """The kinds of subexpression whose values are shown, besides the operands of the formula itself."""
+FORMS: dict[type, Form] = {ir.Call: Form.CALL, ir.Quantifier: Form.QUANTIFIER, ir.Unchanged: Form.UNCHANGED}
 
 
 def binding(name: str, value: Value, since: int | None = None) -> Binding:
@@ -32,7 +35,25 @@ def observed(evaluator: Evaluator, name: str, expr: ir.Expr, scope: Scope) -> Bi
     value = evaluator.value(expr, scope)
     if value is None:
         return None
-    return binding(name, value, _since(evaluator, expr, scope, lambda earlier: earlier == value))
+    since = _since(evaluator, expr, scope, lambda earlier: earlier == value)
+    indices = bound_indices(expr, scope)
+    indexed_name = with_indices(name, indices) if indices else None
+    return replace(binding(name, value, since), indexed_name=indexed_name, called=called_name(expr))
+
+
+def quoted(evaluator: Evaluator, expr: ir.Expr, scope: Scope, holds: bool) -> Reason:
+    """Return the node of the tree for a formula, still without its values and its parts."""
+    is_relation = isinstance(expr, ir.Builtin | ir.Call) and len(expr.args) == 2 and not called_name(expr)
+    names = [part.local for part in ir.children(expr) if isinstance(part, ir.LocalRef)] if is_relation else []
+    return Reason(
+        expr.span,
+        formula_text(expr),
+        holds,
+        form=FORMS.get(type(expr), Form.OTHER),
+        called=called_name(expr),
+        paths=paths_named(evaluator, expr, scope),
+        sides=tuple(binding(local.name, scope.values[local]) for local in names if local in scope.values),
+    )
 
 
 def chosen(evaluator: Evaluator, bounds: Sequence[ir.Bound], scope: Scope) -> tuple[Binding, ...]:

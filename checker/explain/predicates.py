@@ -20,10 +20,10 @@ from typing import NamedTuple
 
 from ...model.semantics import ir
 from ...model.structs import replace
-from ..results.explanation import IN_NEXT_STATE, ONLY_CONSTANTS, Binding, Reason
+from ..results.explanation import Binding, Form, Reason
 from .evaluator import Evaluator, Scope, operands_of
-from .operands import chosen, observed, values_read
-from .quoting import comment_above, comment_on_conjunct, formula_text, quantifier_text, source_text
+from .operands import chosen, observed, quoted, values_read
+from .quoting import comment_above, comment_on_conjunct, quantifier_text, source_text
 from .ranking import closest, closest_first
 from .relations import broken_part
 
@@ -92,7 +92,10 @@ class _Explainer:
     def _whole(self, expr: ir.Expr, scope: Scope, because: Iterable[Reason], note: str | None = None) -> Reason:
         """Keep a FALSE connective above the reasons of its operands."""
         reads_next = self.evaluator.reads_next(expr, scope)
-        return Reason(expr.span, formula_text(expr), False, because=tuple(because), note=note, reads_next=reads_next)
+        return self._node(expr, scope, False, because=tuple(because), note=note, reads_next=reads_next)
+
+    def _node(self, expr: ir.Expr, scope: Scope, holds: bool, **details: object) -> Reason:
+        return replace(quoted(self.evaluator, expr, scope, holds), **details)
 
     def _explain_conjunct(self, whole: ir.Junction, part: Part, depth: int) -> list[Reason]:
         """Explain a FALSE conjunction by one conjunct, with the comment on that."""
@@ -186,7 +189,7 @@ class _Explainer:
             return self._explain_negation(expr, negated[0], scope, holds, depth)
         if isinstance(expr, ir.Prime) and scope.next is not None and not isinstance(expr.expr, ir.VariableRef):
             because = self.reasons(expr.expr, scope.primed(), holds, depth)
-            return Reason(expr.span, formula_text(expr), holds, because=tuple(because), note=IN_NEXT_STATE)
+            return self._node(expr, scope, holds, form=Form.PRIMED, because=tuple(because), note="in the next state:")
         if sides := operands_of(expr, r"\in", r"\notin"):
             return self._explain_filter(expr, sides, scope, holds, depth)
         return None
@@ -195,9 +198,10 @@ class _Explainer:
         """Explain `~P`. If P is a leaf, show its values directly, instead of repeating it."""
         match self.reasons(operand, scope, not holds, depth + 1):
             case [leaf] if leaf.span == operand.span and not leaf.because:
-                return Reason(expr.span, formula_text(expr), holds, values=leaf.values, note=leaf.note)
+                form = Form.CONSTANT if leaf.form is Form.CONSTANT else Form.OTHER
+                return self._node(expr, scope, holds, form=form, values=leaf.values, note=leaf.note)
             case because:
-                return Reason(expr.span, formula_text(expr), holds, because=tuple(because))
+                return self._node(expr, scope, holds, because=tuple(because))
 
     def _explain_call(self, call: ir.Call, scope: Scope, holds: bool, depth: int) -> Reason | None:
         entered = self.evaluator.enter(call, scope)
@@ -205,11 +209,11 @@ class _Explainer:
             return None
         facts = self.evaluator.facts(call, scope)
         if not (facts.reads or facts.free or facts.impure):
-            return Reason(call.span, formula_text(call), holds, note=ONLY_CONSTANTS)
+            return self._node(call, scope, holds, form=Form.CONSTANT, note="this depends only on constants")
         arguments = (observed(self.evaluator, local.name, arg, scope) for local, arg in entered.arguments)
-        return Reason(
-            call.span,
-            formula_text(call),
+        return self._node(
+            call,
+            scope,
             holds,
             bindings=tuple(filter(None, arguments)),
             because=tuple(self.reasons(entered.body, entered.scope, holds, depth)),
@@ -245,7 +249,7 @@ class _Explainer:
     def _explain_instance(self, expr: ir.Quantifier, instance: Scope, holds: bool, depth: int) -> Reason:
         because = tuple(self.reasons(expr.body, instance, holds, depth + 1))
         bindings = chosen(self.evaluator, expr.bounds, instance)
-        return Reason(expr.span, quantifier_text(expr), holds, bindings, because=because)
+        return self._node(expr, instance, holds, text=quantifier_text(expr), bindings=bindings, because=because)
 
     def _explain_filter(
         self, expr: ir.Expr, sides: list[ir.Expr], scope: Scope, holds: bool, depth: int
@@ -274,7 +278,7 @@ class _Explainer:
         evaluator = self.evaluator
         if isinstance(expr, ir.Unchanged):
             values = () if holds else tuple(islice(self._changed_values(expr.expr, scope), MAX_CHANGED_VALUES))
-            return Reason(expr.span, f"UNCHANGED {source_text(expr.expr.span)}", holds, values=values)
+            return self._node(expr, scope, holds, text=f"UNCHANGED {source_text(expr.expr.span)}", values=values)
 
         is_relation = isinstance(expr, ir.Builtin | ir.Call) and bool(expr.args)
         parts = [part for part in ir.children(expr) if isinstance(part, ir.Expr)] if is_relation else [expr]
@@ -284,7 +288,8 @@ class _Explainer:
         text = source_text(expr.span)
         values = tuple(operand for operand in operands if operand.name != text or (is_variable and operand.since))
         note = None if holds else broken_part(evaluator, expr, scope)
-        return Reason(expr.span, formula_text(expr), holds, values=values, note=note)
+        stated = _stated(expr, values) if holds else None
+        return self._node(expr, scope, holds, values=values, note=note, stated=stated)
 
     def _changed_values(self, expr: ir.Expr, scope: Scope) -> Iterator[Binding]:
         """Yield the values before and after the step of each component of `expr` that changes."""
@@ -302,10 +307,16 @@ class _Explainer:
             yield from filter(None, (before, after))
 
 
+def _stated(expr: ir.Expr, values: Iterable[Binding]) -> str | None:
+    """Return the left side of a TRUE equation if the right side spells out its value."""
+    sides = [source_text(side.span) for side in operands_of(expr, "=") or ()]
+    return next((value.name for value in values if [value.indexed_name or value.name, value.text] == sides), None)
+
+
 def empty_choice(evaluator: Evaluator, expr: ir.Quantifier, scope: Scope) -> Reason:
     """Explain a quantifier that has no instance."""
     empty = next(bound.set for bound in expr.bounds if not evaluator.elements(bound.set, scope))
     name = source_text(empty.span)
     values = tuple(value for value in values_read(evaluator, [empty], scope) if value.name != name)
-    reason = Reason(expr.span, quantifier_text(expr), expr.is_forall, values=values, note=f"{name} is empty")
-    return replace(reason, reads_next=evaluator.reads_next(empty, scope))
+    reason = replace(quoted(evaluator, expr, scope, expr.is_forall), text=quantifier_text(expr), values=values)
+    return replace(reason, note=f"{name} is empty", reads_next=evaluator.reads_next(empty, scope))

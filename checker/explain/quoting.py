@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ...model.semantics import ir
 from ...model.source import GeneratedSpan, Span, formula_at
-from ...model.values import Value, show
+from ...model.values import ModelValue, Value, show
+from ...model.values.base import ATOMIC
 from ...model.values.notation import shortened_at_word
 
 MAX_FORMULA = 200
@@ -15,6 +16,9 @@ MAX_VALUE = 400
 MAX_COMMENT = 600
 STRING_OR_BLANKS = re.compile(r'("(?:[^"\\\n]|\\.)*")|(?:\s|\\\*.*|\(\*[\s\S]*?\*\))+')
 """Matches a string literal, or a run of white space and comments."""
+STRING_OR_INDEX = re.compile(r'"(?:[^"\\]|\\.)*"|(?<=[\w\]\'])\[ ?(?P<index>\w+) ?\]')
+SHORT_ATOM = re.compile(r'"?\w{1,20}"?')
+CALLED_NAME = re.compile(r"[\w!]+(?= ?\(|$)")
 AWAIT = re.compile(r"(await|when)\b")
 AWAIT_BEFORE = re.compile(r"\b(await|when)[\s(]*$")
 STATEMENT_END = re.compile(r"[\s)]*(;|}|end\b|else\b|or\b|$)")
@@ -43,6 +47,25 @@ def formula_text(expr: ir.Expr) -> str:
     if isinstance(expr, ir.Call) and not expr.args and expr.span == getattr(expr.target, "span", None):
         return expr.target.name  # a formula that the configuration names
     return source_text(expr.span)
+
+
+def with_indices(text: str, indices: Mapping[str, Value]) -> str:
+    """Write the short values of `indices` into a quoted formula, so that `log[i][k]` becomes `log[s1][2]`."""
+    shown = {name: show(value) for name, value in indices.items() if type(value) in ATOMIC or type(value) is ModelValue}
+
+    def filled(match: re.Match[str]) -> str:
+        value = shown.get(match["index"], "")
+        return f"[{value}]" if SHORT_ATOM.fullmatch(value) else match[0]
+
+    return STRING_OR_INDEX.sub(filled, text)
+
+
+def called_name(expr: ir.Expr) -> str | None:
+    """Return the name of a called definition as the call spells it, such as `A!Next`. An infix operator has none."""
+    if not isinstance(expr, ir.Call) or not expr.target.name.rpartition("!")[2].replace("_", "").isalnum():
+        return None
+    name = CALLED_NAME.match(formula_text(expr))
+    return name[0] if name else None
 
 
 def guard_keyword(span: Span) -> str:

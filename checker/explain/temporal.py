@@ -15,9 +15,9 @@ from ...model.structs import replace
 from ..interpreted.program import State
 from ..results.explanation import Reason
 from .evaluator import Evaluator, Scope, operands_of
-from .operands import chosen
+from .operands import chosen, quoted
 from .predicates import explain
-from .quoting import formula_text, quantifier_text, source_text
+from .quoting import quantifier_text, source_text
 
 CONTEXT_SIZE = 8
 MAX_INSTANCES = 3
@@ -186,7 +186,7 @@ class Behaviour:
             return [replace(reason, state=index) for reason in reasons]
 
         expr, scope = self.evaluator.unfold(expr, scope)
-        whole = Reason(expr.span, formula_text(expr), holds, state=index)
+        whole = replace(quoted(self.evaluator, expr, scope, holds), state=index)
         if isinstance(expr, ir.Box | ir.Diamond):
             return [self._explain_box_or_diamond(whole, expr, scope, index)]
         if isinstance(expr, ir.LeadsTo) and not holds:

@@ -16,7 +16,7 @@ from ...model.warning_kinds import old_warning, warning_tuple
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..results.check_result import CheckResult, Step, Verdict, Violation
-from ..results.explanation import ActionStatus, DeadEnd, Explanation, MappedVariable, Reason
+from ..results.explanation import ActionStatus, DeadEnd, Explanation, Form, MappedVariable, Reason
 from .actions import Action, split, statuses
 from .dead_ends import dead_ends
 from .departures import departures
@@ -254,10 +254,11 @@ def _with_comment(evaluator: Evaluator, violation: Violation, reasons: list[Reas
     definition = evaluator.problem.module.definitions.get(violation.violated or "")
     if not isinstance(definition, ir.Definition) or definition.span is None:
         return reasons
-    if len(reasons) == 1 and reasons[0].text == definition.name:
+    if len(reasons) == 1 and reasons[0].called == definition.name and not definition.params:
         return [replace(reasons[0], span=definition.span)]
     comment = comment_above(definition.span)
-    return [Reason(definition.span, definition.name, False, because=tuple(reasons), comment=comment)]
+    call = Reason(definition.span, definition.name, False, form=Form.CALL, called=definition.name)
+    return [replace(call, because=tuple(reasons), comment=comment)]
 
 
 def _declared_at(variable: ir.Variable) -> tuple[int, int]:

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 
 from ...model.diagnostics import InputError, SpecError, quantity
 from ...model.values import show
+from ..explain.answer import answer_of
 from ..explain.violations import why_disabled, why_false
-from ..page.answer import answer_of
 from ..page.data import Data, Encoder, run_data
 from ..page.description import describe
 from ..page.options import DiagramOptions

@@ -5,8 +5,7 @@ diagram, and `document.report_page` combines the data with the scripts and style
 page says, and the scripts draw it.
 
 run: the input. A *frame* is one state with the step that led to it.
-answer, facts: the short explanation at the top of the page, and its formulas.
-timeline: the summary of each step. The terminal shows the answer and these summaries too.
+timeline: the summary of each step, with its messages. The answer at the top of the page comes from `explain/`.
 data, value_table: the JSON data, and the encoding of the values in it.
 drawing, diagram: who takes each step, and which messages travel. `messages` finds those in a state, and `roles` the
     leaders.

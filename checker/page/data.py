@@ -10,15 +10,15 @@ from pathlib import PurePath
 from typing import Any
 
 from ...model.source import GeneratedSpan, Source, Span
+from ..explain.answer import abridged
 from ..interpreted.failures import prepared_interpreter
 from ..results.difference import Change, state_changes
-from .answer import abridged
 from .drawing import drawing_of
 from .messages import Message
 from .options import DiagramOptions
 from .pluscal import step_spans
 from .run import MAX_FRAMES, Drawing, Frame, ShownRun, Variables
-from .timeline import Timeline
+from .timeline import Timeline, phrase_text
 from .value_table import ValueTable
 
 MAX_CHANGES = 40
@@ -127,7 +127,7 @@ def _step_data(encoder: Encoder, timeline: Timeline, frames: Sequence[Frame], in
     listed = changes[:MAX_CHANGES]
     phrases = timeline.phrases(index, listed, frame.state)
     return encoder.changed_step(changes, frame) | {
-        "summary": [{"text": phrase.text(), "isRelevant": phrase.is_relevant} for phrase in phrases],
+        "summary": [{"text": phrase_text(phrase), "isRelevant": phrase.is_relevant} for phrase in phrases],
         "isTraffic": [timeline.is_traffic(index, change, frame.state) for change in listed],
     }
 

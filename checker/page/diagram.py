@@ -28,6 +28,7 @@ from ...model.diagnostics import ConfigError
 from ...model.values import Value, brief, record
 from ...model.values.natural import natural_elements
 from ..interpreted.program import Program
+from ..results.explicit_values import explicit
 from . import inference
 from .actors import ActorGuesser
 from .description import Description
@@ -49,7 +50,6 @@ from .messages import (
 from .necessity import Necessity
 from .roles import Roles
 from .run import Frame
-from .value_table import explicit
 
 MAX_PROCESSES = 64
 

@@ -13,9 +13,9 @@ from itertools import pairwise
 
 from ...model.values import ModelValue, Value, show
 from ...model.values.natural import natural_elements
+from ..results.explicit_values import entries
 from .messages import ADDRESSEE, SENDER, Mailbox, mailboxes, named_process, tables_in
 from .run import Frame
-from .value_table import entries
 
 MAX_INFERRED_PROCESSES = 16
 SAMPLED_STATES = 50

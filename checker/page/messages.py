@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from ...model.values import Value
 from ...model.values.order import display_order
-from .value_table import entries, explicit
+from ..results.explicit_values import entries, explicit
 
 MAX_TABLE_DEPTH = 2
 SENDER = re.compile(r"m?(from|src|source|sender)", re.I)

@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from ...model.diagnostics import SpecError
 from ...model.values import Value
 from ..interpreted.runtime import EVALUATION_FAILURES
+from ..results.explicit_values import explicit
 from .run import Frame
-from .value_table import explicit
 
 MAX_SECONDS = 3.0
 """The CPU time for one diagram, after which no more steps are examined."""

@@ -10,10 +10,10 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import groupby
 
 from ...model.values import FALSE, TRUE, ModelValue, Value, record
+from ..results.explicit_values import entries, explicit
 from .description import BANDS
 from .inference import name_of
 from .run import Variables
-from .value_table import entries, explicit
 
 ROLES = {
     "leader": re.compile(r"(is_?)?(leader|leading|primary|master|coordinator)s?", re.I),

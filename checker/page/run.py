@@ -9,7 +9,7 @@ from typing import Literal
 from ...model.problem import Problem
 from ...model.source import Span
 from ...model.values import Value
-from .answer import Answer
+from ..explain.answer import Answer
 from .messages import Message
 
 MAX_FRAMES = 1_000

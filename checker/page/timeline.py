@@ -1,21 +1,16 @@
-"""Summarises each step in a few phrases, for the page and for the terminal.
-
-The changes that the answer depends on come first. With a diagram, a change of the network is described as
-`sends Vote to a, b`.
-"""
+"""Summarises each step in a few phrases, for the page. A change of the network reads `sends Vote to a, b`."""
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import groupby
 
 from ...model.values import ModelValue, Value
 from ...model.values.base import ATOMIC
 from ...model.values.notation import shortened
-from ..results.difference import Change
+from ..explain.steps import Phrase, Relevance
+from ..results.difference import Change, is_within
 from ..results.python_values import PythonValue, show_value
 from .messages import Message
 from .run import Drawing, ShownRun, Variables
@@ -25,23 +20,6 @@ SHORT_VALUE = 50
 SHORT_MESSAGE = 30
 """The length of the longest message that needs no label."""
 SHORT_NAME = 24
-PATH_NAME = re.compile(r"""[^.\[\]"']+""")
-"""Matches the names of a path, so that `pc.east` and `pc["east"]` compare equal."""
-
-
-@dataclass(frozen=True, slots=True)
-class Phrase:
-    """A part of a step's summary, such as `votes[a] +` with the values `b, c`."""
-
-    subject: str
-    value: str
-    is_relevant: bool = False
-    """True if a false formula of the answer reads the changed part of the state."""
-    values: Sequence[Value] = ()
-    """The values that the text `value` lists."""
-
-    def text(self) -> str:
-        return f"{shortened(self.subject, SHORT_VALUE)} {shortened(self.value, SHORT_VALUE)}"
 
 
 @dataclass(slots=True)
@@ -61,9 +39,7 @@ class Timeline:
 
     def __init__(self, run: ShownRun, drawing: Drawing) -> None:
         self._drawing = drawing
-        answers = [answer for answer in (run.answer, *run.departures) if answer is not None]
-        paths = {path for answer in answers for fact in answer.facts if fact.is_cause for path in fact.paths}
-        self._relevant_paths = [PATH_NAME.findall(path) for path in paths]
+        self._relevance = Relevance([run.answer, *run.departures])
         self.traffic: defaultdict[int, Traffic] = defaultdict(Traffic)
         for message in drawing.messages:
             self.traffic[message.step].sent.append(message)
@@ -71,11 +47,6 @@ class Timeline:
                 self.traffic[step].received.append(message)
             if message.lost is not None:
                 self.traffic[message.lost].lost.append(message)
-
-    def is_relevant(self, path: str) -> bool:
-        """Test whether a path overlaps a part of the state that a false formula reads."""
-        names = PATH_NAME.findall(path)
-        return any(names[: len(other)] == other[: len(names)] for other in self._relevant_paths)
 
     def label(self, message: Message) -> str | None:
         """Return a text such as `VoteRequest s1→s2`, or None if the message itself is short enough."""
@@ -94,7 +65,7 @@ class Timeline:
         if any(channel in state for channel in channels):
             # A channel's variable may hold other fields too, as in `node[p].role` beside `node[p].inbox`.
             is_field = _is_atom(change.before) and _is_atom(change.after)
-            return PATH_NAME.findall(change.path)[0] in channels and not is_field
+            return any(is_within(change.path, channel) for channel in channels) and not is_field
 
         # The channels are expressions. Then a variable is the network if it gains a sent message, or loses another.
         moves = [(None, message.value) if message.step == step else (message.value, None) for message in messages]
@@ -105,19 +76,13 @@ class Timeline:
         traffic = self.traffic[step]
         # A message without a sender or an addressee is better described by the change that adds it.
         if any(message.sender is None or message.addressee is None for message in traffic):
-            return relevant_first(self._change_phrases(changes))
+            return self._relevance.phrases(changes)
         local = [change for change in changes if not self.is_traffic(step, change, state)]
         return [
-            *relevant_first(self._change_phrases(local)),
+            *self._relevance.phrases(local),
             *self._traffic_phrases("sends", traffic.sent),
             *self._traffic_phrases("loses", traffic.lost),
         ]
-
-    def _change_phrases(self, changes: Iterable[Change]) -> Iterator[Phrase]:
-        """Yield a phrase for each change. The elements that one set gains or loses share theirs."""
-        for (path, subject), group in groupby(changes, lambda change: (change.path, _subject(change))):
-            values = [change.before if change.after is None else change.after for change in group]
-            yield Phrase(subject, ", ".join(map(show_value, values)), self.is_relevant(path), values)
 
     def _traffic_phrases(self, verb: str, messages: Sequence[Message]) -> Iterator[Phrase]:
         for kind in dict.fromkeys(message.type for message in messages):
@@ -129,19 +94,8 @@ class Timeline:
         return shortened(self._drawing.names[line], SHORT_NAME)
 
 
-def relevant_first(phrases: Iterable[Phrase]) -> list[Phrase]:
-    return sorted(phrases, key=lambda phrase: not phrase.is_relevant)
-
-
-def _subject(change: Change) -> str:
-    """Return the text before a change's value: `set +`, `set -`, `x =`, `new f[k] =` or `removed f[k] =`."""
-    if change.is_element:
-        return f"{change.path} {'+' if change.before is None else '-'}"
-    if change.before is None:
-        return f"{'inserted' if change.moves_rest else 'new'} {change.path} ="
-    if change.moves_rest:
-        return f"removed (the rest moves down) {change.path} ="
-    return f"removed {change.path} =" if change.after is None else f"{change.path} ="
+def phrase_text(phrase: Phrase) -> str:
+    return f"{shortened(phrase.subject, SHORT_VALUE)} {shortened(phrase.value, SHORT_VALUE)}"
 
 
 def _is_atom(value: Value | None) -> bool:

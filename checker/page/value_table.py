@@ -12,12 +12,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...model.values import LazySet, Value, expanded, show
+from ...model.values import Value, show
 from ...model.values.base import ATOMIC
 from ...model.values.natural import natural_elements, natural_keys
-from ...model.values.notation import EXPAND_BELOW, FIELD
+from ...model.values.notation import FIELD
 from ...model.values.order import display_order
-from ...model.values.persistent_sets import written_out
+from ..results.explicit_values import explicit
 from ..results.python_values import PythonValue
 
 MAX_SORTED = 50
@@ -25,20 +25,6 @@ MAX_SORTED = 50
 
 Indices = tuple[int, ...]
 Entry = str | tuple[str, Indices] | tuple[str, Indices, Indices] | tuple[str, Indices, Indices, tuple[str, str]]
-
-
-def explicit(value: Value) -> Value:
-    """Expand a lazy function, or a lazy set that is small enough to print. Return other values unchanged."""
-    value = expanded(written_out(value))
-    if isinstance(value, LazySet) and value.is_finite() and not value.exceeds(EXPAND_BELOW - 1):
-        return value.expand()
-    return value
-
-
-def entries(value: Value) -> dict[Value, Value]:
-    """Return the keys and values of a function, or an empty dictionary for any other value."""
-    value = explicit(value)
-    return dict(zip(value[0].keys_in_order, value[1:], strict=True)) if type(value) is tuple else {}
 
 
 class ValueTable:

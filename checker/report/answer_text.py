@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from ...model.diagnostics import quantity
 from ...model.values.notation import shortened_at_word
-from ..page.answer import Answer, abridged
-from ..page.facts import Fact, NamedValue
+from ..explain.answer import Answer, abridged
+from ..explain.facts import Fact, NamedValue
 from .explanation_text import DIM, HEADING, TRUTHS
 from .layout import packed, wrapped
 from .styled import Text
@@ -107,8 +107,8 @@ def _formula_lines(fact: Fact, indent: str, width: int) -> Iterator[Text]:
     line.append(str(fact.holds).upper().ljust(len("FALSE ")), TRUTHS[fact.holds])
     first, *further = fact.formula.split("\n")  # The body of an invariant in Python may have several lines.
     line.append(first)
-    # A true premise such as `role[i] = "Leader"` already states its value.
-    values = [value for value in fact.values if not fact.holds or f"{value.name} = {value.text}" != fact.formula]
+    # A true premise such as `phase = "done"` already states its value.
+    values = [value for value in fact.values if value.name != fact.stated]
     texts = [_value_text(value, MAX_PREMISE_VALUE if fact.holds else MAX_VALUE) for value in values[:MAX_VALUES]]
     if len(values) > MAX_VALUES:
         texts.append(Text(f"+{len(values) - MAX_VALUES} more", DIM))

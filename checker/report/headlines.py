@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...model.diagnostics import quantity
-from ..results.check_result import CheckResult, Stats, Verdict
+from ..results.check_result import CheckResult, Stats, Verdict, Violation
 from .layout import queries_text
 
 HEADLINES = {
@@ -59,6 +59,15 @@ def _incomplete_headline(result: CheckResult) -> str:
     if not stats.generated:
         return "stopped before the search began"
     return HEADLINES[Verdict.INCOMPLETE]
+
+
+def broken_name(finding: CheckResult | Violation) -> str:
+    """Return the title of the answer to a finding."""
+    if finding.verdict is Verdict.DEADLOCK:
+        return "No action is enabled"
+    if finding.verdict is Verdict.ASSUMPTION:
+        return finding.violated or "Assumption"
+    return finding.violated or UNNAMED
 
 
 def statistics_line(stats: Stats, engine: str, seed: int | None = None, seconds: float | None = None) -> str:

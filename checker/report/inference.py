@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TextIO
 
 from ...model.diagnostics import quantity
-from ..page.answer import answer_of
+from ..explain.answer import answer_of
 from ..symbolic.inference.infer import Inference
 from ..symbolic.results import Answer
 from .answer_text import answer_lines

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from ...model.values import ModelValue, Value
 from ..page.inference import name_of
 from ..page.messages import ADDRESSEE, SENDER, TYPE
-from ..page.value_table import entries
+from ..results.explicit_values import entries
 from ..results.python_values import show_value
 
 NAME = re.compile(r"[\w-]+")

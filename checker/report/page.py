@@ -1,4 +1,4 @@
-"""Describes the result of a check for the HTML page, and for the short form of the terminal report."""
+"""Describes the result of a check for the HTML page."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ from dataclasses import replace
 from typing import Literal
 
 from ...model.problem import Problem
+from ..explain.answer import answer_of, departure_answer
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program
-from ..page.answer import answer_of, departure_answer
 from ..page.run import Frame, Mark, ShownRun, StepTest
-from ..results.check_result import CheckResult, Counterexample, Step, Verdict, Violation
+from ..results.check_result import CheckResult, Counterexample, Step, Verdict
 from ..results.explanation import ActionStatus, Explanation, Reason
 from .checked import failure_lines, scope_lines
 from .explanation_text import dead_end_lines, explanation_lines
-from .headlines import HEADLINES, UNNAMED, headline, statistics_line
+from .headlines import HEADLINES, UNNAMED, broken_name, headline, statistics_line
 from .styled import Text
 
 OUTCOMES: dict[Verdict, Literal["pass", "open"]] = {Verdict.PASS: "pass", Verdict.INCOMPLETE: "open"}
@@ -32,7 +32,7 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None, bug: str
         marks = [*run.marks, *guard_marks(result.dead_end.actions)]
         run = replace(run, explanation=plain_text(dead_end_lines(result.dead_end)), marks=marks)
     if result.trace is None or problem is None:
-        return [with_explanation(run, result.why_assumption, _broken_name(result))]
+        return [with_explanation(run, result.why_assumption, broken_name(result))]
 
     allows = next_as_test(problem)
     if result.counterexample is None:
@@ -42,22 +42,15 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None, bug: str
             if path is not None
         ]
 
-    first = with_explanation(run, result.explanation, _broken_name(result), bug)
+    first = with_explanation(run, result.explanation, broken_name(result), bug)
     runs = [with_behaviour(first, result.counterexample, allows)]
     for violation in result.violations:
         if violation.counterexample is not result.counterexample:
             verdict = HEADLINES[violation.verdict].format(violated=violation.violated or UNNAMED)
             further = replace(run, verdict=verdict, explanation="", marks=())
-            further = with_explanation(further, violation.explanation, _broken_name(violation), bug)
+            further = with_explanation(further, violation.explanation, broken_name(violation), bug)
             runs.append(with_behaviour(further, violation.counterexample, allows))
     return runs
-
-
-def finding_run(finding: CheckResult | Violation, bug: str | None) -> ShownRun:
-    """Describe one counterexample without the model and its sources, which the terminal does not show."""
-    run = with_explanation(ShownRun("", "", "fail"), finding.explanation, _broken_name(finding), bug)
-    assert finding.counterexample is not None
-    return with_behaviour(run, finding.counterexample, None)
 
 
 def _verdict_run(result: CheckResult, name: str, problem: Problem | None) -> ShownRun:
@@ -78,14 +71,6 @@ def _verdict_run(result: CheckResult, name: str, problem: Problem | None) -> Sho
         marks=[Mark(label, span) for label, span in places.items() if span is not None],
         warnings=result.warnings,
     )
-
-
-def _broken_name(finding: CheckResult | Violation) -> str:
-    if finding.verdict is Verdict.DEADLOCK:
-        return "No action is enabled"
-    if finding.verdict is Verdict.ASSUMPTION:
-        return finding.violated or "Assumption"
-    return finding.violated or UNNAMED
 
 
 def with_explanation(run: ShownRun, explanation: Explanation | None, broken: str, bug: str | None = None) -> ShownRun:

@@ -11,7 +11,7 @@ from dataclasses import asdict
 from typing import TextIO
 
 from ...model.diagnostics import error_object, quantity
-from ..page.answer import answer_of
+from ..explain.answer import answer_of
 from ..symbolic.results import BEHAVIOUR, Answer, Generality, Goal, Obligation, ProofResult
 from .answer_text import answer_lines
 from .explanation_json import explanation_object

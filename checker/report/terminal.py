@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING, TextIO
 from ...model.diagnostics import excerpt, quantity, terminal_text
 from ..results.check_result import CheckResult, Counterexample, Fingerprints, Verdict, Violation
 from .checked import checked_lines, failure_lines, hides_names
-from .headlines import HEADLINES, UNNAMED, headline, statistics_line
+from .headlines import HEADLINES, UNNAMED, broken_name, headline, statistics_line
 from .layout import fitted, usage_text, width_of, wrapped
 from .steps import FOLDED_STYLE, INITIAL, NAME_STYLE, Listing, counterexample_lines, loop_mark
 from .styled import Printer, Style, Text
 
 if TYPE_CHECKING:
-    from ..page.run import ShownRun
+    from ..explain.answer import Answer
     from ..results.explanation import DeadEnd, Explanation
 
 VERDICT_STYLES: dict[Verdict, Style] = {
@@ -125,32 +125,31 @@ class _Report:
         counterexample = finding.counterexample
         explanation = finding.explanation
         dead_end = finding.dead_end if isinstance(finding, CheckResult) else None
-        run = None
-        if counterexample is not None:
-            from .page import finding_run
-
-            run = finding_run(finding, self._bug)
-        opening = [*self._dead_end_lines(dead_end), *self._answer_lines(finding, run)]
+        answer, departures = (None, []) if counterexample is None else self._answers(finding)
+        opening = [*self._dead_end_lines(dead_end), *self._answer_lines(finding, answer, departures)]
         opening = [*(part for line in opening for part in wrapped(line, self.width)), *scope]
         if isinstance(finding, CheckResult) and finding.violated_at is not None:
             opening += excerpt(finding.violated_at)
         for line in opening:
             self.printer.print(line)
-        if counterexample is None or run is None:
+        if counterexample is None:
             self._print_cited_steps(dead_end)
             print_explanation(self.printer, explanation, self.width)
             return
 
         # Only an answer or an error says what matters, so without one nothing is left out.
         has_error = isinstance(finding, CheckResult) and finding.error is not None
-        has_answer = run.answer is not None or bool(dead_end and dead_end.actions)
+        has_answer = answer is not None or bool(dead_end and dead_end.actions)
         is_short = self._listing is None and (has_answer or has_error)
         marks = _marks(finding, counterexample)
         self.printer.print()
         if is_short:
+            from .timeline_text import TimelineText
+
             is_refusal = dead_end is not None or finding.verdict in (Verdict.DEADLOCK, Verdict.ACTION)
             most = MAX_LINES - len(opening) if is_refusal else None
-            self._print_wrapped(short_step_lines(run, counterexample, explanation, self.width, marks, most))
+            timeline = TimelineText(answer, counterexample, self.width, explanation, departures)
+            self._print_wrapped(timeline.lines(marks, most))
         else:
             listing = self._listing or Listing.CHANGES
             self._print_wrapped(counterexample_lines(counterexample, listing=listing, width=self.width, marks=marks))
@@ -163,31 +162,40 @@ class _Report:
     def print_short_answer(self, finding: CheckResult) -> None:
         """Print only the answer, if the finding has one."""
         if finding.counterexample is not None and finding.explanation is not None:
-            from .page import finding_run
+            self._print_wrapped(self._answer_lines(finding, *self._answers(finding)))
 
-            self._print_wrapped(self._answer_lines(finding, finding_run(finding, self._bug)))
+    def _answers(self, finding: CheckResult | Violation) -> tuple[Answer | None, list[Answer]]:
+        """Return the answer to a finding, and those on the steps that need a seeded bug."""
+        if finding.explanation is None:
+            return None, []
+        from ..explain.answer import answer_of, departure_answer
 
-    def _answer_lines(self, finding: CheckResult | Violation, run: ShownRun | None) -> Iterator[Text]:
-        if run is not None and run.answer is not None:
+        departures = [departure_answer(departure, self._bug) for departure in finding.explanation.departures]
+        return answer_of(finding.explanation, broken_name(finding)), departures
+
+    def _answer_lines(
+        self, finding: CheckResult | Violation, answer: Answer | None, departures: Sequence[Answer]
+    ) -> Iterator[Text]:
+        if answer is not None:
             from .answer_text import answer_lines
             from .explanation_text import DIM, INCOMPLETE
 
             if finding.verdict is Verdict.DEADLOCK:
                 yield Text("  no action is enabled:")
-            yield from answer_lines(run.answer, self.width)
+            yield from answer_lines(answer, self.width)
             if self._listing is None and finding.explanation and not finding.explanation.is_complete:
                 yield Text(INCOMPLETE, DIM)
         if self._bug is not None and isinstance(finding, CheckResult) and finding.violations:
             yield Text(f"  seeded bug: {self._bug}")
-        if self._bug is None and run is not None:
+        if self._bug is None and departures:
             from .answer_text import departure_lines
 
-            yield from departure_lines(run.departures, self.width)
+            yield from departure_lines(departures, self.width)
 
     def _dead_end_lines(self, dead_end: DeadEnd | None) -> Iterator[Text]:
         """Say where a trace specification is stuck."""
         if dead_end is not None:
-            from ..page.answer import dead_end_answer
+            from ..explain.answer import dead_end_answer
             from .answer_text import answer_lines
             from .explanation_text import dead_end_lines
 
@@ -198,36 +206,15 @@ class _Report:
         """Print the steps that gave the formulas of a dead end their values."""
         if dead_end is None:
             return
-        from ..page.answer import dead_end_answer
-        from ..page.run import ShownRun
+        from ..explain.answer import dead_end_answer
         from .timeline_text import TimelineText
 
-        run = ShownRun("", "", "fail", answer=dead_end_answer(dead_end))
-        if lines := TimelineText(run, Counterexample(dead_end.steps), self.width, None).cited_lines():
+        timeline = TimelineText(dead_end_answer(dead_end), Counterexample(dead_end.steps), self.width, None)
+        if lines := timeline.cited_lines():
             self._print_wrapped([Text("steps that set these values:", NAME_STYLE), *lines])
 
     def _print_wrapped(self, lines: Iterable[Text]) -> None:
         _print_wrapped(self.printer, lines, self.width)
-
-
-def short_step_lines(
-    run: ShownRun,
-    counterexample: Counterexample,
-    explanation: Explanation | None,
-    width: int,
-    marks: dict[int, str],
-    most: int | None = None,
-    start: str = INITIAL,
-) -> Iterable[Text]:
-    """List the steps of a short report, if possible in `most` lines. A lone state is shown whole if it fits."""
-    from .timeline_text import TimelineText
-
-    if len(counterexample.steps) == 1:
-        whole = counterexample_lines(counterexample, width=width, start=start, marks=marks)
-        lines = [part for line in whole for part in wrapped(line, width)]
-        if most is None or len(lines) <= most:
-            return lines
-    return TimelineText(run, counterexample, width, explanation).lines(marks, most, start)
 
 
 def _marks(finding: CheckResult | Violation, counterexample: Counterexample) -> dict[int, str]:

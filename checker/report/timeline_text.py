@@ -11,17 +11,27 @@ from dataclasses import replace
 
 from ...model.values import Value, is_function
 from ...model.values.notation import shortened_at_word
-from ..page.run import Drawing, ShownRun
-from ..page.timeline import Phrase, Timeline, relevant_first
-from ..page.value_table import entries, explicit
+from ..explain.answer import Answer
+from ..explain.steps import Phrase, Relevance, relevant_first
 from ..results.check_result import Counterexample, Step
 from ..results.difference import state_changes
 from ..results.explanation import Explanation
+from ..results.explicit_values import entries, explicit
 from ..results.python_values import show_value
 from .folding import StepLines, folded
 from .layout import packed, wrapped
 from .message_text import message_label, value_texts
-from .steps import FOLDED_STYLE, INDENT, INITIAL, MAX_CHANGES, NAME_STYLE, NO_CHANGE, loop_line, title_line
+from .steps import (
+    FOLDED_STYLE,
+    INDENT,
+    INITIAL,
+    MAX_CHANGES,
+    NAME_STYLE,
+    NO_CHANGE,
+    counterexample_lines,
+    loop_line,
+    title_line,
+)
 from .styled import PLAIN, Text
 
 BLANK_STATE_LINES = 2
@@ -37,17 +47,22 @@ MAX_GROUP = 40
 
 
 class TimelineText:
-    """The short listing of one counterexample, which `run` describes."""
+    """The short listing of one counterexample. `departures` are the answers on the steps that need a seeded bug."""
 
     def __init__(
-        self, run: ShownRun, counterexample: Counterexample, width: int, explanation: Explanation | None
+        self,
+        answer: Answer | None,
+        counterexample: Counterexample,
+        width: int,
+        explanation: Explanation | None,
+        departures: Sequence[Answer] = (),
     ) -> None:
         self._counterexample = counterexample
         self._width = width
         self._chosen = explanation.chosen if explanation else ()
         self._titles = {title.state: title for title in explanation.titles} if explanation else {}
-        self._timeline = Timeline(run, Drawing())
-        facts = run.answer.facts if run.answer else ()
+        self._relevance = Relevance([answer, *departures])
+        facts = answer.facts if answer else ()
         values = [value for fact in facts for value in (*fact.values, *fact.bindings)]
         self._causes = [int(value.since) - 1 for value in values if value.since]
         """The steps that gave the answer's formulas their values."""
@@ -57,6 +72,12 @@ class TimelineText:
     def lines(self, marks: dict[int, str], most: int | None = None, start: str = INITIAL) -> list[Text]:
         """List all steps, if possible in `most` lines. `marks` has a remark for some of them, by their index."""
         counterexample = self._counterexample
+        if len(counterexample.steps) == 1:  # A lone state is shown whole if it fits.
+            whole = counterexample_lines(counterexample, width=self._width, start=start, marks=marks)
+            lines = [part for line in whole for part in wrapped(line, self._width)]
+            if most is None or len(lines) <= most:
+                return lines
+
         steps = [self._step_lines(index, marks.get(index), start) for index in range(len(counterexample.steps))]
         lines = folded(steps, most, self._width, kept=marks, preferred=self._causes)
 
@@ -122,7 +143,7 @@ class TimelineText:
         while (common := _common_entry(value)) is not None:
             path += "[*]"
             value = common
-        return Phrase(f"{path} =", show_value(value), self._timeline.is_relevant(name))
+        return Phrase(f"{path} =", show_value(value), self._relevance.overlaps(name))
 
     def _change_lines(self, index: int) -> list[Text]:
         before, after = self._counterexample.steps[index - 1 : index + 1]
@@ -132,9 +153,9 @@ class TimelineText:
         self._added_in |= {explicit(change.after): index + 1 for change in changes if change.before is None}
 
         # The sort is stable. It keeps the changes that matter among those that are formatted.
-        changes.sort(key=lambda change: not self._timeline.is_relevant(change.path))
+        changes.sort(key=lambda change: not self._relevance.overlaps(change.path))
         phrases: list[Phrase] = []
-        for phrase in self._timeline.phrases(index, changes[:MAX_CHANGES], after.state):
+        for phrase in self._relevance.phrases(changes[:MAX_CHANGES]):
             texts = value_texts(phrase.values)
             if phrases and len(texts[0]) > self._width // 2 and (edit := _edit_text(phrases[-1], phrase)):
                 texts = [edit]

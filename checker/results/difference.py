@@ -158,6 +158,11 @@ def step(key: Value) -> str:
     return f".{key}" if type(key) is str and key.isidentifier() else f"[{values.show(key)}]"
 
 
+def is_within(path: str, outer: str) -> bool:
+    """Test whether a path is `outer`, or selects a part of it."""
+    return path == outer or path.startswith((f"{outer}.", f"{outer}["))
+
+
 def nearest_element(item: Value, elements: frozenset[Value]) -> Value | None:
     """Return the function in a set that has the domain of `item` and differs from it in the fewest entries."""
     alike = [element for element in elements if values.is_function(element) and element[0] is item[0]]

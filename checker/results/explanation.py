@@ -6,6 +6,7 @@ States are identified by their index in the counterexample, starting at 0. The t
 from __future__ import annotations
 
 from collections.abc import Iterator
+from enum import StrEnum, auto
 
 from ...model.source import Span
 from ...model.structs import Struct
@@ -13,10 +14,19 @@ from .check_result import Step
 
 DROPPED = ("DroppedGuards", "DroppedRules")
 """The constants by which a bundled model drops guards of its specification."""
-ONLY_CONSTANTS = "this depends only on constants"
-"""The note on a call that is not explained any further."""
-IN_NEXT_STATE = "in the next state:"
-"""The note on a primed formula, whose parts are evaluated one state later."""
+
+
+class Form(StrEnum):
+    """The kind of formula in a `Reason`, as far as reports tell kinds apart."""
+
+    CALL = auto()
+    CONSTANT = auto()
+    """A call that depends only on constants, and is not explained any further."""
+    QUANTIFIER = auto()
+    PRIMED = auto()
+    """A primed formula, whose parts are evaluated one state later."""
+    UNCHANGED = auto()
+    OTHER = auto()
 
 
 class Binding(Struct, eq=True):
@@ -33,6 +43,10 @@ class Binding(Struct, eq=True):
 
     It is None if that is unknown or the initial state.
     """
+    indexed_name: str | None = None
+    """The name with the values of its bound indices, such as `log[s1]` for `log[i]`, if it has any."""
+    called: str | None = None
+    """The name of the definition, if the expression is a call."""
 
 
 class Reason(Struct, eq=True):
@@ -64,6 +78,15 @@ class Reason(Struct, eq=True):
     """True if the formula depends on the next state, even if its text has no prime."""
     within: tuple[str, ...] = ()
     """For the guard of an action, the other actions that are called on the way to it, outermost first."""
+    form: Form = Form.OTHER
+    called: str | None = None
+    """The name of the definition, if the formula is a call such as `MayVote(i, j)`."""
+    paths: tuple[str, ...] = ()
+    """The parts of the state that the text names, such as `log[s1]`. A quantifier has those of its sets."""
+    sides: tuple[Binding, ...] = ()
+    """The bound names that are operands of a relation, as `entry` is in `log[k] = entry`."""
+    stated: str | None = None
+    """The operand whose value the text spells out, as `phase` in a TRUE `phase = "done"`."""
 
     def walk(self) -> Iterator[Reason]:
         """Yield this reason and all reasons below it, parents first."""

@@ -8,9 +8,9 @@ import re
 import textwrap
 from collections.abc import Callable, Collection, Iterator, Sequence
 
+from ..explain.answer import Answer
+from ..explain.facts import Fact, NamedValue
 from ..explain.quoting import MAX_VALUE, truncated
-from ..page.answer import Answer
-from ..page.facts import Fact, NamedValue
 from ..results.check_result import Step
 from ..results.python_values import PythonValue
 from .properties import Property

@@ -17,7 +17,7 @@ from ...model.warning_kinds import Notice, WarningKind, kind_of, warning_tuple
 from ...model.writing import write_text
 from ..conformance import validation
 from ..conformance.reports.text import text_report
-from ..page.answer import Answer
+from ..explain.answer import Answer
 from ..page.data import run_data
 from ..page.options import DiagramOptions
 from ..page.run import Mark, ShownRun

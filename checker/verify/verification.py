@@ -21,7 +21,7 @@ from ...model.warning_kinds import Notice, old_warning
 from ..compiled.driver.budget import budget_of, resident_bytes
 from ..conformance.reports.answer import trace_answer
 from ..control.interface import Limits
-from ..page.answer import Answer
+from ..explain.answer import Answer
 from ..page.run import MAX_FRAMES, Drawing, ShownRun
 from ..report.page import step_frames
 from ..results.check_result import Counterexample, Stats, Verdict

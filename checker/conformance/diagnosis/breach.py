@@ -71,3 +71,5 @@ class Breach:
     parts: tuple[Location, ...] = ()
     """The parts of the state that the definition reads."""
     is_action: bool = False
+    paths: tuple[str, ...] = ()
+    """The parts of the state that the formula names, as in `Reason`."""

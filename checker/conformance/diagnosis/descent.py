@@ -4,6 +4,10 @@
 
 A "rule" on this path is a call of a predicate: a definition without primes.
 
+This is not the descent of `explain/predicates.py`, which builds a tree for readers and may cut it anywhere. The path
+found here names the rule that a waiver must name, so it follows labels and comments, and keeps its scopes for
+`history.py`. Both use the same evaluator, guards and ranking.
+
 A `Scope` has the state, the values of bound names, and the calls that led there. Each call is a `Called`, whose
 `scope` is the caller's, and whose `entered` has the definition with its own scope (see `explain/evaluator.py`).
 """

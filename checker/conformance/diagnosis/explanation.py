@@ -208,6 +208,7 @@ class Explainer:
             rank,
             step,
             place=miss.node.span,
+            paths=miss.paths,
             values=tuple((text, value) for text, value, _ in shown),
             locations=tuple(
                 (text, location)
@@ -260,6 +261,7 @@ def _with_formula_of(breach: Breach, refusal: Refusal) -> Refusal:
         refusal,
         kind=Kind.GUARD if breach.is_rule else refusal.kind,
         place=breach.place,
+        paths=breach.paths,
         values=tuple((operand.name, operand.value) for operand in breach.operands),
         locations=tuple((operand.name, operand.origin) for operand in breach.operands if operand.origin),
         nearest=nearest,

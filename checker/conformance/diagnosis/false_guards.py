@@ -30,6 +30,7 @@ class FalseGuard:
     node: ir.Expr
     bindings: dict[str, Value]
     operands: tuple[Value, ...]
+    paths: tuple[str, ...] = ()
 
 
 class ShownValue(NamedTuple):

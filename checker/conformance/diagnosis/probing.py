@@ -11,6 +11,7 @@ from ....model.source import Span
 from ....model.values import Value, expanded, is_function
 from ...explain.evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope, operands_of
 from ...explain.guards import Guard, false_guards
+from ...explain.paths import paths_named
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES, iterate
 from ..binding.bound import Step
@@ -62,7 +63,7 @@ class StepProbe:
         operands = tuple(self.evaluator.value(side, scope) for side in sides if isinstance(side, ir.Expr))
         is_relation = len(sides) == len(operands) == 2 and all(operand is not None for operand in operands)
         bindings = {local.name: value for local, value in scope.values.items()}
-        return FalseGuard(expr, bindings, operands if is_relation else ())
+        return FalseGuard(expr, bindings, operands if is_relation else (), paths_named(self.evaluator, expr, scope))
 
     def _compile(self, step: Step) -> Steps:
         key = (step.action, step.given)

@@ -97,6 +97,8 @@ class Refusal:
     """The named definition that is false. None if the step is possible, or if that could not be determined."""
     parts: tuple[Location, ...] | None = None
     """The parts of the state that the rule or the step reads. None if they are unknown."""
+    paths: tuple[str, ...] = ()
+    """The parts of the state that the failing conjunct names, as in `Reason`."""
 
     @property
     def silent(self) -> tuple[Step, ...]:

@@ -28,6 +28,7 @@ from ....model.values import Bool, is_function
 from ...explain.evaluator import Called, Evaluator, Scope, attempt
 from ...explain.guards import Guard, closest_guard, latest_guards
 from ...explain.operands import named_parts
+from ...explain.paths import paths_named
 from ...explain.quoting import comment_above, source_text, value_text
 from ...interpreted.program import State
 from ..binding.labels import Label, Labels
@@ -167,6 +168,7 @@ class RuleFinder:
             is_empty_choice=empty is not None or empty_assignment(self._evaluator, path) is not None,
             excludes_witness=path.labelled is not None and isinstance(path.labelled[0], ir.Bound),
             parts=tuple(dict.fromkeys(parts)),
+            paths=paths_named(self._evaluator, expr, path.scope),
         )
 
     def _label(self, path: FormulaPath) -> Label | None:

@@ -6,13 +6,13 @@ page shows an `Answer`: a name and a sentence, with a `Fact` for each false form
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from ....model.source import Span
 from ....model.values import Value
+from ...explain.answer import Answer
+from ...explain.facts import Fact, NamedValue
 from ...explain.quoting import source_text, value_text
-from ...page.answer import Answer
-from ...page.facts import Fact, NamedValue, paths_in
 from ..binding.values import MISSING
 from ..diagnosis.breach import Breach
 from ..diagnosis.refusal import Kind, Refusal
@@ -48,23 +48,25 @@ def _violation_answer(breach: Breach | None) -> Answer | None:
     if breach is None or breach.place is None:
         return None
     operands = _named_values(((operand.name, operand.value) for operand in breach.operands), {})
-    fact = _false_fact(breach.place, breach, operands, _parameters(breach, {}))
+    fact = _false_fact(breach.place, breach.paths, breach, operands, _parameters(breach, {}))
     return Answer(breach.name, breach.comment, [fact])
 
 
-def _false_fact(place: Span, breach: Breach | None, values: list[NamedValue], parameters: list[NamedValue]) -> Fact:
+def _false_fact(
+    place: Span, paths: Sequence[str], breach: Breach | None, values: list[NamedValue], parameters: list[NamedValue]
+) -> Fact:
     formula = source_text(place)
     if breach is not None and breach.is_empty_choice and breach.place == place:
         formula = rf"\E {formula} : …"  # The place is only the quantifier's `x \in S`.
     bindings = [parameter for parameter in parameters if parameter not in values]
-    return Fact(formula, values=values, bindings=bindings, paths=paths_in(formula))
+    return Fact(formula, values=values, bindings=bindings, paths=paths)
 
 
 def _refusal_facts(refusal: Refusal, setting_events: dict[str, str]) -> Iterator[Fact]:
     if refusal.kind is Kind.GUARD and refusal.place is not None:
         values = _named_values(refusal.values, setting_events)
         parameters = _parameters(refusal.breach, setting_events) if refusal.breach else []
-        yield _false_fact(refusal.place, refusal.breach, values, parameters)
+        yield _false_fact(refusal.place, refusal.paths, refusal.breach, values, parameters)
 
     context = "before the event" if refusal.kind is Kind.BEFORE else "after the event"
     for mismatch in refusal.mismatches:

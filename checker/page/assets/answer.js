@@ -52,8 +52,8 @@ function falseFact(run, fact, onSelect) {
 
 /** Show a true formula on one line. A value that only repeats the formula is left out. */
 function trueFact(fact) {
-  const values = fact.values.map(({ name, text }) => `${name} = ${clipped(withArrows(text), 50)}`);
-  const news = values.filter((text) => text !== fact.formula).slice(0, 3);
+  const values = fact.values.filter(({ name }) => name !== fact.stated).slice(0, 3);
+  const news = values.map(({ name, text }) => `${name} = ${clipped(withArrows(text), 50)}`);
   const remarks = [fact.state, ...news, fact.note].filter(Boolean);
   const line = html("code", {}, fact.formula, html("span", { class: "dim" }, `   ${remarks.join(", ")}`));
   return html("div", { class: "fact true" }, html("span", { class: "truth" }, "true"), line);

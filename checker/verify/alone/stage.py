@@ -15,7 +15,7 @@ from ....model.structs import replace, values_of
 from ....model.warning_kinds import Notice, WarningKind
 from ...conformance.diagnosis.refusal import Refusal
 from ...conformance.reports.answer import trace_answer
-from ...page.answer import Answer
+from ...explain.answer import Answer
 from ...page.run import ShownRun
 from ...report.page import step_frames
 from ...results.check_result import Counterexample, Fingerprints, Stats, Step, Verdict

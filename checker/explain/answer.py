@@ -14,17 +14,17 @@ from ...model.diagnostics import quantity
 from ...model.values.notation import shortened_at_word
 from ..results.difference import Change, changes
 from ..results.explanation import (
-    ONLY_CONSTANTS,
     ActionStatus,
     Binding,
     DeadEnd,
     Departure,
     Explanation,
+    Form,
     MappedVariable,
     Reason,
 )
 from ..results.python_values import show_value
-from .facts import NAMED, SHORT_VALUE, Fact, FactScope, NamedValue, by_name, facts_of, guard_facts
+from .facts import SHORT_VALUE, Fact, FactScope, NamedValue, by_name, facts_of, guard_facts
 
 INTRODUCTION = re.compile(r"(?:[^:]*\. )?([\w -]+): (.+)", re.DOTALL)
 """Matches a comment that gives a name before its statement, as in "Safety. Log Matching: two logs…"."""
@@ -63,10 +63,10 @@ def answer_of(explanation: Explanation, title: str) -> Answer | None:
         return _actions_answer(explanation, title)
 
     facts = list(facts_of(explanation.reasons, FactScope(state=explanation.state)))
-    if len(facts) > 1 and facts[0].is_premise and facts[0].formula.startswith("UNCHANGED "):
+    if len(facts) > 1 and facts[0].is_premise and facts[0].form is Form.UNCHANGED:
         del facts[0]  # Every violation of `[A]_v` changes v. The reason lies in A.
     for condition in explanation.fairness:
-        facts += facts_of(condition.reasons, FactScope(f"{condition.name} is disabled"))
+        facts += facts_of(condition.reasons, FactScope((f"{condition.name} is disabled",)))
     if not facts:
         return None
 
@@ -165,14 +165,14 @@ def _part_sentence(reasons: Sequence[Reason]) -> str | None:
 
     part = None
     for reason in chain[1:]:
-        is_named = NAMED.fullmatch(reason.text) and reason.because
+        is_named = reason.called and reason.because
         if part is not None and not (is_named and not reason.bindings):
             break
         if reason.is_conjunct and (is_named or reason.comment):
             part = reason
     if part is None:
         return None
-    subject = f"its part {part.text}" if NAMED.fullmatch(part.text) else "one part"
+    subject = f"its part {part.text}" if part.called else "one part"
     if part.comment:
         return f"{subject} is false: {_statement(part.text, part.comment)}"
     whole = chain[0]
@@ -181,17 +181,13 @@ def _part_sentence(reasons: Sequence[Reason]) -> str | None:
 
 def departure_answer(departure: Departure, bug: str | None) -> Answer:
     """Summarise why a step is possible only with a seeded bug. `bug` is the model's description of it."""
-    bindings = by_name(departure.bindings)
-    facts = list(facts_of([departure.reason], FactScope(bound=bindings, visible=bindings)))
-    about_state = [fact for fact in facts if fact.note != ONLY_CONSTANTS]
-    facts = [replace(fact, values=_without_switches(fact.values), note=None) for fact in about_state or facts]
+    # The switches of seeded bugs are all off in the intact protocol.
+    scope = FactScope(bound=by_name(departure.bindings), hidden_calls=("Dropped",))
+    facts = list(facts_of([departure.reason], scope))
+    about_state = [fact for fact in facts if fact.form is not Form.CONSTANT]
+    facts = [replace(fact, note=None) for fact in about_state or facts]
     step = str(departure.state + 1)
     return Answer(f"The intact protocol forbids step {step}.", bug or departure.comment, facts, step=step)
-
-
-def _without_switches(values: Iterable[NamedValue]) -> list[NamedValue]:
-    """Leave out the switches of seeded bugs, which are all off in the intact protocol."""
-    return [value for value in values if not value.name.startswith("Dropped(")]
 
 
 def _outermost_comment(reasons: Iterable[Reason]) -> str | None:
