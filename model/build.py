@@ -103,10 +103,10 @@ def _alias(problem: Problem, name: ConfigName) -> NamedExpr | None:
     if name.name in module.definitions or describe_name(module, name.name):
         return require_formula(problem, name, "ALIAS", Level.ACTION)
     hint = did_you_mean(name.name, module.definitions)
-    text = f"{name.span.place}: ALIAS is ignored, because `{name.name}` is not defined in module {module.name}"
+    text = f"ALIAS is ignored, because `{name.name}` is not defined in module {module.name}"
     if hint:
         text += f"; {hint}"
-    problem.warnings.append(old_warning(text))
+    problem.warnings.append(old_warning(text).located(name.span))
     return None
 
 

@@ -28,7 +28,7 @@ def _duplicate_assignments(config: ModelConfig) -> Iterator[Notice]:
     for (name, _), lines in lines_by_name.items():
         if len({line.span.text for line in lines}) > 1:
             used = " ".join(lines[-1].span.text.split())
-            yield old_warning(f"{lines[-1].span.place}: `{name}` is given more than once; `{used}` is used")
+            yield old_warning(f"`{name}` is given more than once; `{used}` is used").located(lines[-1].span)
 
 
 def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
@@ -41,20 +41,14 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
             yield Notice(WarningKind.CONSTANT, f"the property {name.name} depends on no variable", name.name)
         elif definition is not None and problem.levels.definition_level(definition) == Level.STATE:
             yield old_warning(
-                f"{name.span.place}: the property {name.name} is checked in initial states only; "
+                f"the property {name.name} is checked in initial states only; "
                 f"write `INVARIANT {name.name}` to check it in all states"
-            )
+            ).located(name.span)
         elif parts and all(part.expr in problem.fairness for part in parts):
-            yield old_warning(f"{name.span.place}: {name.name} cannot be violated: it is part of the specification")
+            yield old_warning(f"{name.name} cannot be violated: it is part of the specification").located(name.span)
         elif parts and all(repeats_fairness(problem, part.expr) for part in parts):
-            yield (
-                Notice(
-                    WarningKind.REPEATS_FAIRNESS,
-                    f"{name.span.place}: {name.name} cannot be violated: it is part of the specification, "
-                    "whose fairness it repeats",
-                    name.name,
-                )
-            )
+            text = f"{name.name} cannot be violated: it is part of the specification, whose fairness it repeats"
+            yield Notice(WarningKind.REPEATS_FAIRNESS, text, name.name).located(name.span)
 
 
 def repeats_fairness(problem: Problem, formula: Expr) -> bool:
@@ -80,10 +74,11 @@ def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
             if meaning is None or name in reported:
                 continue
             reported.add(name)
-            place = line.value_span.place if line.value_span else line.span.place
             is_whole = isinstance(line.value, ModelValue) and not line.arguments
             hint = f"; for that, write `{line.name} <- {name}`" if is_whole else ""
-            yield old_warning(f"{place}: `{name}` is a model value here, not {meaning}{hint}")
+            yield old_warning(f"`{name}` is a model value here, not {meaning}{hint}").located(
+                line.value_span or line.span
+            )
 
 
 def _model_values(value: object) -> Iterator[str]:

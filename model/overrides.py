@@ -102,10 +102,10 @@ def _assignment_targets(problem: Problem, assignment: Assignment, config: ModelC
     # Only a warning, because TLC ignores unknown names too. If the name is misspelt, the intended constant has no
     # value, which is reported as an error.
     hint = did_you_mean(name, module.constants)
-    warning = f"{assignment.span.place}: module {module.name} has no constant `{name}`"
+    warning = f"module {module.name} has no constant `{name}`"
     if hint:
         warning += f"; {hint}"
-    problem.warnings.append(old_warning(warning))
+    problem.warnings.append(old_warning(warning).located(assignment.span))
 
 
 def _applies_to_copies(key: Key, home: str | None) -> TypeGuard[ir.Definition]:

@@ -141,9 +141,10 @@ class _Specification(Struct, frozen=False):
         in_subscript = {part.variable for part in parts if isinstance(part, ir.VariableRef)}
         missing = [variable.name for variable in problem.module.variables if variable not in in_subscript]
         if missing:
-            text = f"{square.subscript.span.place}: the subscript of the next-state action lacks {', '.join(missing)}"
+            text = f"the subscript of the next-state action lacks {', '.join(missing)}"
             is_composed = any(isinstance(part, ir.Record | ir.Builtin) for part in parts)
-            problem.warnings.append(Notice(WarningKind.COMPOSED_SUBSCRIPT, text) if is_composed else old_warning(text))
+            warning = Notice(WarningKind.COMPOSED_SUBSCRIPT, text) if is_composed else old_warning(text)
+            problem.warnings.append(warning.located(square.subscript.span))
 
 
 def _subscript_parts(problem: Problem, expr: ir.Expr, *, is_operand: bool = False) -> Iterator[ir.Expr]:

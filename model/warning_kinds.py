@@ -6,6 +6,9 @@ CONTRIBUTING.md says how to add a warning.
 from __future__ import annotations
 
 from enum import Enum, unique
+from typing import NamedTuple
+
+from .source import Span
 
 SUITE_VERSIONS = {"0.5.0": 1, "0.6.0": 2, "0.7.0": 3, "0.8.0": 4, "0.9.0": 5}
 """For each release that introduced kinds, the `warnings_version` of the suites that it writes."""
@@ -78,20 +81,37 @@ class WarningKind(Enum):
         self.suite_version = SUITE_VERSIONS[release]
 
 
+class Place(NamedTuple):
+    """The place of a warning, and its message there. Unlike a span, it holds no source text to pickle."""
+
+    file: str
+    line: int
+    column: int
+    message: str
+
+
 class Notice(str):
     """The text of a warning, with its kind and its subject, which is the name of a definition or module, or empty."""
 
     kind: WarningKind
     subject: str
+    place: Place | None
+    """The place with which the text begins, if `located` has added one."""
 
-    def __new__(cls, kind: WarningKind, text: str, subject: str = "") -> Notice:
+    def __new__(cls, kind: WarningKind, text: str, subject: str = "", place: Place | None = None) -> Notice:
         notice = super().__new__(cls, text)
         notice.kind = kind
         notice.subject = subject
+        notice.place = place
         return notice
 
-    def __reduce__(self) -> tuple[type[Notice], tuple[WarningKind, str, str]]:
-        return Notice, (self.kind, str(self), self.subject)
+    def __reduce__(self) -> tuple[type[Notice], tuple[WarningKind, str, str, Place | None]]:
+        return Notice, (self.kind, str(self), self.subject, self.place)
+
+    def located(self, span: Span, *, shows_range: bool = False) -> Notice:
+        """Return this warning with its place, which also begins its text."""
+        place = Place(span.source.name, span.line, span.column, str(self))
+        return Notice(self.kind, f"{span if shows_range else span.place}: {self}", self.subject, place)
 
 
 def old_warning(text: str) -> Notice:
@@ -114,5 +134,5 @@ def subject_of(warning: str) -> str:
 
 
 def reworded(warning: Notice, text: str) -> Notice:
-    """Return a warning of the same kind and subject with another text, such as one that begins with its place."""
+    """Return a warning of the same kind and subject with another text."""
     return Notice(kind_of(warning), text, subject_of(warning))

@@ -18,15 +18,13 @@ from ...model.pluscal.algorithm import find_algorithm, find_markers
 from ...model.semantics.resolve import resolve
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
+from ...model.warning_kinds import Notice
 from ..conformance import mapping
 from ..lint import lint
 from ..targets.catalog import MODELS, SUFFIX, Target
 from ..targets.loading import load_problem
 from .project import guessed_targets, is_config, library_of, listed_targets, suite_error
 
-LOCATED = re.compile(r"(?s)(?P<file>.+?):(?P<line>\d+):(?P<column>\d+): (?P<text>.*)")
-RANGED = re.compile(r"(?s)line (?P<line>\d+), col (?P<column>\d+) to line \d+, col \d+ of (?P<file>.+?): (?P<text>`.*)")
-"""The two ways in which a warning begins with its place."""
 WORD = re.compile(r'"(?:[^"\\]|\\.)*"|\w+|\S*')
 
 
@@ -172,11 +170,11 @@ def _mention(source: Source, module: str) -> Span:
     return _word_at(source, start.line, start.column)
 
 
-def _warnings(source: Source, texts: Iterable[str]) -> Iterator[Finding]:
+def _warnings(source: Source, warnings: Iterable[Notice]) -> Iterator[Finding]:
     """Yield the warnings that lie in the open file, or in none. Those of another file appear when that one is open."""
-    for text in texts:
-        match = RANGED.match(text) or LOCATED.match(text)
-        if match is None:
-            yield Finding("Warning", _word_at(source, 1, 1), text)
-        elif _is_in(source, match["file"]):
-            yield Finding("Warning", _word_at(source, int(match["line"]), int(match["column"])), match["text"])
+    for warning in warnings:
+        place = warning.place
+        if place is None:
+            yield Finding("Warning", _word_at(source, 1, 1), warning)
+        elif _is_in(source, place.file):
+            yield Finding("Warning", _word_at(source, place.line, place.column), place.message)

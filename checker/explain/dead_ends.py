@@ -17,6 +17,7 @@ from .actions import Action, Refusals, Refused, closest_refusals, only_stutters,
 from .evaluator import BudgetExhausted, Evaluator, Scope, attempt
 from .guards import false_guards
 from .log_position import Log
+from .ranking import Fit
 
 MAX_ACTIONS = 3
 
@@ -64,11 +65,13 @@ def dead_ends(evaluator: Evaluator, behaviours: Iterable[Sequence[Step]], log: L
 
 def _closest_actions(refusals: Refusals) -> list[Refused]:
     """Select the closest choice of each of the closest actions. Leave out those for other entries of the log."""
-    testing = [choice.closeness for choice in refusals.refused if choice.closeness.entry]
+    testing = [choice.closeness for choice in refusals.refused if choice.closeness.entry is not Fit.OPEN]
     first_choices: dict[object, Refused] = {}
     for choice in refusals.refused:
         score = choice.closeness
-        is_for_other_entry = score.entry < 0 and (testing[0].entry > 0 or score.is_for_other_case(testing[0]))
+        is_for_other_entry = score.entry is Fit.WRONG and (
+            testing[0].entry is Fit.RIGHT or score.is_for_other_case(testing[0])
+        )
         if not is_for_other_entry:
             first_choices.setdefault((choice.action.name, choice.action.span), choice)
     return list(first_choices.values())[:MAX_ACTIONS]

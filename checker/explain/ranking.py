@@ -17,6 +17,7 @@ The search never evaluates a conjunct behind a FALSE guard, so it may fail or be
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from enum import IntEnum
 from typing import NamedTuple, TypeVar
 
 from ...model.semantics import ir
@@ -33,6 +34,17 @@ MAX_STEPS = 50_000
 """The steps of the interpreter after which a conjunct counts as unknown."""
 
 
+class Fit(IntEnum):
+    """The answer to a question that a formula may leave open. A greater one is closer."""
+
+    WRONG = -1
+    OPEN = 0
+    RIGHT = 1
+
+    def conjoined(self, other: Fit) -> Fit:
+        return Fit.WRONG if Fit.WRONG in (self, other) else max(self, other)
+
+
 class Closeness(NamedTuple):
     """The conjuncts of a formula that hold, and those that it misses. A near miss counts for both in part."""
 
@@ -41,10 +53,10 @@ class Closeness(NamedTuple):
     matches: int = 0
     mismatches: int = 0
     """The numbers of selectors that hold, and of those that do not."""
-    entry: int = 0
-    """-1 if the formula is for another entry of a log, 1 if it is for the current one, and 0 if it does not say."""
-    effects: int = 0
-    """For a known step: 1 if all conjuncts with primes hold, -1 if some do not, and 0 if there are none."""
+    entry: Fit = Fit.OPEN
+    """RIGHT if the formula is for the current entry of a log, and WRONG if it is for another."""
+    effects: Fit = Fit.OPEN
+    """For a known step: RIGHT if all conjuncts with primes hold, and OPEN if there are none."""
 
     @property
     def share(self) -> float:
@@ -56,8 +68,8 @@ class Closeness(NamedTuple):
 
     @property
     def rank(self) -> tuple[bool, int, int, float]:
-        """The sort key. A greater one is closer."""
-        return self.effects > 0, self.entry, self.selectors, self.share
+        """The sort key, with the criteria in the order of the module's docstring. A greater one is closer."""
+        return self.effects is Fit.RIGHT, self.entry, self.selectors, self.share
 
     def is_for_other_case(self, best: Closeness) -> bool:
         """Test whether a selector rules this formula out, while the selectors speak for its rival `best`."""
@@ -69,21 +81,24 @@ class Closeness(NamedTuple):
             self.missed + other.missed,
             self.matches + other.matches,
             self.mismatches + other.mismatches,
-            _both(self.entry, other.entry),
-            _both(self.effects, other.effects),
+            self.entry.conjoined(other.entry),
+            self.effects.conjoined(other.effects),
         )
 
 
-def _both(first: int, second: int) -> int:
-    """Conjoin two verdicts, each of which is -1 for no, 1 for yes, or 0 for neither."""
-    return -1 if -1 in (first, second) else max(first, second)
-
-
+NEUTRAL = Closeness()
 HELD = Closeness(held=1)
 MISSED = Closeness(missed=1)
+"""A conjunct weighs 1. The other weights are relative to this."""
 UNKNOWN = Closeness(missed=0.5)
-RIGHT_EFFECT = Closeness(held=1, effects=1)
-WRONG_EFFECT = Closeness(missed=1.5, effects=-1)
+"""A conjunct without a value may hold, so it costs less than a FALSE one."""
+RIGHT_EFFECT = Closeness(held=1, effects=Fit.RIGHT)
+WRONG_EFFECT = Closeness(missed=1.5, effects=Fit.WRONG)
+"""A wrong effect suggests that another action was meant, so it costs more than a FALSE guard."""
+NEAR_EFFECT_DISCOUNT = 0.25
+"""Taken off an effect that is wrong in one entry only. The rest must still cost more than a FALSE guard."""
+PARTIAL_GUARD_CREDIT = 0.5
+"""The most that a FALSE guard earns for its parts that hold, so that it counts as missed more than as held."""
 
 
 class Ranking:
@@ -98,7 +113,7 @@ class Ranking:
 
     def path(self, passed: Sequence[Conjunct], rest: Sequence[Conjunct]) -> Closeness:
         """Score a path through an action. `passed` is not FALSE, and `rest` begins with a FALSE conjunct."""
-        total = Closeness()
+        total = NEUTRAL
         for expr, scope in passed:
             if not self._is_step_known:
                 total = total.conjoined(self._passed_selectors(expr, scope)._replace(held=1))
@@ -137,18 +152,14 @@ class Ranking:
     def _score(self, expr: ir.Expr, scope: Scope) -> Closeness:
         match expr:
             case ir.Junction(is_and=True):
-                return self._conjunction([(conjunct, scope) for conjunct in expr.items], Closeness())
+                return self._conjunction([(conjunct, scope) for conjunct in expr.items], NEUTRAL)
             case ir.Junction():
                 return self._best((disjunct, scope) for disjunct in expr.items)
             case ir.Quantifier(is_forall=False):
-                instances = self._evaluator.instances(expr.bounds, scope) or ()
-                best = self._best((expr.body, instance) for instance in instances)
-                # Without a witness, only the conjuncts that do not mention it have a value.
-                return best if any(best) else MISSED.conjoined(self.score(expr.body, scope))
+                return self._best_witness(expr, scope)
             case ir.If():
-                return self._taken_arm([(expr.condition, expr.then)], expr.otherwise, scope) or self._relation(
-                    expr, scope
-                )
+                arm = self._taken_arm([(expr.condition, expr.then)], expr.otherwise, scope)
+                return arm or self._relation(expr, scope)
             case ir.Case():
                 return self._taken_arm(expr.arms, expr.other, scope) or self._relation(expr, scope)
             case ir.ActionSubscript() if self._evaluator.truth(expr.action, scope) is False:
@@ -162,7 +173,7 @@ class Ranking:
 
     def _conjunction(self, conjuncts: Iterable[Conjunct], total: Closeness) -> Closeness:
         for expr, scope in conjuncts:
-            if total.entry < 0:
+            if total.entry is Fit.WRONG:
                 break  # Most actions of a trace specification end here, so their other conjuncts are never compiled.
             is_action = self._evaluator.facts(expr, scope).primed
             total = total.conjoined(self.score(expr, scope) if is_action else self._guard(expr, scope))
@@ -176,7 +187,8 @@ class Ranking:
         if truth:
             return self._passed_selectors(expr, scope)._replace(held=1)
         parts = self.score(expr, scope)
-        return parts._replace(held=parts.share / 2, missed=1 - parts.share / 2)
+        credit = PARTIAL_GUARD_CREDIT * parts.share
+        return parts._replace(held=credit, missed=1 - credit)
 
     def _best(self, alternatives: Iterable[Conjunct]) -> Closeness:
         scores: list[Closeness] = []
@@ -185,7 +197,15 @@ class Ranking:
             if score.held and not score.missed:
                 return score
             scores.append(score)
-        return max(scores, key=lambda score: score.rank, default=Closeness())
+        return max(scores, key=lambda score: score.rank, default=NEUTRAL)
+
+    def _best_witness(self, expr: ir.Quantifier, scope: Scope) -> Closeness:
+        instances = self._evaluator.instances(expr.bounds, scope) or ()
+        best = self._best((expr.body, instance) for instance in instances)
+        if best != NEUTRAL:
+            return best
+        # Without a witness, only the conjuncts that do not mention it have a value.
+        return MISSED.conjoined(self.score(expr.body, scope))
 
     def _taken_arm(
         self, arms: Iterable[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, scope: Scope
@@ -200,7 +220,7 @@ class Ranking:
         evaluator = self._evaluator
         form, inner = evaluator.unfold(expr, scope)
         if isinstance(form, ir.Tuple):
-            total = Closeness()
+            total = NEUTRAL
             for element in form.elements:
                 total = total.conjoined(self._unchanged(element, inner))
             return total
@@ -211,18 +231,22 @@ class Ranking:
         return RIGHT_EFFECT if is_unchanged else WRONG_EFFECT
 
     def _relation(self, expr: ir.Expr, scope: Scope) -> Closeness:
+        """Score a formula that is not split any further."""
         is_effect = self._evaluator.facts(expr, scope).primed
         truth = self._evaluator.truth(expr, scope)
         if is_effect and not self._is_step_known:
-            return {True: HELD, False: MISSED, None: Closeness()}[truth]
+            if truth is None:
+                return NEUTRAL  # The action itself would choose the next value.
+            return HELD if truth else MISSED
         if truth is None:
-            return UNKNOWN._replace(effects=-1) if is_effect else UNKNOWN
+            return UNKNOWN._replace(effects=Fit.WRONG) if is_effect else UNKNOWN
         if is_effect:
             return RIGHT_EFFECT if truth else self._wrong_effect(expr, scope)
         selector = self._selector(expr, scope)
         if truth:
             return selector._replace(held=1)
-        return Closeness(missed=1, mismatches=selector.matches, entry=-selector.entry)
+        entry = Fit.WRONG if selector.entry is Fit.RIGHT else Fit.OPEN
+        return MISSED._replace(mismatches=selector.matches, entry=entry)
 
     def _wrong_effect(self, expr: ir.Expr, scope: Scope) -> Closeness:
         """Score a FALSE `x' = e` by the number of entries and elements in which its sides differ."""
@@ -230,11 +254,11 @@ class Ranking:
         if not sides or any(side is None for side in sides):
             return WRONG_EFFECT
         differences = attempt(lambda: len(list(changes("", *sides)))) or 1
-        return WRONG_EFFECT._replace(missed=WRONG_EFFECT.missed - 0.25 / differences)
+        return WRONG_EFFECT._replace(missed=WRONG_EFFECT.missed - NEAR_EFFECT_DISCOUNT / differences)
 
     def _passed_selectors(self, expr: ir.Expr, scope: Scope) -> Closeness:
         """Count the selectors among the conjuncts of a formula that holds."""
-        total = Closeness()
+        total = NEUTRAL
         if self._is_step_known or self._evaluator.facts(expr, scope).primed:
             return total
         expr, scope = self._within_limit(expr, lambda: self._evaluator.unfold(expr, scope)) or (expr, scope)
@@ -249,14 +273,15 @@ class Ranking:
         """Return the score that a relation adds as a selector if it holds."""
         sides = operands_of(expr, "=", r"\in")
         if self._is_step_known or sides is None:
-            return Closeness()
+            return NEUTRAL
         left, right = sides
         tags = right.elements if isinstance(right, ir.SetEnumeration) else [right]
         if not (self._is_tag(left, scope) or (tags and all(self._is_tag(tag, scope) for tag in tags))):
-            return Closeness()
+            return NEUTRAL
         reads = self._evaluator.facts(expr, scope).reads
         reads_counters = bool(reads) and all(index == LEVEL or type(scope.current[index]) is int for index in reads)
-        return Closeness(matches=1, entry=int(reads_counters and has_moved(scope, reads)))
+        tests_entry = reads_counters and has_moved(scope, reads)
+        return Closeness(matches=1, entry=Fit.RIGHT if tests_entry else Fit.OPEN)
 
     def _is_tag(self, expr: ir.Expr, scope: Scope) -> bool:
         """Test for a string, or a named model value such as `Leader`. A model value in a variable is a process."""

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 
 from ...model.problem import Problem
 from ...model.semantics.resolved import ResolvedModule
-from ...model.warning_kinds import Notice, reworded
+from ...model.warning_kinds import Notice
 from ..interpreted.failures import prepared_interpreter
 from .actions import uncalled_actions
 from .assignments import contradicted_assignments, unassigned_variables
@@ -38,6 +38,6 @@ def omitted_actions(problem: Problem) -> list[Notice]:
 
 
 def _format_findings(findings: Iterable[Finding]) -> list[Notice]:
-    located = {reworded(warning, f"{span.place}: {warning}"): span for span, warning in findings}
+    located = {warning.located(span): span for span, warning in findings}
     ordered = sorted((span.source.name, span.line, span.column, warning) for warning, span in located.items())
     return [warning for *_, warning in ordered]

@@ -150,9 +150,9 @@ class Constants:
             if token.kind == "string" and "\\" in token.text:
                 self._config.warnings.append(
                     old_warning(
-                        f"{token.span.place}: in a configuration a backslash is an ordinary character: "
+                        "in a configuration a backslash is an ordinary character: "
                         f"this string has {len(token.text) - 2} characters"
-                    )
+                    ).located(token.span)
                 )
 
     def _parse_name(self) -> ConfigName:

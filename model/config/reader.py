@@ -114,7 +114,7 @@ class _Reader:
             name = self._parse_one_name(keyword)
             reason = IGNORED_STATEMENTS[keyword.text]
             self._config.warnings.append(
-                old_warning(f"{keyword.span.place}: {keyword.text} {name.name} is ignored: {reason}")
+                old_warning(f"{keyword.text} {name.name} is ignored: {reason}").located(keyword.span)
             )
         elif keyword.text == "CHECK_DEADLOCK":
             self._parse_check_deadlock(keyword)

@@ -19,7 +19,7 @@ from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD, STANDARD_
 from ..source import Source
 from ..structs import Struct, field, replace
 from ..syntax import tree
-from ..warning_kinds import Notice, reworded
+from ..warning_kinds import Notice
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
 MODULE_HEADER = re.compile(r"^-{4,}[ \t]*MODULE[ \t]+(\w+)", re.MULTILINE)
@@ -81,7 +81,7 @@ def load_closure(
         parsed = read_module(source, name, prefers_algorithm=prefers_algorithm)
         if parsed.text is not None:
             texts[name] = parsed.text
-        warnings.extend(reworded(warning, f"{span.place}: {warning}") for span, warning in parsed.warnings)
+        warnings.extend(warning.located(span) for span, warning in parsed.warnings)
         return _require_name(parsed.module, name)
 
     root = parse(read_source(path), path.stem)

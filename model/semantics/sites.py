@@ -81,7 +81,9 @@ class Site(Struct, frozen=False):
         if isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit:
             return
         self.state.warnings.append(
-            old_warning(f"{span}: `{name}` is declared or defined more than once; the first is used")
+            old_warning(f"`{name}` is declared or defined more than once; the first is used").located(
+                span, shows_range=True
+            )
         )
 
 

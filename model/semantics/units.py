@@ -195,7 +195,9 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable:
             raise clash(name, previous, span)
         if not (isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit):
             site.state.warnings.append(
-                old_warning(f"{span}: `{name}` comes from two extended modules; the first is used")
+                old_warning(f"`{name}` comes from two extended modules; the first is used").located(
+                    span, shows_range=True
+                )
             )
 
 
