@@ -138,9 +138,9 @@ def _search_summary(checked: Checked) -> Iterator[str]:
     yield f"  searched completely: {checked.searched}"
     limits = []
     if checked.constraints:
-        limits.append("within the model's further bounds")
+        limits.append("within the model's other bounds")
     if checked.reductions:
-        limits.append("states that the model treats as equal count once")
+        limits.append("equivalent states are counted once")
     if limits:
         yield f"    {'; '.join(limits)}"
 

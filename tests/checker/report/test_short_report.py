@@ -163,7 +163,7 @@ def test_a_short_pass_keeps_whatever_limits_the_verdict():
     )
     assert list(checked_lines(checked, suite="my specs", is_short=True)) == [
         "  searched completely: 3 nodes",
-        "    within the model's further bounds; states that the model treats as equal count once",
+        "    within the model's other bounds; equivalent states are counted once",
         "  only sampled: 3 configurations with 4 or 5 nodes; 1 of them in other specifications; 1 for safety only",
         "  left out: 7 nodes (no compiler)",
         "  not checked: 1 more specification; `comitia test 'my specs'` runs all the suite's tests",
