@@ -43,6 +43,9 @@ EXTRAS = {
     "docs/test-code/your-pbft.md": ["cloudpickle", "greenlet"],
 }
 """The modules that a guide needs beyond the extra `test`."""
+REFERENCE = ["commands", "engines", "limits", "models", "modules", "prover", "python", "search", "tla"]
+REFERENCE += ["linearizability", "model-based-testing"]
+"""The pages of the reference that this module follows too."""
 
 
 @pytest.mark.pinned("README.md", "docs/start/first-service.md", "docs/start/first-spec.md")
@@ -57,7 +60,7 @@ def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
     follow_and_record([page, *SEQUELS.get(page, ())], tmp_path)
 
 
-@pytest.mark.parametrize("name", ["commands", "engines", "limits", "python", "search", "tla"])
+@pytest.mark.parametrize("name", REFERENCE)
 def test_the_commands_print_what_the_checkers_reference_shows(name, tmp_path):
     follow_and_record([f"docs/reference/{name}.md"], tmp_path)
 
