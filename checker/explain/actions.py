@@ -211,7 +211,7 @@ def closest_refusals(evaluator: Evaluator, actions: Iterable[Action], *, is_step
     is_complete = True
     with evaluator.half_budget():
         try:
-            for branches in _interleaved(_choices(actions)):
+            for branches in interleaved(_choices(actions)):
                 if guards := _refusal(evaluator, branches):
                     refused.append(Refused(branches[0], guards))
                 else:
@@ -221,7 +221,7 @@ def closest_refusals(evaluator: Evaluator, actions: Iterable[Action], *, is_step
     return Refusals(ranked(evaluator, refused, is_step_known=is_step_known), unexplained, is_complete)
 
 
-def _interleaved(lists: Iterable[Sequence[T]]) -> list[T]:
+def interleaved(lists: Iterable[Sequence[T]]) -> list[T]:
     """Take the first item of each list, then the second of each, and so on."""
     return [item for row in zip_longest(*lists) for item in row if item is not None]
 
@@ -229,7 +229,7 @@ def _interleaved(lists: Iterable[Sequence[T]]) -> list[T]:
 def ranked(evaluator: Evaluator, choices: Sequence[Refused], *, is_step_known: bool = False) -> list[Refused]:
     """Sort refused choices, and the guards of each, the closest first. Drop the guards of other cases."""
     ranking = Ranking(evaluator, is_step_known=is_step_known)
-    paths = _interleaved(
+    paths = interleaved(
         [(number, guard) for guard in sorted(choice.guards, key=lambda guard: -guard.passed)]
         for number, choice in enumerate(choices)
     )
@@ -268,16 +268,10 @@ def refused_status(evaluator: Evaluator, refused: Refused) -> ActionStatus:
     """Explain a ranked choice."""
     action = refused.action
     reasons = _reasons(evaluator, refused)
-    return ActionStatus(action.name, action.span, _bindings(action.names), False, reasons, waits=action.waits)
-
-
-def why_refused(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> tuple[Reason, ...]:
-    """Return the conjuncts that refuse an action, or nothing if it is not known to be disabled."""
-    guards = false_guards(evaluator, expr, scope) or []
-    # A PlusCal process is at one label at most, so the tests for its other labels explain nothing.
-    informative = [guard for guard in guards if not label_test(evaluator.problem, guard.expr)]
-    whole = Action(UNNAMED_ACTION, expr.span, (), expr, scope)
-    return _reasons(evaluator, ranked(evaluator, [Refused(whole, informative or guards[:1])])[0]) if guards else ()
+    guard = refused.guards[0].expr.span
+    return ActionStatus(
+        action.name, action.span, _bindings(action.names), False, reasons, waits=action.waits, guard=guard
+    )
 
 
 def _is_enabled(evaluator: Evaluator, branches: Sequence[Action]) -> bool | None:

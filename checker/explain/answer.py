@@ -19,6 +19,7 @@ from ..results.explanation import (
     DeadEnd,
     Departure,
     Explanation,
+    FairnessNote,
     Form,
     MappedVariable,
     Reason,
@@ -35,6 +36,9 @@ MAX_RIVAL_FACTS = 2
 MAX_RIVALS = 3
 """The most actions that are shown for a refused step, since only one can be meant."""
 CLOSEST_FIRST = "no action allows the last step; the closest comes first:"
+BLOCKED = "these fair actions can make no progress; the closest comes first:"
+MAX_PEERS = 12
+MAX_LIKEWISE = 2
 MAX_CHANGES = 8
 MAX_CHANGED_VALUE = 100
 
@@ -55,6 +59,12 @@ class Answer:
     """The sentences that introduce the facts."""
     lists_actions: bool = False
     """True if the facts are the guards of several actions. They are ranked and selected already."""
+    blocked: Answer | None = None
+    """For a behaviour that is stuck, the guards that block its fair actions."""
+
+    @property
+    def all_facts(self) -> list[Fact]:
+        return [*self.facts, *(self.blocked.facts if self.blocked else ())]
 
 
 def answer_of(explanation: Explanation, title: str) -> Answer | None:
@@ -65,17 +75,56 @@ def answer_of(explanation: Explanation, title: str) -> Answer | None:
     facts = list(facts_of(explanation.reasons, FactScope(state=explanation.state)))
     if len(facts) > 1 and facts[0].is_premise and facts[0].form is Form.UNCHANGED:
         del facts[0]  # Every violation of `[A]_v` changes v. The reason lies in A.
-    for condition in explanation.fairness:
-        facts += facts_of(condition.reasons, FactScope((f"{condition.name} is disabled",)))
     if not facts:
         return None
 
-    notes = [f"{note.name} {note.text}" for note in explanation.fairness if not note.reasons]
     sentence = explanation.comment or _part_sentence(explanation.reasons) or _outermost_comment(explanation.reasons)
     lead = _mapping_lead(explanation)
     if explanation.is_of_step and len({fact.context for fact in facts if fact.is_cause}) > 1:
         lead.append(CLOSEST_FIRST)
-    return Answer(title, sentence, facts, [*notes, *explanation.hints], lead=lead)
+    notes = [*_untaken_notes(explanation.fairness), *explanation.hints]
+    return Answer(title, sentence, facts, notes, lead=lead, blocked=_blocked_answer(explanation.fairness))
+
+
+def _blocked_answer(fairness: Iterable[FairnessNote]) -> Answer | None:
+    statuses = [note.status for note in fairness if note.status and note.reasons]
+    return Answer("", facts=_guard_facts(statuses, None), lead=[BLOCKED], lists_actions=True) if statuses else None
+
+
+def _untaken_notes(fairness: Iterable[FairnessNote]) -> Iterator[str]:
+    """Say once for each action why fairness does not force it, and name its other choices of arguments."""
+    groups: dict[object, list[FairnessNote]] = {}
+    for note in fairness:
+        if not note.reasons:
+            groups.setdefault((note.action, note.kind), []).append(note)
+    for first, *others in groups.values():
+        likewise = f"; likewise {_listing([note.name for note in others], MAX_LIKEWISE)}" if others else ""
+        yield f"{first.name} {first.text}{likewise}"
+
+
+def _guard_facts(actions: Iterable[ActionStatus], state: int | None) -> list[Fact]:
+    """List the guards of ranked actions. The closest action gets the most room."""
+    facts: list[Fact] = []
+    for action in actions:
+        most = MAX_RIVAL_FACTS if facts else MAX_FACTS
+        guards = list(guard_facts(action, state if action.state is None else action.state))
+        # The conditions that make an action change nothing matter whether they are TRUE or FALSE.
+        causes = [fact for fact in guards if fact.is_cause or action.is_enabled]
+        first, *others = (causes or guards)[:most]
+        facts += [replace(first, remark=_remark(action)), *others]
+    return facts
+
+
+def _remark(action: ActionStatus) -> str:
+    remarks = ["its step changes nothing"] if action.is_enabled else []
+    if peers := action.peers:
+        remarks.append(f"also for {peers[0].name} = {_listing([peer.text for peer in peers], MAX_PEERS)}")
+    return "; ".join(remarks)
+
+
+def _listing(texts: Sequence[str], most: int) -> str:
+    more = f" and {len(texts) - most} more" if len(texts) > most else ""
+    return ", ".join(texts[:most]) + more
 
 
 def dead_end_answer(dead_end: DeadEnd) -> Answer | None:
@@ -88,17 +137,10 @@ def _actions_answer(explanation: Explanation, title: str) -> Answer:
     distinct: dict[object, ActionStatus] = {}
     for action in explanation.actions:
         if action.reasons:
-            # A deadlock shows each guard and each process that waits. Otherwise the closest arguments suffice.
-            arguments = [binding.text for binding in action.bindings if action.is_waiting]
-            choice = () if explanation.is_of_step else (action.reasons[0].span, *arguments)
-            distinct.setdefault((action.name, action.span, action.waits, *choice), action)
+            # A deadlock shows each guard once. For a step, the closest arguments of each action suffice.
+            distinct.setdefault((action.name, action.span, None if explanation.is_of_step else action.guard), action)
     shown = list(distinct.values())[: MAX_RIVALS if explanation.is_of_step else None]
-
-    facts: list[Fact] = []
-    for action in shown:
-        most = MAX_RIVAL_FACTS if facts else MAX_FACTS
-        guards = list(guard_facts(action, explanation.state))
-        facts += ([fact for fact in guards if fact.is_cause] or guards)[:most]
+    facts = _guard_facts(shown, explanation.state)
 
     lead = _mapping_lead(explanation)
     if (entry := explanation.entry) is not None:
@@ -138,11 +180,15 @@ def abridged(answer: Answer) -> Answer:
         bindings = [binding for binding in needed if bound.get(binding.name) != binding.text]
         if bindings and answer.lists_actions:
             bindings = needed  # Each choice of arguments must be readable by itself.
-        is_new_scope = fact.context != context or bindings
+        if fact.remark:
+            bindings = fact.bindings  # The remark names other values for one of them.
+        is_new_scope = fact.context != context or bindings or fact.remark
         shown.append(replace(fact, context=fact.context if is_new_scope else "", bindings=bindings))
         context = fact.context
         bound |= {binding.name: binding.text for binding in bindings}
-    return replace(answer, sentence=_statement(answer.title, answer.sentence), facts=shown, omitted=len(causes[most:]))
+    sentence = _statement(answer.title, answer.sentence)
+    blocked = answer.blocked and abridged(answer.blocked)
+    return replace(answer, sentence=sentence, facts=shown, omitted=len(causes[most:]), blocked=blocked)
 
 
 def _statement(name: str, comment: str | None) -> str | None:

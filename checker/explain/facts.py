@@ -41,6 +41,8 @@ class Fact:
     form: Form = Form.OTHER
     stated: str | None = None
     """The name among `values` whose value the formula spells out."""
+    remark: str = ""
+    """A remark on the action, such as `also for p = 2, 3` if the formula blocks these processes too."""
 
     @property
     def is_cause(self) -> bool:

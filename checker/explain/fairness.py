@@ -1,4 +1,4 @@
-"""Explains why the loop of a counterexample may go on for ever, although other actions are enabled in it.
+"""Explains why the loop of a counterexample may go on for ever. `blocked` explains the disabled fair actions.
 
 A typical note is "Recv(p) is enabled in state 3 and never taken in the loop; it is not fair: no WF or SF covers it".
 The parameter `loop` has a `Scope` for each step of the loop. A truth value of None means unknown.
@@ -6,20 +6,21 @@ The parameter `loop` has a `Scope` for each step of the loop. A truth value of N
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.source import Span
+from ...model.structs import replace
 from ...model.values.text import brief
 from ..analysis.reachable import nodes_of
 from ..interpreted.program import State
 from ..results.explanation import FairnessNote
-from .actions import why_refused
+from .actions import interleaved
+from .blocked import blocked_notes
 from .evaluator import Scope, attempt, operands_of
-from .guards import false_guards
 from .quoting import source_text
 from .temporal import Behaviour, disjoin, is_universal
 
@@ -40,6 +41,16 @@ class _Switch(NamedTuple):
     holds: bool
 
 
+class _Call(NamedTuple):
+    """An action with its arguments as text."""
+
+    action: str
+    arguments: tuple[str, ...]
+
+    def __str__(self) -> str:
+        return f"{self.action}({', '.join(self.arguments)})" if self.arguments else self.action
+
+
 class _Exit(NamedTuple):
     """A step that is possible in the state of the loop with the index `origin`."""
 
@@ -48,8 +59,11 @@ class _Exit(NamedTuple):
     successor: State
 
 
-def fairness_notes(lasso: Behaviour) -> Iterator[FairnessNote]:
-    """Say of each action that is enabled in the loop, but never taken, why fairness does not force it."""
+def fairness_notes(lasso: Behaviour, focus: Collection[str]) -> Iterator[FairnessNote]:
+    """Say of each action that the loop never takes why fairness does not force it.
+
+    `focus` has the values for which the property is violated, as text. Their actions come first.
+    """
     evaluator = lasso.evaluator
     relation = lasso.evaluator.problem.next
     if lasso.loop is None or relation is None or evaluator.program.analysis.facts(relation).impure:
@@ -57,12 +71,17 @@ def fairness_notes(lasso: Behaviour) -> Iterator[FairnessNote]:
 
     conditions = [part for part in _fairness_parts(lasso) if isinstance(part, _Condition)]
     loop = lasso.loop_scopes()
-    untaken = list(_find_untaken_actions(lasso, relation, loop).items())
-    for name, steps in untaken[:MAX_NOTES]:
-        if note := _untaken_note(lasso, name, steps, conditions, loop):
-            yield note
-    if len(loop) == 1:
-        yield from _disabled_notes(lasso, conditions[:MAX_NOTES], loop[0])
+    fair = [(formula, scope) for formula, scope in conditions if formula is not None]
+    # The blocked actions come first, so that they remain if time runs out.
+    yield from blocked_notes(evaluator, fair, loop, focus)
+
+    by_action: dict[str, list[tuple[_Call, list[_Exit]]]] = {}
+    untaken = _find_untaken_actions(lasso, relation, loop).items()
+    for call, steps in sorted(untaken, key=lambda item: not any(text in focus for text in item[0].arguments)):
+        by_action.setdefault(call.action, []).append((call, steps))
+    for call, steps in interleaved(by_action.values())[:MAX_NOTES]:
+        if note := _untaken_note(lasso, str(call), steps, conditions, loop):
+            yield replace(note, action=call.action)
 
 
 def fairness_hints(lasso: Behaviour) -> tuple[str, ...]:
@@ -152,25 +171,23 @@ def _split_conditions(lasso: Behaviour, expr: ir.Expr, scope: Scope) -> Iterator
         yield from _split_conditions(lasso, part, inner)
 
 
-def _find_untaken_actions(lasso: Behaviour, relation: ir.Expr, loop: Sequence[Scope]) -> dict[str, list[_Exit]]:
+def _find_untaken_actions(lasso: Behaviour, relation: ir.Expr, loop: Sequence[Scope]) -> dict[_Call, list[_Exit]]:
     """Return the steps that leave the states of the loop, for each action that matches no step of the loop."""
     program = lasso.evaluator.program
     successors = program.compile_steps(relation)
-    steps: dict[str, list[_Exit]] = {}
-    taken: set[str] = set()
+    steps: dict[_Call, list[_Exit]] = {}
+    taken: set[_Call] = set()
     for scope in loop:
         generated: list[tuple[State, int, tuple[object, ...]]] = []
         attempt(partial(successors, scope.current, generated.append))
         for successor, label, arguments in generated:
             lasso.evaluator.spend()
-            name = program.labels[label].name or "Next"
-            if arguments:
-                name += f"({', '.join(map(brief, arguments))})"
+            call = _Call(program.labels[label].name or "Next", tuple(map(brief, arguments)))
             if successor != scope.current:
-                steps.setdefault(name, []).append(_Exit(len(scope.history), scope.current, successor))
+                steps.setdefault(call, []).append(_Exit(len(scope.history), scope.current, successor))
                 if successor == scope.next:
-                    taken.add(name)
-    return {name: exits for name, exits in steps.items() if name not in taken}
+                    taken.add(call)
+    return {call: exits for call, exits in steps.items() if call not in taken}
 
 
 def _untaken_note(
@@ -202,27 +219,6 @@ def _untaken_note(
         why = f"{text} does not force it, because it is not enabled all the time"
         return FairnessNote("weak", name, condition.span, f"{enabled}; {why}")
     return None
-
-
-def _disabled_notes(lasso: Behaviour, conditions: Sequence[_Condition], last: Scope) -> list[FairnessNote]:
-    """Explain the conditions that are disabled in the state in which the behaviour stutters.
-
-    An action that passes more of its guards comes first: it is the likeliest to be blocked by mistake.
-    """
-    ranked: list[tuple[int, FairnessNote]] = []
-    for condition, scope in conditions:
-        if condition is not None and _is_interrupted(lasso, condition, scope, [last]):
-            in_last_state = scope._replace(current=last.current)
-            guards = false_guards(lasso.evaluator, condition.action, in_last_state) or []
-            reasons = why_refused(lasso.evaluator, condition.action, in_last_state)
-            text = "does not apply: its action is disabled"
-            if not reasons:
-                text += " or changes nothing"
-            note = FairnessNote("disabled", _condition_text(lasso, condition, scope), condition.span, text, reasons)
-            passed = max((guard.passed for guard in guards), default=0)
-            ranked.append((passed, note))
-    ranked.sort(key=lambda pair: pair[0], reverse=True)
-    return [note for _, note in ranked]
 
 
 def _why_unfair(lasso: Behaviour, conditions: Sequence[_Condition], steps: Sequence[_Exit]) -> tuple[Span | None, str]:

@@ -25,6 +25,14 @@ Names = tuple[tuple[ir.Local, Value], ...]
 """Bound variables and parameters, with their values."""
 
 
+class Condition(NamedTuple):
+    """The condition of an IF, a CASE or an implication, by which a path has taken its branch."""
+
+    expr: ir.Expr
+    scope: Scope
+    holds: bool
+
+
 class Guard(NamedTuple):
     """A FALSE conjunct, the names that were bound within the action, and the other conjuncts of its path."""
 
@@ -37,6 +45,7 @@ class Guard(NamedTuple):
     """True if the conjunct chooses from an empty set."""
     is_cut_short: bool = False
     """True if the guard was chosen before all its rivals were compared."""
+    conditions: tuple[Condition, ...] = ()
 
     @property
     def passed(self) -> int:
@@ -48,6 +57,13 @@ def false_guards(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> list[Guar
     unassigned = (None,) * len(scope.current)
     start = _Path(evaluator, next=scope.next or unassigned, passed=(), names=())
     return start.follow([(expr, scope)])
+
+
+def complete_paths(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> list[Guard]:
+    """Return the paths through an action on which no conjunct is FALSE, each as the guard of an appended FALSE."""
+    end = evaluator.build(ir.Literal, expr.span, False)
+    guards = false_guards(evaluator, evaluator.build(ir.Junction, expr.span, True, (expr, end)), scope)
+    return [guard for guard in guards or () if guard.expr is end]
 
 
 def join_refusals(paths: Iterable[list[Guard] | None]) -> list[Guard] | None:
@@ -95,6 +111,7 @@ class _Path(NamedTuple):
     next: State
     passed: tuple[Conjunct, ...]
     names: Names
+    conditions: tuple[Condition, ...] = ()
 
     def follow(self, conjuncts: Sequence[Conjunct]) -> list[Guard] | None:
         """Try the remaining conjuncts. Return the first FALSE one of each branch, or None if a branch may succeed."""
@@ -118,7 +135,7 @@ class _Path(NamedTuple):
                 return [Guard(expr, scope, self.names, self.passed, rest, is_empty_choice=True)]
             return join_refusals(way.path.follow([*way.conjuncts, *rest]) for way in ways)
         if evaluator.truth(expr, scope) is False:
-            return [Guard(expr, scope, self.names, self.passed, rest)]
+            return [Guard(expr, scope, self.names, self.passed, rest, conditions=self.conditions)]
         return self._replace(passed=(*self.passed, (expr, scope))).follow(rest)
 
     def _branches(self, expr: ir.Expr, scope: Scope) -> list[_Way] | None:
@@ -175,13 +192,15 @@ class _Path(NamedTuple):
     def _select_arm(
         self, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, scope: Scope
     ) -> list[_Way] | None:
+        path = self
         for condition, body in arms:
             truth = self.evaluator.truth(condition, scope)
             if truth is None:
                 return None
+            path = path._replace(conditions=(*path.conditions, Condition(condition, scope, truth)))
             if truth:
-                return [self._continue_with(body, scope)]
-        return None if other is None else [self._continue_with(other, scope)]
+                return [path._continue_with(body, scope)]
+        return None if other is None else [path._continue_with(other, scope)]
 
     def _enter_call(self, call: ir.Call, scope: Scope) -> list[_Way] | None:
         entered = self.evaluator.enter(call, scope)

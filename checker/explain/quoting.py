@@ -49,9 +49,13 @@ def formula_text(expr: ir.Expr) -> str:
     return source_text(expr.span)
 
 
+def is_atom(value: Value) -> bool:
+    return type(value) in ATOMIC or type(value) is ModelValue
+
+
 def with_indices(text: str, indices: Mapping[str, Value]) -> str:
     """Write the short values of `indices` into a quoted formula, so that `log[i][k]` becomes `log[s1][2]`."""
-    shown = {name: show(value) for name, value in indices.items() if type(value) in ATOMIC or type(value) is ModelValue}
+    shown = {name: show(value) for name, value in indices.items() if is_atom(value)}
 
     def filled(match: re.Match[str]) -> str:
         value = shown.get(match["index"], "")

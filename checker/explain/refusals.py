@@ -9,13 +9,14 @@ from functools import partial
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..results.check_result import Step
-from ..results.explanation import ActionStatus, Explanation
+from ..results.explanation import ActionStatus, Binding, Explanation
+from . import intended_end
 from .actions import Action, Refusals, Refused, closest_refusals, only_stutters, refused_status, split, waiting
 from .evaluator import Evaluator, Scope
 from .guards import false_guards
 from .log_position import find_log
 from .operands import binding
-from .quoting import quantifier_text
+from .quoting import is_atom, quantifier_text
 
 MAX_ACTIONS = 60
 MAX_CHOICES = 3
@@ -39,10 +40,22 @@ def explain_deadlock(evaluator: Evaluator, steps: Sequence[Step]) -> Iterator[Ex
         closest = refusals.refused[0]
         entry = log.entry(evaluator, closest.action, closest.guards[0])
 
-    # No hint says how to allow the deadlock, since nothing shows whether the system is meant to stop here.
     hint = next(filter(None, (_quantifier_hint(evaluator, action) for action in actions)), None)
-    explanation = Explanation(len(steps) - 1, entry=entry, hints=(hint,) if hint else ())
-    yield from _with_actions(evaluator, explanation, refusals)
+    start = explanation = Explanation(len(steps) - 1, entry=entry, hints=(hint,) if hint else ())
+    for explanation in _with_actions(evaluator, start, refusals):
+        yield explanation
+    if hint is None and intended_end.may_be_intended(evaluator, steps, refusals):
+        yield replace(explanation, hints=(intended_end.HINT,))
+
+
+def blocking_guards(evaluator: Evaluator, ranked: Sequence[Refused]) -> Iterator[ActionStatus]:
+    """Explain each guard that blocks an action once, in the state in which it comes closest to holding."""
+    firsts: dict[object, Refused] = {}
+    for choice in _listed(ranked, is_deadlock=True):
+        firsts.setdefault(_guard(choice), choice)
+    for choice in list(firsts.values())[:MAX_ACTIONS]:
+        state = len(choice.guards[0].scope.history)
+        yield replace(refused_status(evaluator, choice), peers=_peers(choice, ranked), state=state)
 
 
 def explain_refused_step(
@@ -78,7 +91,8 @@ def _with_actions(evaluator: Evaluator, explanation: Explanation, refusals: Refu
     for choice in listed[:MAX_ACTIONS]:
         # The last entry of an action says how many were left out.
         others = unlisted[_kind(choice)] if choice is last_listed[_kind(choice)] else 0
-        status = replace(refused_status(evaluator, choice), others=others, is_waiting=_is_waiting(choice))
+        peers = () if explanation.is_of_step else _peers(choice, refusals.refused)
+        status = replace(refused_status(evaluator, choice), others=others, peers=peers)
         explanation = replace(explanation, actions=(*explanation.actions, status))
         yield explanation
     # These actions do not allow the step either, although their guards are unknown.
@@ -91,6 +105,26 @@ def _with_actions(evaluator: Evaluator, explanation: Explanation, refusals: Refu
 
 def _kind(choice: Refused) -> object:
     return choice.action.name, choice.action.span
+
+
+def _guard(choice: Refused) -> object:
+    return _kind(choice), choice.guards[0].expr.span
+
+
+def _peers(choice: Refused, ranked: Sequence[Refused]) -> tuple[Binding, ...]:
+    """Return the other processes that the guard of a choice blocks. The first argument that is an atom names them."""
+    process = next(((local, value) for local, value in choice.action.names if is_atom(value)), None)
+    if process is None:
+        return ()
+    local, own = process
+    alike = [other for other in ranked if _guard(other) == _guard(choice) and not _is_other_case(other)]
+    values = (value for other in alike for name, value in other.action.names if name.span == local.span)
+    return tuple(binding(local.name, value) for value in dict.fromkeys(values) if value != own)
+
+
+def _is_other_case(choice: Refused) -> bool:
+    """Test whether the selectors of an action rule it out."""
+    return choice.closeness.selectors < 0 and not choice.action.waits
 
 
 def _listed(ranked: Sequence[Refused], *, is_deadlock: bool) -> list[Refused]:
@@ -108,13 +142,13 @@ def _listed(ranked: Sequence[Refused], *, is_deadlock: bool) -> list[Refused]:
     for choice in ranked:
         counts[_kind(choice)] += 1
         count = counts[_kind(choice)]
-        guard = _kind(choice), choice.guards[0].expr.span
+        guard = _guard(choice)
         if count == 1 or (is_deadlock and guard not in guards and choice.closeness.selectors >= 0):
             first.append(choice)
         elif count <= most or choice.action.waits or (is_deadlock and _is_waiting(choice) and count <= MAX_WAITING):
             further.append(choice)
         guards.add(guard)
-    return sorted(first + further, key=lambda choice: choice.closeness.selectors < 0 and not choice.action.waits)
+    return sorted(first + further, key=_is_other_case)
 
 
 def _is_waiting(choice: Refused) -> bool:

@@ -28,7 +28,7 @@ class Relevance:
     """The parts of the state that the false formulas of some answers read."""
 
     def __init__(self, answers: Iterable[Answer | None]) -> None:
-        facts = [fact for answer in answers if answer is not None for fact in answer.facts]
+        facts = [fact for answer in answers if answer is not None for fact in answer.all_facts]
         self._paths = {path for fact in facts if fact.is_cause for path in fact.paths}
 
     def overlaps(self, path: str) -> bool:

@@ -212,7 +212,8 @@ def _explain_temporal_property(
     if hints := fairness_hints(behaviour):
         explanation = replace(explanation, hints=hints)
         yield explanation
-    for note in fairness_notes(behaviour):
+    focus = {bound.text for root in explanation.reasons for reason in root.walk() for bound in reason.bindings}
+    for note in fairness_notes(behaviour, focus):
         explanation = replace(explanation, fairness=(*explanation.fairness, note))
         yield explanation
 

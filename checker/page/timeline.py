@@ -6,9 +6,9 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from ...model.values import ModelValue, Value
-from ...model.values.base import ATOMIC
+from ...model.values import Value
 from ...model.values.notation import shortened
+from ..explain.quoting import is_atom
 from ..explain.steps import Phrase, Relevance
 from ..results.difference import Change, is_within
 from ..results.python_values import PythonValue, show_value
@@ -101,4 +101,4 @@ def phrase_text(phrase: Phrase) -> str:
 def _is_atom(value: Value | None) -> bool:
     if isinstance(value, PythonValue):
         return value.kind == "atom"
-    return type(value) in ATOMIC or type(value) is ModelValue
+    return is_atom(value)

@@ -13,7 +13,7 @@ TRUTHS: dict[bool, Style] = {True: {"fg": "green"}, False: {"fg": "red", "bold":
 STEP = "  "
 INCOMPLETE = f"{STEP}the explanation is incomplete: it reached a limit, or a formula has side effects"
 MAX_DISABLED = 3
-"""The most disabled fairness conditions whose guards are shown. The JSON report has those of all."""
+"""The most disabled fair actions whose guards are shown. The JSON report has those of all."""
 
 
 def explanation_lines(explanation: Explanation) -> Iterator[Text]:

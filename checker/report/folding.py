@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
+from ...model.diagnostics import quantity
 from ...model.values.notation import shortened_at_word
 from .layout import SEPARATOR, wrapped
 from .steps import FOLDED_STYLE, INDENT, title_line
@@ -20,6 +21,8 @@ class StepLines(NamedTuple):
     title: str
     heading: list[Text]
     changes: list[Text]
+    phrases: Sequence[str] = ()
+    """The changes one by one, the relevant ones first."""
 
 
 def folded(
@@ -60,10 +63,16 @@ def _lines(steps: Sequence[StepLines], brief: Collection[int], merged: Collectio
 
 
 def _brief_line(step: StepLines, index: int, width: int) -> Text:
-    """Put the title of a step on one line with as much of its changes as fits."""
+    """Put the title of a step on one line with those of its changes that fit whole."""
     line = title_line(index, shortened_at_word(step.title, width // 2), None, None)
-    changes = SEPARATOR.join(part.plain.strip() for part in step.changes)
-    line.append(shortened_at_word(f": {changes}", width - len(line.plain)))
+    room = width - len(line.plain)
+    for count in range(len(step.phrases), -1, -1):
+        omitted = len(step.phrases) - count
+        parts = [*step.phrases[:count], f"+{omitted} more"] if omitted else step.phrases
+        text = f": {SEPARATOR.join(parts)}" if count else f": {quantity(omitted, 'change')}"
+        if len(text) <= room:
+            line.append(text)
+            break
     return line
 
 

@@ -30,7 +30,7 @@ LONG_SEARCH_SECONDS = 120
 """A longer search is costly to repeat, so its report omits nothing."""
 NOTABLE_COLLISION_CHANCE = 1e-6
 MAX_LINES = 52
-"""The lines for a finding whose cause is a refused step. With the counts and warnings, they stay within 60."""
+"""The lines for a finding that ends in a refused step or a loop. With the counts, they stay within 60."""
 FULL_HINT = "`comitia check --full` shows the complete states and the full explanation"
 NAMES_HINT = "`comitia check --full` names the bounds, the lemmas and the specifications"
 
@@ -146,7 +146,8 @@ class _Report:
         if is_short:
             from .timeline_text import TimelineText
 
-            is_refusal = dead_end is not None or finding.verdict in (Verdict.DEADLOCK, Verdict.ACTION)
+            is_stuck = dead_end is not None or counterexample.loop is not None
+            is_refusal = is_stuck or finding.verdict in (Verdict.DEADLOCK, Verdict.ACTION)
             most = MAX_LINES - len(opening) if is_refusal else None
             timeline = TimelineText(answer, counterexample, self.width, explanation, departures)
             self._print_wrapped(timeline.lines(marks, most))

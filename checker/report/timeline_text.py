@@ -62,7 +62,7 @@ class TimelineText:
         self._chosen = explanation.chosen if explanation else ()
         self._titles = {title.state: title for title in explanation.titles} if explanation else {}
         self._relevance = Relevance([answer, *departures])
-        facts = answer.facts if answer else ()
+        facts = answer.all_facts if answer else ()
         values = [value for fact in facts for value in (*fact.values, *fact.bindings)]
         self._causes = [int(value.since) - 1 for value in values if value.since]
         """The steps that gave the answer's formulas their values."""
@@ -101,7 +101,11 @@ class TimelineText:
         elif len(title_line(index, title, span, mark).plain) > self._width:
             title = self._title(step, is_short=True) or start
         heading = list(wrapped(title_line(index, title, span, mark), self._width))
-        return StepLines(title, heading, self._change_lines(index) if index else self._initial_lines(step))
+        if not index:
+            return StepLines(title, heading, self._initial_lines(step))
+        phrases, omitted = self._change_phrases(index)
+        lines = self._fitted(phrases, omitted) if phrases else [Text(f"{INDENT}{NO_CHANGE}", FOLDED_STYLE)]
+        return StepLines(title, heading, lines, [_phrase_text(phrase, None).plain for phrase in phrases])
 
     def _title(self, step: Step, *, is_short: bool) -> str | None:
         if not step.arguments:
@@ -145,11 +149,10 @@ class TimelineText:
             value = common
         return Phrase(f"{path} =", show_value(value), self._relevance.overlaps(name))
 
-    def _change_lines(self, index: int) -> list[Text]:
+    def _change_phrases(self, index: int) -> tuple[list[Phrase], int]:
+        """Describe the changes of a step. Also count those that are too many to format."""
         before, after = self._counterexample.steps[index - 1 : index + 1]
         changes = state_changes(before.state, after.state)
-        if not changes:
-            return [Text(f"{INDENT}{NO_CHANGE}", FOLDED_STYLE)]
         self._added_in |= {explicit(change.after): index + 1 for change in changes if change.before is None}
 
         # The sort is stable. It keeps the changes that matter among those that are formatted.
@@ -162,7 +165,7 @@ class TimelineText:
             if len(group := ", ".join(texts)) <= MAX_GROUP:
                 texts = [group]
             phrases += [replace(phrase, value=text) for text in texts]
-        return self._fitted(phrases, omitted=len(changes[MAX_CHANGES:]))
+        return phrases, len(changes[MAX_CHANGES:])
 
     def _fitted(self, phrases: Sequence[Phrase], omitted: int, least: int = 1) -> list[Text]:
         """Keep as many phrases as fit, but at least `least`, and cut their values no more than is needed."""

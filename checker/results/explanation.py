@@ -117,8 +117,12 @@ class ActionStatus(Struct, eq=True):
     """The number of other choices of arguments that are refused too, and are not listed."""
     waits: str | None = None
     """At a deadlock, if the action is a PlusCal label: who is at that label, such as "process 2"."""
-    is_waiting: bool = False
-    """True if these arguments meet some conditions of the action, such as `phase[p] = "wait"`."""
+    guard: Span | None = None
+    """The place of the closest FALSE conjunct."""
+    peers: tuple[Binding, ...] = ()
+    """The other processes that wait at the same guard, as values of one argument."""
+    state: int | None = None
+    """The state in which the guards are evaluated, if it is one of a loop."""
 
 
 class DeadEnd(Struct, eq=True):
@@ -155,7 +159,7 @@ class FairnessNote(Struct, eq=True):
         condition would cover the step, but the step leaves its subscript unchanged.
     weak: the action is only weakly fair, and its condition is disabled somewhere in the loop.
     shared: other steps of the loop satisfy the fairness condition that covers the action.
-    disabled: the fairness condition is not enabled in any state of the loop.
+    disabled: the action is fair, but can take no step in any state of the loop. `status` says why.
     """
 
     kind: str
@@ -163,6 +167,9 @@ class FairnessNote(Struct, eq=True):
     span: Span | None
     text: str
     reasons: tuple[Reason, ...] = ()
+    action: str = ""
+    """The name without the arguments."""
+    status: ActionStatus | None = None
 
 
 class Departure(Struct, eq=True):

@@ -1,4 +1,4 @@
-// Shows the answer (see answer.py): the broken property, its false formulas, and their values.
+// Shows the answer (see explain/answer.py): the broken property, its false formulas, and their values.
 
 const MAX_NOTES = 4;
 const MAX_FACT_VALUES = 6;
@@ -29,7 +29,8 @@ function scopeLine(run, fact, onSelect) {
     html("span", { title: value.text }, `${value.name} = `, html("b", {}, clipped(withArrows(value.text), 60)),
       sinceLink(run, value, onSelect));
   const context = fact.context && html("b", {}, clipped(fact.context, 100));
-  return html("div", { class: "bindings" }, context, fact.bindings.length && "for", fact.bindings.map(binding));
+  const remark = fact.remark && html("span", { class: "dim" }, fact.remark);
+  return html("div", { class: "bindings" }, context, fact.bindings.length && "for", fact.bindings.map(binding), remark);
 }
 
 function falseFact(run, fact, onSelect) {
@@ -77,6 +78,8 @@ function answerCard(run, answer, style, onSelect) {
     answer.notes.slice(0, MAX_NOTES).map((note) => html("p", { class: "remark" }, note)),
     answer.lead.map((text) => html("p", { class: "remark" }, withArrows(text))),
     factList(run, answer, onSelect),
+    answer.blocked && html("p", { class: "remark" }, answer.blocked.lead),
+    answer.blocked && factList(run, answer.blocked, onSelect),
   );
 }
 

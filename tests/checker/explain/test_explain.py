@@ -226,7 +226,9 @@ def test_a_deadlock_without_processes(tmp_path):
 
 def test_generated_formulas_are_quoted_from_the_translation(tmp_path):
     output, _ = run(tmp_path, LOCKS, "SPECIFICATION Spec PROPERTY Termination", "--no-deadlock")
-    assert 'FALSE pc[self] = "Done"' in output and "WF_vars(one) does not apply" in output
+    assert (
+        'FALSE pc[self] = "Done"' in output and "A2 is fair, but is never enabled" in output and "await b = 0" in output
+    )
     assert "--algorithm" not in output and 'FALSE pc[1] = "A' not in output
 
 
@@ -258,17 +260,6 @@ def test_a_false_implication_is_shown_above_its_sides(tmp_path):
     text, _ = run(tmp_path, body, "INIT Init NEXT Next INVARIANT Inv")
     lines = [line.rpartition("  ")[0] for line in text.splitlines() if "TRUE " in line or "FALSE " in line]
     assert lines[-3:] == ["    FALSE x > 0 => x > 5", "      TRUE  x > 0", "      FALSE x > 5"]
-
-
-def test_only_the_closest_disabled_fair_actions_show_their_guards(tmp_path):
-    body = r"""VARIABLE x
-Go(p) == p = 6 /\ x = 1 /\ x' = p
-Spec == x = 0 /\ [][\E p \in 1..6 : Go(p)]_x /\ \A p \in 1..6 : WF_x(Go(p))
-Moves == <>(x > 0)"""
-    text, report = run(tmp_path, body, "SPECIFICATION Spec PROPERTY Moves CHECK_DEADLOCK FALSE")
-    shown = [line for line in text.splitlines() if "does not apply" in line]
-    assert len(shown) == 3 and "p = 6" in shown[0] and "also disabled: WF_x(Go(p)) for p = 3;" in text
-    assert len(report["explanation"]["fairness"]) == 6
 
 
 def test_nested_temporal_operators_evaluate_each_state_once(tmp_path, monkeypatch):

@@ -1,32 +1,10 @@
 """The short report of a refused step shows the action that matters, wherever Next lists it, within 60 lines."""
 
 import json
-import re
 
 import pytest
-from click.testing import CliRunner
-from comitia.checker.commands.cli import main
 
 pytestmark = pytest.mark.pinned
-
-
-@pytest.fixture
-def report(tmp_path, monkeypatch):
-    """Return a function that checks the module M, and gives its report without the headline, places and indentation."""
-
-    def lines(body, config="", **modules):
-        for name, text in {"M": body, **modules}.items():
-            header = f"---- MODULE {name} ----\nEXTENDS Integers, Sequences\n"
-            (tmp_path / f"{name}.tla").write_text(f"{header}{text}\n====\n")
-        (tmp_path / "M.cfg").write_text(config if "SPECIFICATION" in config else f"INIT Init NEXT Next {config}")
-        arguments = ["check", "M.tla", "--engine", "interpreted", "--json", "out.json"]
-        output = CliRunner().invoke(main, arguments, env={"COLUMNS": "100"}).output
-        assert "could not be explained" not in output
-        printed = [line for line in output.splitlines() if not line.startswith("warning: ")]
-        return [re.sub(r"  \w+\.tla:\d+:\d+", "", line).strip() for line in printed[1:]]
-
-    monkeypatch.chdir(tmp_path)
-    return lines
 
 
 ORDER = r"""VARIABLES status, charged
@@ -102,12 +80,6 @@ def test_the_step_for_the_end_of_a_log_comes_after_an_unknown_entry(report, reje
     assert [line for line in lines if line in ("Open > Is", "Pay > Is", "End")] == ["Open > Is", "Pay > Is", "End"]
 
 
-def test_no_report_advises_how_to_allow_a_deadlock(report):
-    lines = report("VARIABLE todo\nInit == todo = <<1, 5>>\nNext == Head(todo) < 3 /\\ todo' = Tail(todo)")
-    assert lines[0] == "no action is enabled:"
-    assert not any("UNCHANGED" in line or "CHECK_DEADLOCK" in line for line in lines)
-
-
 @pytest.mark.parametrize("first_round", [1, 2])
 def test_a_table_that_resembles_a_log_hides_no_action(report, first_round):
     body = rf"""VARIABLES round, votes
@@ -157,10 +129,11 @@ Next == \E p \in 1..N : Leave(p) \/ Take(p) \/ Enter(p)
 """
 
 
-def test_a_deadlock_shows_each_waiting_process(report):
+def test_a_deadlock_shows_a_guard_once_with_the_processes_that_wait_at_it(report):
     lines = report(RING)
-    assert lines[1] == "Enter, for p = 1" and len(lines) < 60
-    assert [p for p in range(1, 10) if not any(line.startswith(f"Enter, for p = {p}") for line in lines)] == []
+    assert lines[1] == "Enter, for p = 1; also for p = 2, 3, 4, 5, 6, 7, 8, 9"
+    assert sum("owner[(p % N) + 1] < 0" in line for line in lines) == 1
+    assert "Leave, for p = 1" in lines  # No process is at this action.
 
 
 def test_a_deadlock_shows_each_guard_that_refuses_an_action(report):

@@ -1,0 +1,103 @@
+"""Explains a stuck behaviour as a deadlock of the fair actions.
+
+Fairness forces no action that is disabled. So if a behaviour makes no progress, the usual cause is the guard of a fair
+action that is FALSE throughout the loop. Other steps, such as those of a timer, may go on meanwhile.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+
+from ...model.semantics import ir
+from ...model.structs import replace
+from ..results.check_result import UNNAMED_ACTION
+from ..results.explanation import ActionStatus, FairnessNote
+from .actions import Action, closest_refusals, split, waiting
+from .evaluator import Evaluator, Scope
+from .guards import complete_paths
+from .operands import binding
+from .predicates import explain
+from .quoting import source_text
+from .refusals import blocking_guards
+
+MAX_CONDITIONS = 4
+"""The most conditions that are shown for an action that changes nothing."""
+CONDITION_SIZE = 6
+
+Fair = tuple[ir.Fairness, Scope]
+"""One instance of WF or SF."""
+
+
+def blocked_notes(
+    evaluator: Evaluator, conditions: Sequence[Fair], loop: Sequence[Scope], focus: Collection[str]
+) -> Iterator[FairnessNote]:
+    """Explain the fair actions that cannot step in any state of the loop, the closest first.
+
+    `focus` has the values for which the property is violated, as text. Among equals, their actions come first.
+    """
+    actions = _fair_actions(evaluator, conditions, loop)
+    actions.sort(key=lambda action: not any(binding("", value).text in focus for _, value in action.names))
+    refusals = closest_refusals(evaluator, actions)
+    if len(loop) == 1:
+        for status in _idle_statuses(evaluator, refusals.unexplained, loop[0]):
+            yield _note(status, "is fair, but changes nothing")
+    for status in blocking_guards(evaluator, refusals.refused):
+        yield _note(status, "is fair, but is never enabled in the loop")
+
+
+def _fair_actions(evaluator: Evaluator, conditions: Sequence[Fair], loop: Sequence[Scope]) -> list[Action]:
+    """Split the fair actions in each state of the loop. The states then count as branches of one choice."""
+    actions: list[Action] = []
+    empty_in: Counter[object] = Counter()
+    for state in loop:
+        here: list[Action] = []
+        for condition, scope in conditions:
+            parts = split(evaluator, condition.action, scope._replace(current=state.current, history=state.history))
+            here += [_named(part, condition, scope, evaluator) for part in parts]
+        here = waiting(evaluator, here)
+        empty_in.update({(action.span, action.names) for action in here if action.is_empty})
+        actions += here
+    # If a set is empty in only some states, the actions below its quantifier stand for themselves.
+    return [action for action in actions if not action.is_empty or empty_in[action.span, action.names] == len(loop)]
+
+
+def _named(action: Action, condition: ir.Fairness, scope: Scope, evaluator: Evaluator) -> Action:
+    """Give an action that calls no definition the text and the bound variables of its fairness condition."""
+    if action.name != UNNAMED_ACTION or action.span != condition.action.span:
+        return action
+    used = evaluator.facts(condition.action, scope).free
+    names = tuple((local, value) for local, value in scope.values.items() if local in used)
+    return action._replace(name=source_text(condition.span), names=names + action.names)
+
+
+def _idle_statuses(evaluator: Evaluator, enabled: Sequence[Action], last: Scope) -> Iterator[ActionStatus]:
+    """Explain the actions that are enabled but change nothing, as busy waiting does, by the conditions of their IFs."""
+    statuses: dict[object, ActionStatus] = {}
+    for action in enabled:
+        paths = complete_paths(evaluator, action.expr, action.scope)
+        if not paths or any(path.scope.next != last.current for path in paths):
+            continue
+        # A FALSE condition is the likelier cause, and a later one is the more specific.
+        latest_first = paths[0].conditions[::-1]
+        conditions = sorted(latest_first, key=lambda condition: condition.holds)[:MAX_CONDITIONS]
+        guard = conditions[0].expr.span if conditions else None
+        bindings = tuple(binding(local.name, value) for local, value in action.names)
+        key = action.span, guard
+        if first := statuses.get(key):
+            statuses[key] = replace(first, peers=first.peers + bindings[:1])
+            continue
+        reasons = [
+            replace(reason, is_conjunct=True)
+            for expr, scope, holds in conditions
+            for reason in explain(evaluator, expr, scope, holds, CONDITION_SIZE)
+        ]
+        status = ActionStatus(action.name, action.span, bindings, True, tuple(reasons), waits=action.waits)
+        statuses[key] = replace(status, guard=guard, state=len(last.history))
+    yield from statuses.values()
+
+
+def _note(status: ActionStatus, text: str) -> FairnessNote:
+    arguments = ", ".join(f"{argument.name} = {argument.text}" for argument in status.bindings)
+    name = f"{status.name} for {arguments}" if arguments else status.name
+    return FairnessNote("disabled", name, status.span, text, status.reasons, action=status.name, status=status)
