@@ -37,7 +37,7 @@ release = comitia.__version__
 root_doc = "README"
 include_patterns = [*(f"{page}.md" for page in (root_doc, *PROJECT_PAGES)), "docs/**.md", "specs/*/README.md"]
 exclude_patterns = [".*", "build"]
-extensions = ["myst_parser", "sphinx.ext.autodoc"]
+extensions = ["myst_parser", "sphinx.ext.autodoc", "sphinx_copybutton"]
 myst_heading_anchors = 4
 smartquotes = False
 highlight_language = "text"
@@ -53,6 +53,12 @@ html_theme = "furo"
 html_title = f"Comitia {release}"
 html_show_copyright = False
 html_copy_source = False
+html_static_path = ["site.css"]
+html_css_files = ["site.css"]
+# The button of a session copies its commands, without their prompts and output.
+copybutton_prompt_text = "$ "
+copybutton_line_continuation_character = "\\"
+copybutton_here_doc_delimiter = "END"
 
 REFERENCE = "docs/reference/index"
 OTHER_PAGES = {

@@ -139,6 +139,7 @@ def test_the_site_builds_without_a_warning_and_loads_nothing_from_the_network(tm
     for page in ROOT.glob("docs/*/*.md"):
         assert f'href="{page.relative_to(ROOT).with_suffix(".html").as_posix()}' in navigation, page
     assert all(f">{group}</a>" in navigation for group in re.findall(r"(?m)^## (.*)", read("docs/reference/index.md")))
+    assert "copybutton.js" in read(tmp_path / "index.html")
     assert '<span class="k">VARIABLE' in read(tmp_path / "docs/start/first-spec.html")
     frames = re.findall(r'<iframe src="(.*?)"', read(tmp_path / "docs/learn/raft.html"))
     assert len(frames) == 5 and all("is violated" in read(tmp_path / "docs/learn" / name) for name in frames)

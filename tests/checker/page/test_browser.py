@@ -321,6 +321,15 @@ def edit_while_exploring(page, expect, ring):
     expect(page.locator("#stale")).to_be_empty()
 
 
+def read_on_a_phone(page, expect, ring):
+    write_page(ring.with_suffix(".html"), "check", "raft/lesson-forget-vote")
+    page.set_viewport_size({"width": 390, "height": 844})
+    page.goto(ring.with_suffix(".html").as_uri())
+    for part in (".departing .flag", ".violating .flag", ".violating b", ".ring"):
+        expect(page.locator(f"#timeline {part}")).to_be_in_viewport(ratio=0.99)
+    assert page.evaluate("byId('timeline').scrollWidth") <= 390
+
+
 @needs("playwright")
 def test_the_pages_in_a_browser(ring):
     from playwright.sync_api import expect
@@ -341,6 +350,7 @@ def test_the_pages_in_a_browser(ring):
             see_a_stale_read,
             explore_by_keyboard,
             choose_among_arguments,
+            read_on_a_phone,
         ):
             scenario(page, expect, ring)
             assert errors == [], scenario.__name__
