@@ -98,7 +98,9 @@ def test_the_code_names_only_pages_that_exist_and_needs_no_package_index():
 
 def test_the_version_has_release_notes_and_formats():
     version = tomllib.loads(read("pyproject.toml"))["project"]["version"]
-    assert f"\n## {version}\n\n### Check again if" in read("CHANGELOG.md")
+    opening, warnings, gains, *_ = read("CHANGELOG.md").partition(f"\n## {version}\n")[2].split("\n### ")
+    assert not opening and warnings.startswith("Check again if…\n")
+    assert gains.startswith("What you gain\n") and len(re.findall(r"(?m)^\d+\. ", gains)) == 3
     assert f"\n| {version} |" in read("CHANGELOG.md").partition("\n## Formats\n")[2]
 
 
@@ -129,7 +131,7 @@ def test_each_raft_action_is_reported_by_a_method_of_its_row():
         assert all((f'"{name}"' in source) == (f'"{name}"' in core) for name in names), names
 
 
-@needs("sphinx")
+@needs("sphinx_copybutton")
 def test_the_site_builds_without_a_warning_and_loads_nothing_from_the_network(tmp_path):
     subprocess.run([sys.executable, "-m", "sphinx", "-qW", "-c", "docs", ".", tmp_path], cwd=ROOT, check=True)
     assert all(f'id="comitia-{name}"' in read(tmp_path / "docs/reference/commands.html") for name in SUBCOMMANDS)
