@@ -44,7 +44,7 @@ EXTRAS = {
 }
 """The modules that a guide needs beyond the extra `test`."""
 REFERENCE = ["commands", "engines", "limits", "models", "modules", "prover", "python", "search", "tla"]
-REFERENCE += ["linearizability", "model-based-testing"]
+REFERENCE += ["linearizability", "model-based-testing", "python-systems"]
 """The pages of the reference that this module follows too."""
 
 
