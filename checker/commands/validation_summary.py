@@ -73,6 +73,8 @@ class Summary:
     """The number of runs that conform, but not in the order of their timestamps."""
     _coarse: int = 0
     """The number of runs that conform, but whose timestamps are too coarse to order their events."""
+    _untimed: int = 0
+    """The number of runs that conform, but whose logs have no timestamps."""
     _announced: str = ""
     """The start of the next report, which is already printed."""
 
@@ -97,12 +99,15 @@ class Summary:
 
     def _print_success(self, judgement: Judgement) -> None:
         has_coarse_times = bool(judgement.data.get("coarse_times"))
+        has_no_times = bool(judgement.data.get("no_times"))
         self._coarse += has_coarse_times
+        self._untimed += has_no_times
         if judgement.data.get("time_order"):
             self._reordered += 1
             self._print(judgement.title)
             self._print(judgement.remark if self._reordered <= MAX_REPORTS else judgement.remark_title)
-        elif has_coarse_times and self._coarse == 1:  # The other runs have the same logger, so the total is enough.
+        elif (has_coarse_times and self._coarse == 1) or (has_no_times and self._untimed == 1):
+            # The other runs have the same logger, so the total is enough.
             self._print(judgement.title)
             self._print(judgement.remark)
         elif self.total <= MAX_LINES:
@@ -220,6 +225,8 @@ class Summary:
             text += f" ({self._reordered} not in the order of the timestamps)"
         if verdict is Verdict.CONFORMS and self._coarse:
             text += f" ({self._coarse} with timestamps in whole seconds)"
+        if verdict is Verdict.CONFORMS and self._untimed:
+            text += f" ({self._untimed} without timestamps)"
         return text
 
     def _print(self, text: str) -> None:

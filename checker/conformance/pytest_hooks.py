@@ -25,7 +25,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from .pytest_warnings import WarningList
+from .pytest_warnings import PLUGIN, WarningList
 
 if TYPE_CHECKING:
     from ..results.exercised import Exercised
@@ -90,7 +90,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", MARKER_HELP)
     config.stash[JUDGES] = {}
-    config.pluginmanager.register(WarningList(config), "comitia-warnings")
+    config.pluginmanager.register(WarningList(config), PLUGIN)
     # Only the workers of pytest-xdist have `workerinput`. The totals are kept by the process that controls them.
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(_Totals(), "comitia-totals")
@@ -180,6 +180,8 @@ def _require(item: pytest.Item, judge: Judge, judgement: Judgement, *more: str) 
     item.stash.setdefault(RECORDS, []).append((title, judgement.exercised.data()))
     # Real skew and unrelated folders cause these warnings too, so `-W error` must not fail the test.
     advisories = [judgement.remark] if judgement.remark else []
+    if judgement.data.get("no_times"):  # 0.8.0 gave no warning for this, so `--max-warnings` must not count it.
+        item.config.pluginmanager.getplugin(PLUGIN).add(advisories.pop())
     for text in (*judgement.unread, *judgement.waived):
         if kind_of(text) is WarningKind.RUN_WITHOUT_LOG:
             advisories.append(f"{judgement.name}: {text}")

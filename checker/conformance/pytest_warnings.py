@@ -1,4 +1,4 @@
-"""Lists the warnings of `comitia.check` and `comitia.verify` in a section of pytest's summary.
+"""Lists the warnings of `comitia.check`, `comitia.verify` and validation in a section of pytest's summary.
 
 pytest's own list of warnings would not do: `-W error` and `--max-warnings` would then fail runs that pass without it.
 """
@@ -15,6 +15,7 @@ import pytest
 
 from ..results.strictness import LISTENERS
 
+PLUGIN = "comitia-warnings"
 WARNED = "comitia_warnings"
 """The report attribute that carries the warnings, also from a worker of pytest-xdist."""
 
@@ -32,6 +33,10 @@ class WarningList:
 
     def pytest_unconfigure(self) -> None:
         LISTENERS.remove(self._add)
+
+    def add(self, warning: str) -> None:
+        """Record a warning that names its own place."""
+        self._pending.append(warning)
 
     def _add(self, warning: str) -> None:
         """Record a warning with the place of the call in the user's code."""

@@ -106,6 +106,8 @@ class Result:
     """The failure in the order of the timestamps, if the run conforms in another order."""
     coarse_tie: tuple[Event, Event] | None = None
     """The first two events with the same time, of two nodes that have only whole seconds, if the run conforms."""
+    unordered: Event | None = None
+    """The first event, if the run conforms and nothing orders the events of its logs."""
 
     @property
     def waiver_counts(self) -> dict[str, WaiverCount]:

@@ -130,7 +130,8 @@ class RunSearch:
             enter_end(account, self.subject, search.last.state)
         has_message_order = self.mapping.log is not None and bool(self.mapping.log.sending)
         if final_verdict is Verdict.CONFORMS and not has_message_order:
-            result = replace(result, coarse_tie=coarse_times.tie)
+            unordered = self.first_batch.events[0] if self.first_batch.lacks_order else None
+            result = replace(result, coarse_tie=coarse_times.tie, unordered=unordered)
         return FinalOutcome(run_result(result, self.subject, account, absent), search, swaps.has_swapped)
 
     def _settle_verdict(

@@ -160,6 +160,8 @@ class Trace:
     account: Account = field(default_factory=Account, repr=False)
     """The files, lines, nodes, fields and times read so far."""
     has_log_per_node: bool = False
+    lacks_order: bool = False
+    """True if the run has several logs, and its mapping says nothing about the order between them."""
     settled: int | None = None
     """For a batch: the number of the run's first events that precede all events of later batches. None: all so far."""
     upcoming: tuple[tuple[int, ...], ...] = ()

@@ -19,9 +19,11 @@ from ...explain.evaluator import attempt, elements_of
 from ...explain.quoting import source_text
 from ..binding.bound import BoundEvent, Step
 from ..binding.subject import Subject
+from ..logs.formats import field_at
+from ..logs.typed_fields import type_hint
 from ..mapping import NODE
-from ..trace import Event
-from .refusal import Refusal
+from ..trace import TRACE_ROOT, Event
+from .refusal import Mismatch, Refusal
 
 SCALARS = (int, str, Bool)
 SAMPLES = {"an integer": 1, "a string": "a"}
@@ -40,12 +42,30 @@ def check_field_types(subject: Subject, event: BoundEvent, refusals: Sequence[Re
     if all(errors) and errors[0] is not None:
         raise errors[0]
 
-    mismatches = refusals[0].mismatches if refusals else ()
-    # An observation such as "3", where the specification has 3, is a mistake in the logging too.
-    for mismatch in mismatches:
-        if type(mismatch.expected) is int and mismatch.got == str(mismatch.expected):
-            message = f"the value for `{mismatch.path}` has the wrong type"
-            raise TraceError(message, event.event.place(), expected="a number without quotes", got=show(mismatch.got))
+    for mismatch in refusals[0].mismatches if refusals else ():
+        _check_observed_type(subject, event.event, mismatch)
+
+
+def _check_observed_type(subject: Subject, event: Event, mismatch: Mismatch) -> None:
+    """Raise TraceError for an observed "3" where the specification has 3, and for the reverse in logfmt and text."""
+    is_text = event.root is None
+    if type(mismatch.expected) is int and mismatch.got == str(mismatch.expected):
+        expected = "a number without quotes"
+    elif is_text and type(mismatch.got) is int and mismatch.expected == str(mismatch.got):
+        expected = "a string"
+    else:
+        return
+    rules = [subject.mapping.rule(name) for name in event.actions or ()]
+    observed = (name for rule in rules for name in (*rule.observe.values(), *rule.before.values()))
+    name = next((name for name in observed if field_at(event.fields, name) == mismatch.got), None)
+    hint = None if name is None else _type_hint(event, name)
+    message = f"the value for `{mismatch.path}` has the wrong type"
+    raise TraceError(message, event.place(), expected=expected, got=show(mismatch.got), hint=hint)
+
+
+def _type_hint(event: Event, name: str, expected: type | None = None) -> str | None:
+    """Return the cure for a field of the wrong type, if the event is from a log."""
+    return None if event.root == TRACE_ROOT else type_hint(name, field_at(event.fields, name), expected)
 
 
 def field_of(subject: Subject, event: Event, action: ir.Definition, position: int) -> str:
@@ -88,7 +108,8 @@ def _value_errors(subject: Subject, event: Event, name: str, value: Value, sets:
         yield TraceError(f"a record in `{name}` {faults[0]}", event.place(("args", name)), got=_json(value))
     elif all(_is_of_other_type(value, allowed) for _, allowed in sets):
         place = event.place(("args", name))
-        yield TraceError(f"`{name}` has the wrong type", place, expected=_describe(sets[0]), got=_json(value))
+        hint = _type_hint(event, name, list if isinstance(sets[0].allowed, Sequences) else None)
+        yield TraceError(f"`{name}` has the wrong type", place, expected=_describe(sets[0]), got=_json(value), hint=hint)
     elif all(_names_nodes(subject, expr) and not is_member(value, allowed) for expr, allowed in sets):
         place = event.place(("args", name))
         message = f"{_json(value)} is no node of this run"

@@ -8,7 +8,8 @@ files. The data passes through these stages:
              `file_account.py` reports those that are missing or unread, and `missing_runs.py` the runs without any.
   Recording  A piece of a file's text (`files.py`, `size_limit.py`), perhaps unwrapped by `docker.py`.
   fields     A dictionary for each line (`formats.py`, `json_lines.py`, `defaults.py`, `logfmt_damage.py`).
-             `nesting.py` applies `root`, and `duplicates.py` handles a key with two values.
+             `nesting.py` applies `root`, and `typed_fields.py` applies `json_fields`.
+             `duplicates.py` handles a key with two values.
   Line       A line that is an event, with its name (`recognition.py`), node and time (`placement.py`, `times.py`).
              `reader.py` drives this stage, and `ignored.py` counts the other lines.
   order      The predecessors of each line: by time (`merging.py`), or by nodes, clocks and messages (`causality.py`).

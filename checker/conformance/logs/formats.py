@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence, ValuesView
+from collections.abc import Container, Iterable, Iterator, Sequence, ValuesView
 from typing import Any
 
 from ....model.diagnostics import TraceError
@@ -12,6 +12,7 @@ from .duplicates import EACH, HAS_DUPLICATES, ambiguous_keys, marked, merged_pai
 from .files import Recording
 from .ignored import IgnoredLines, line_place
 from .json_lines import LENIENT_DECODER, JsonLines, read_number
+from .json_places import OBJECT_START
 from .table import Log
 
 PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
@@ -37,7 +38,7 @@ class Lines:
         """Yield (line number, fields) pairs. Raises TraceError if a line with an event is damaged."""
         if self.log.format == "json":
             objects = JsonLines(self.recording, self.ignored.mentioned, self._skip)
-            yield from objects
+            yield from objects if self.log.pattern is None else self._with_prefixes(objects, self.log.pattern)
             self.is_cut = objects.is_cut
             return
         for number, text in self.recording.lines():
@@ -47,8 +48,32 @@ class Lines:
             else:
                 yield number, fields
 
+    def _with_prefixes(self, objects: JsonLines, pattern: re.Pattern[str]) -> Iterator[tuple[int, dict[str, Any]]]:
+        """Add to each object the fields that `pattern` finds in the text before it."""
+        for number, text in self.recording.lines():
+            data = objects.object_in(number, text)
+            start = OBJECT_START.search(text)
+            match = pattern.search(text if start is None else text[: start.start()])
+            if data is None:
+                if match is not None and not objects.is_cut:
+                    self._check_lost_object(number, match)
+            elif match is not None:
+                yield number, _joined(groups(match, self.log.text_fields), data)
+            elif self.ignored.mentioned(text):
+                place = line_place(self.recording.source, number)
+                raise TraceError("the text before the JSON does not match `pattern`", place, expected=pattern.pattern)
+            else:
+                self._skip(number, text)
+
+    def _check_lost_object(self, number: int, prefix: re.Match[str]) -> None:
+        """Raise TraceError if the prefix of a line without an object names an event."""
+        parts = [prefix[name] or "" for name in self.log.event if name in prefix.re.groupindex]
+        if parts and (event := self.ignored.mentioned(" ".join(parts))):
+            place = line_place(self.recording.source, number)
+            raise TraceError(f"the line names the event `{event}`, but has no whole JSON object", place)
+
     def _parse_logfmt(self, number: int, text: str) -> dict[str, Any] | None:
-        pairs = [(key, parse_value(value)) for key, value in PAIR.findall(text)]
+        pairs = parse_pairs(PAIR.findall(text), self.log.text_fields)
         fields = merged_pairs(pairs)
         if len(fields) < len(pairs) or "{" in text:
             marked(fields)
@@ -64,6 +89,12 @@ class Lines:
         self.ignored.add_line(text, self.recording.source, number)
 
 
+def _joined(prefix: dict[str, Any], data: dict[str, Any]) -> dict[str, Any]:
+    """Join the fields of a line. A key that has different values in the prefix and in the object is ambiguous."""
+    fields = merged_pairs([*prefix.items(), *data.items()])
+    return marked(fields) if len(fields) < len(prefix) + len(data) else fields
+
+
 def _may_be_two_lines(text: str, pairs: list[tuple[str, Any]], log: Log) -> bool:
     """Test whether logfmt repeats its first key or that of the event. Nothing else shows where a line ends."""
     first_key, _ = pairs[0]
@@ -77,13 +108,22 @@ def _parse_text(text: str, log: Log) -> dict[str, Any] | None:
     if log.pattern is None:
         return {log.event[0]: text}
     match = log.pattern.search(text)
-    return None if match is None else groups(match)
+    return None if match is None else groups(match, log.text_fields)
 
 
-def groups(match: re.Match[str]) -> dict[str, Any]:
+def groups(match: re.Match[str], text_fields: Container[str]) -> dict[str, Any]:
     """Convert the named groups of a match to fields."""
-    fields = {name: parse_value(value) for name, value in match.groupdict().items() if value is not None}
+    fields = dict(parse_pairs(match.groupdict().items(), text_fields))
     return marked(fields) if "{" in match.string else fields
+
+
+def parse_pairs(pairs: Iterable[tuple[str, str | None]], text_fields: Container[str]) -> list[tuple[str, Any]]:
+    """Interpret the text of each field that has one. In `text_fields`, a numeral stays as it is written."""
+    return [
+        (key, text if key in text_fields and NUMBER.fullmatch(text) else parse_value(text))
+        for key, text in pairs
+        if text is not None
+    ]
 
 
 def parse_value(text: str) -> Any:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .files import Recording, uncoloured
-from .formats import PAIR, parse_value
+from .formats import PAIR, parse_pairs
 
 QUOTED = re.compile(r'"(?:[^"\\]|\\.)*"')
 
@@ -26,7 +26,7 @@ def is_torn(recording: Recording) -> bool:
 
 
 def joined_logfmt(
-    text: str, keys: tuple[str, ...], wanted: dict[str, list[Any]]
+    text: str, keys: tuple[str, ...], wanted: dict[str, list[Any]], text_fields: tuple[str, ...]
 ) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
     """Yield the fields of both lines, for each place in `text` at which a line end may have been lost.
 
@@ -38,7 +38,7 @@ def joined_logfmt(
         return  # This is the usual case.
     for pair in PAIR.finditer(text):
         for cut in _possible_line_ends(pair, keys, wanted):
-            yield _pairs_in(text[:cut]), _pairs_in(text[cut:])
+            yield _pairs_in(text[:cut], text_fields), _pairs_in(text[cut:], text_fields)
 
 
 def _possible_line_ends(pair: re.Match[str], keys: tuple[str, ...], wanted: dict[str, list[Any]]) -> Iterator[int]:
@@ -64,5 +64,5 @@ def _possible_line_ends(pair: re.Match[str], keys: tuple[str, ...], wanted: dict
         yield from (value_start + offset for offset in key_offsets)
 
 
-def _pairs_in(text: str) -> dict[str, Any]:
-    return {key: parse_value(value) for key, value in PAIR.findall(text)}
+def _pairs_in(text: str, text_fields: tuple[str, ...]) -> dict[str, Any]:
+    return dict(parse_pairs(PAIR.findall(text), text_fields))

@@ -50,11 +50,15 @@ def own_keys(fields: dict[str, Any]) -> list[str]:
 
 
 def root_hint(fields: dict[str, Any], log: Log) -> str | None:
-    """Return the advice to set `root`, if a line without an event name has one in a nested object."""
+    """Return the advice to set `root`, if a line without an event name has one in an object at any depth."""
     if log.format != "json" or (log.root and field_at(fields, log.root) is not None):
         return None
     name = log.event[0]
-    for key, value in fields.items():
+    # The list grows during the loop, so that outer fields come first.
+    nested = list(fields.items())
+    for path, value in nested:
         if (type(value) is dict and name in value) or (type(value) is str and f'"{name}":' in value):
-            return f'`{name}` is nested in `{key}`; set `root = "{key}"` under [log] in the mapping'
+            return f'`{name}` is nested in `{path}`; set `root = "{path}"` under [log] in the mapping'
+        if type(value) is dict:
+            nested += [(f"{path}.{key}", inner) for key, inner in value.items()]
     return None

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field
 
-from ....model.diagnostics import TraceError
+from ....model.diagnostics import TraceError, did_you_mean
 from ....model.warning_kinds import old_warning
 from ..account import Account
 from .docker import DockerLines
-from .formats import field_at
+from .files import uncoloured
+from .formats import ABSENT, field_at
 from .merging import Line
 from .table import Log
 from .times import SECOND, Times
@@ -73,8 +74,11 @@ class Placement:
 
     def _read_time(self, line: Line, name: str, state: LogState) -> int:
         """Return the time of an event. If a node's clock was set back, the order in the file takes precedence."""
+        value = field_at(line.fields, name, ABSENT)
+        if value is ABSENT:
+            raise TraceError(f"the line has no field `{name}` for its time", line.place, hint=self._time_hint(line, name))
         try:
-            logged = self._times.read(field_at(line.fields, name))
+            logged = self._times.read(value)
         except TraceError as error:
             raise TraceError(f"the field `{name}` does not hold a time", line.place, expected=error.expected) from None
         time = max(logged, state.chains.get(line.chain, logged))
@@ -96,6 +100,12 @@ class Placement:
                 reason = f"the time goes back by {back:g} s ({line.where}), so the order between nodes is unreliable"
                 self.account.expect("times", "(going back)", old_warning(f"{reason}; {advice}, or raise `skew`"))
         return time
+
+    def _time_hint(self, line: Line, name: str) -> str | None:
+        has_prefix = not uncoloured(line.source.line(line.number)).lstrip().startswith("{")
+        if self.log.format == "json" and self.log.pattern is None and has_prefix:
+            return f"to read it from the text before the JSON, set `pattern` under [log], with a group (?P<{name}>…)"
+        return did_you_mean(name, line.fields)
 
     def _read_clock(self, line: Line, name: str) -> dict[str, int]:
         clock = field_at(line.fields, name)

@@ -16,7 +16,7 @@ from ....model.warning_kinds import old_warning, reworded
 from ..account import Account
 from ..mapping import OPEN, Mapping
 from ..protocols.pbft_crashes import UnloggedExecutions
-from ..protocols.pbft_lines import PBFT_GUIDE, PbftLines
+from ..protocols.pbft_lines import PBFT_GUIDE, PbftLines, pbft_text_fields
 from ..protocols.raft_lines import RAFT_GUIDE, STATE, misspelt
 from ..protocols.raft_states import MISTAKES, RaftStates
 from ..protocols.unlogged import UNLOGGED
@@ -36,6 +36,7 @@ from .placement import LogState, Placement
 from .recognition import EventRecogniser
 from .rotation import uncompressed
 from .table import FILE, FOLDER
+from .typed_fields import parse_json_fields
 
 MAX_NAMES = 6
 """Maximum number of event names listed in an error."""
@@ -57,7 +58,7 @@ class LogReader:
     def __init__(self, mapping: Mapping, spec: str, actions: Iterable[str], *, is_alone: bool = True) -> None:
         assert mapping.log is not None
         self.mapping = mapping
-        self.log = log = mapping.log
+        self.log = log = replace(mapping.log, text_fields=(*mapping.log.text_fields, *pbft_text_fields(mapping)))
         self.spec = spec
         self.is_alone = is_alone
         self._recogniser = EventRecogniser(mapping, log)
@@ -115,7 +116,9 @@ class LogReader:
         account = self._current_account()
         header = Header(line=0, spec=self.spec, constants=self.constants, nodes=None, observed=None)
         trace = Trace(source, header, events, counts.total(), account.warnings, ignored_names=dict(counts))
-        return replace(trace, account=account, has_log_per_node=self._has_log_per_node())
+        return replace(
+            trace, account=account, has_log_per_node=self._has_log_per_node(), lacks_order=self._lacks_order()
+        )
 
     def _current_account(self) -> Account:
         """Return the account as it would be if the run ended here."""
@@ -171,6 +174,10 @@ class LogReader:
                 )
         if log.node is None and self.mapping.node_is not in (None, (), (OPEN,)):
             account.expect("fields", "node_is", old_warning("`node_is` has no effect without `node` under [log]"))
+
+    def _lacks_order(self) -> bool:
+        """Test whether nothing orders the events of different logs, although the mapping does not ask for that."""
+        return self.placement.order == "nodes" and self.log.order is None and not self.log.sending
 
     def _has_log_per_node(self) -> bool:
         """Test whether the nodes seem to log separately, so that a node without events means a missing log."""
@@ -233,7 +240,7 @@ class LogReader:
             last_parsed = number
             if log.wrapper:
                 fields.setdefault(DOCKER, state.docker.wrappers[number])
-            if log.root or HAS_DUPLICATES in fields:
+            if log.root or log.json_fields or HAS_DUPLICATES in fields:
                 fields = self._readable_fields(fields, source, number)
                 if fields is None:
                     continue
@@ -274,7 +281,7 @@ class LogReader:
         return events
 
     def _readable_fields(self, fields: dict[str, Any], source: Source, number: int) -> dict[str, Any] | None:
-        """Apply `root`, and make sure that the fields show whether the line is an event.
+        """Apply `root` and `json_fields`, and make sure that the fields show whether the line is an event.
 
         If they do not, skip the line and return None. Raises TraceError if such a line may be an event.
         """
@@ -289,6 +296,7 @@ class LogReader:
             if nested is None:
                 selectors.append(log.root)
             fields = nested or fields
+        parse_json_fields(fields, log.json_fields)
 
         key = read_duplicate(fields, selectors) if HAS_DUPLICATES in fields else None
         if key is None:

@@ -74,13 +74,13 @@ class EventRecogniser:
         for name, pattern in self.log.patterns.items():
             match = pattern.search(event)
             if match is not None:
-                return name, {**fields, **groups(match)}
+                return name, {**fields, **groups(match, self.log.text_fields)}
         return event, fields
 
     def hides_event(self, fields: dict[str, Any], source: Source, number: int) -> bool:
         """Return True if a line of logfmt would hold another event with a line end inside one of its words."""
         keys = (*self.only, *self.log.event)
-        for first, second in joined_logfmt(uncoloured(source.line(number)), keys, self.only):
+        for first, second in joined_logfmt(uncoloured(source.line(number)), keys, self.only, self.log.text_fields):
             if self._is_event(second):
                 return True
             if self._is_event(first) and not self._is_event(fields):
@@ -109,7 +109,7 @@ class EventRecogniser:
         if self.log.pattern is not None:
             match = unanchored(self.log.pattern).search(text)
             if match:
-                name, _ = self.event_name(groups(match))
+                name, _ = self.event_name(groups(match, self.log.text_fields))
                 return name in self.mapping.events
         patterns = self.log.patterns.items()
         return any(name in self.mapping.events and unanchored(pattern).search(text) for name, pattern in patterns)

@@ -270,7 +270,7 @@ class _Run:
         log = self.log
         if log.node is None or log.node in (FILE, FOLDER):
             return True
-        if log.format != "json" or log.wrapper or log.root or log.patterns or log.node in log.defaults:
+        if log.format != "json" or log.wrapper or log.root or log.pattern or log.patterns or log.node in log.defaults:
             return False
 
         # The group captures a plain string or number. It is "" for any other value, which needs real parsing.

@@ -47,7 +47,7 @@ class Log:
 
     format: str = "json"
     pattern: re.Pattern[str] | None = None
-    """Regular expression for plain text lines. Its named groups become the fields."""
+    """Regular expression for a line of text, or for the text before a JSON object. Its named groups become fields."""
     patterns: dict[str, re.Pattern[str]] = field(default_factory=dict)
     """Event name → the regular expression that recognises it. Named groups become extra fields."""
     event: tuple[str, ...] = ("event",)
@@ -89,6 +89,10 @@ class Log:
     wrapper: str | None = None
     root: str | None = None
     """The field in which the logger nests the program's fields, as an object or as JSON text."""
+    json_fields: tuple[str, ...] = ()
+    """The fields whose strings are JSON text, such as `"3"` for the number 3."""
+    text_fields: tuple[str, ...] = ()
+    """The fields of logfmt or of a pattern in which digits are a string, and no number."""
     defaults: dict[str, Any] = field(default_factory=dict)
     """Field → its value in a line that omits it or has `null`."""
     collect: dict[str, list[str]] = field(default_factory=dict)
@@ -116,7 +120,7 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
     _check_keys(data, make_error)
     settings = dict(data)
     settings["event"] = tuple(_field_names(data.get("event", "event"), "event", "`event` is malformed", make_error))
-    for key in ("sending", "ignore", "ignore_files", "idle_nodes"):
+    for key in ("sending", "ignore", "ignore_files", "idle_nodes", "json_fields", "text_fields"):
         if key in data:
             if not isinstance(data[key], list) or not all(isinstance(name, str) for name in data[key]):
                 raise make_error(key, f"`{key}` is malformed", "a list of names")
@@ -139,6 +143,7 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
 
     log = Log(**settings)
     _check_combinations(log, make_error)
+    _check_typed_fields(log, make_error)
     return log
 
 
@@ -195,7 +200,7 @@ def _check_combinations(log: Log, make_error: ErrorFactory) -> None:
         raise make_error("time_format", "`time_format` is malformed", f"{', '.join(UNITS)}, or a format like %H:%M:%S")
     if log.time_format is not None and log.time is None:
         raise make_error("time_format", "`time_format` needs the field that holds the time", 'time = "…"')
-    for key in ("wrapper", "defaults", "collect", "states", "protocol"):
+    for key in ("wrapper", "defaults", "collect", "states", "protocol", "json_fields", "text_fields"):
         if log.format == "trace" and getattr(log, key):
             raise make_error(key, f"the trace format does not support `{key}`", "json, logfmt or text")
     for key, value in log.defaults.items():
@@ -206,8 +211,8 @@ def _check_combinations(log: Log, make_error: ErrorFactory) -> None:
 
     if log.root is not None and log.format != "json":
         raise make_error("root", f"`root` cannot be used with the format {log.format}", 'format = "json"')
-    if log.pattern is not None and log.format != "text":
-        raise make_error("pattern", f"`pattern` cannot be used with the format {log.format}", 'format = "text"')
+    if log.pattern is not None and log.format not in ("text", "json"):
+        raise make_error("pattern", f"`pattern` cannot be used with the format {log.format}", "text or json")
     if log.format == "text" and log.pattern is None and not log.patterns:
         raise make_error("format", "the text format needs a pattern", "pattern = '''…''', or [log.patterns]")
     for order, key, value in (("time", "time", log.time), ("clocks", "clock", log.clock)):
@@ -217,6 +222,19 @@ def _check_combinations(log: Log, make_error: ErrorFactory) -> None:
         raise make_error("sending", "`sending` needs the field that holds the message id", 'message = "…"')
     if log.format == "trace" and log.order not in (None, "file", "nodes"):
         raise make_error("order", f"the trace format does not support the order `{log.order}`", "file or nodes")
+
+
+def _check_typed_fields(log: Log, make_error: ErrorFactory) -> None:
+    captured = {name for pattern in (log.pattern, *log.patterns.values()) if pattern for name in pattern.groupindex}
+    for name in log.text_fields:
+        if name in log.json_fields:
+            raise make_error("text_fields", f"`{name}` is in both `text_fields` and `json_fields`", "one of the two")
+        if log.format != "logfmt" and name not in captured:
+            raise make_error("text_fields", f"`{name}` is not read from text", "a key of logfmt, or a pattern's group")
+    for name in log.json_fields:
+        # Damaged JSON stays a string, so its event would be skipped.
+        if any(selector.startswith(f"{name}.") for selector in (*log.event, *log.only)):
+            raise make_error("json_fields", f"`{name}` holds the fields that select an event", f'root = "{name}"')
 
 
 def _compile_pattern(key: str, text: object, make_error: ErrorFactory) -> re.Pattern[str]:

@@ -13,7 +13,10 @@ from ..logs.ignored import squeezed
 from ..logs.json_places import Path
 from ..logs.merging import Line
 from ..logs.nesting import own_keys
+from ..logs.typed_fields import type_hint
+from ..mapping import Mapping
 from ..trace import place_in
+from .unlogged import UNLOGGED
 
 BALLOT = ("view", "seq", "digest")
 FIELDS = {
@@ -30,6 +33,7 @@ FIELDS = {
     "round_reported": ("view", "seq", "prepared"),
     "counted": ("phase", *BALLOT, "senders"),
 }
+HASHES = ("digest", "state")
 PHASES = ("prepare", "commit")
 KINDS = {int: "a whole number", str: "a string", list: "an array", dict: "an object"}
 MAX_SHOWN = 60
@@ -168,6 +172,17 @@ def pbft_fields(event: str) -> tuple[str, ...]:
     return Cluster._fields if event == "started" else FIELDS.get(event, ())
 
 
+def pbft_text_fields(mapping: Mapping) -> list[str]:
+    """Return the fields that hold PBFT's hashes, unless the mapping may read numbers from them for its own purposes."""
+    if mapping.log is None or not mapping.log.protocol:
+        return []
+    for name, rule in mapping.events.items():
+        is_bundled = bool(pbft_fields(name)) or name.startswith(UNLOGGED)
+        if not is_bundled and (rule.members or rule.fields):
+            return []
+    return [name for name in HASHES if name not in mapping.log.only]
+
+
 def _read_cluster(line: Line) -> Cluster:
     spellings = {squeezed(name): name for name in Cluster._fields}
     for key in own_keys(line.fields):
@@ -223,7 +238,10 @@ def _field(line: Line, path: Path, kind: type) -> Any:
         raise TraceError(f"{owner} has no `{key}`", line.place, expected=KINDS[kind], hint=hint)
     if type(parent[key]) is not kind:
         subject = f"`{key}`" if isinstance(key, str) else f"an entry of `{path[0]}`"
-        raise _error(line, path, f"{subject} has the wrong type", KINDS[kind])
+        error = _error(line, path, f"{subject} has the wrong type", KINDS[kind])
+        if len(path) == 1:
+            error.hint = type_hint(str(key), parent[key], kind)
+        raise error
     return parent[key]
 
 

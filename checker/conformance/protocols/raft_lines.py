@@ -16,6 +16,7 @@ from ....model.diagnostics import TraceError
 from ..logs.ignored import TYPO_SIMILARITY, squeezed
 from ..logs.json_places import Path
 from ..logs.merging import Line
+from ..logs.typed_fields import type_hint
 from ..trace import place_in
 
 STATE = "state"
@@ -131,6 +132,8 @@ class Fields:
             error.hint = WITH_DUMMY
         elif value == -1 and "term" not in path:
             error.hint = FROM_ZERO
+        elif all(isinstance(key, str) for key in path):
+            error.hint = type_hint(name, value, kind)
         error.got = json.dumps(value)[:60]
         raise error
 
@@ -150,6 +153,11 @@ class Fields:
         if term == 0 or self._value_at(path) in (None, -1, "", self._no_vote):
             return None
         return self.node(*path)
+
+    def is_deferred(self) -> bool:
+        """Read `deferred`. Any other value than `true` means no, but the string "true" must not."""
+        logged = self.line.fields.get("deferred")
+        return self.get(bool, "deferred") if logged == "true" else logged is True
 
     def role(self) -> str:
         logged = self.get(str, "role").lower()

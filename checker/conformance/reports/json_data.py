@@ -63,6 +63,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "notes": protocol_notes(result),
         "time_order": _unless_none(_time_order_object, result.time_order),
         "coarse_times": None if result.coarse_tie is None else [tied.reference() for tied in result.coarse_tie],
+        "no_times": result.unordered is not None,
         "hints": [
             {"edit": hint.edit.name.lower(), "text": hint.text, "seq": hint.seq, "carried": hint.carried}
             for hint in result.causes.hints

@@ -59,7 +59,7 @@ def provisional_report(result: Result) -> str:
 
 
 def time_remarks(result: Result) -> tuple[Remark, ...]:
-    """Return the remarks on a run that conforms, but not in the order of its timestamps, or with too coarse ones."""
+    """Return the remarks on a run that conforms, but not in the order of its timestamps, or without precise ones."""
     return tuple(
         Remark("\n".join(map(printable, lines)), (event.source.name, event.line))
         for event, lines in _time_notes(result)
@@ -75,6 +75,14 @@ def _time_notes(result: Result) -> Iterator[tuple[Event, Iterator[str]]]:
     if result.coarse_tie is not None:
         first, second = result.coarse_tie
         yield second, _coarse_time_lines(first, second)
+    if result.unordered is not None:
+        yield result.unordered, _unordered_lines(result.unordered)
+
+
+def _unordered_lines(first: Event) -> Iterator[str]:
+    yield f"{first.where}:1: note: the logs have no timestamps, so nothing orders the events of different nodes"
+    yield f"{INDENT}Any order may be chosen, which can hide a bug, such as a node that acts before it has a quorum."
+    yield f'{INDENT}Set `time` under [log]; `pattern` reads a time before JSON. If there is none, set `order = "nodes"`.'
 
 
 def _coarse_time_lines(first: Event, second: Event) -> Iterator[str]:

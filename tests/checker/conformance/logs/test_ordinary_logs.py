@@ -1,0 +1,242 @@
+"""Tests a text prefix before JSON, fields whose type a logger cannot mark, and runs without any order."""
+
+import json
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.validate import validate as command
+from comitia.checker.conformance.batch import Judge
+
+from ..support import TESTDATA
+
+pytest_plugins = ["pytester"]
+
+PBFT = "pbft/PBFTGeneral"
+RAFT = "raft/RaftGeneral"
+LOCK = TESTDATA / "cases" / "lock" / "Lock.tla"
+PREFIX = r"pattern = '^\[(?P<ts>[^]]+)\] \[(?P<level>\w+)\]'"
+TIMED = f'run = "folder"\nfiles = "*.log"\ntime = "ts"\nskew = 0\n{PREFIX}'
+STARTED = {"event": "started", "replicas": ["a", "b", "c", "d"]}
+CORRECT = "pre_prepare a, prepare b, prepare c, commit a, commit b, commit c, executed b"
+EARLY = "pre_prepare a, prepare b, commit a, prepare c, commit b, commit c, executed b"
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def pbft_events(script, digest="x"):
+    steps = [step.split() for step in script.split(",")]
+    events = [{"event": name, "node": node, "view": 0, "seq": 1, "digest": digest} for name, node in steps]
+    return [*(STARTED | {"node": node} for node in "abcd"), *events]
+
+
+def write_mapping(spec, settings):
+    if spec == LOCK:
+        text = LOCK.with_suffix(".trace.toml").read_text().replace("[log]", f"[log]\n{settings}")
+    else:
+        text = f'extends = "{spec}"\n[log]\n{settings}'
+    Path("m.toml").write_text(text)
+
+
+def judge(spec, settings, lines):
+    write_mapping(spec, settings)
+    Path("a.log").write_text("".join(f"{line}\n" for line in lines))
+    return Judge(str(spec), Path("m.toml"), hint_seconds=0)(Path("a.log"))
+
+
+def write_run(script, name="run"):
+    """Write a file for each replica, as spdlog does."""
+    Path(name).mkdir()
+    for time, event in enumerate(pbft_events(script)):
+        with Path(name, f"{event['node']}.log").open("a") as log:
+            print(f"[2026-05-01 12:00:00.{time:03}] [info]", json.dumps(event), file=log)
+    return Path(name)
+
+
+def judge_run(settings, script):
+    write_mapping(PBFT, settings)
+    return Judge(PBFT, Path("m.toml"), is_strict=True, hint_seconds=0)(write_run(script))
+
+
+def logfmt(event):
+    texts = {key: value if type(value) is str else json.dumps(value).replace(" ", "") for key, value in event.items()}
+    return " ".join(f"{key}={text}" for key, text in texts.items())
+
+
+def only_strings(event):
+    return json.dumps({key: value if type(value) is str else json.dumps(value) for key, value in event.items()})
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("script", "rules"), [(CORRECT, []), (EARLY, ["CommitOnQuorum"])], ids=["correct", "early"])
+def test_the_time_before_the_json_orders_a_run(script, rules):
+    result = judge_run(TIMED, script)
+    assert (result.exit_code, result.rules, result.remark) == (len(rules), rules, ""), result.text
+
+
+def test_a_missing_time_names_the_cure():
+    text = judge_run(TIMED.replace(PREFIX, ""), CORRECT).text
+    assert "the line has no field `ts`" in text and "set `pattern`" in text
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("line", "code", "message"),
+    [
+        ('c1 info wrote {"token": 1}', 0, "conforms"),
+        ('c1 info wrote {"token": 1, "client": "c1"}', 0, "conforms"),
+        ('c1 info wrote {"token": 1, "level": "info", "pid": 1, "pid": 2}', 0, "conforms"),
+        ('c2 info wrote {"token": 1}', 1, "does not conform"),
+        ('c2 debug wrote {"token": 1}', 0, "1 line ignored"),
+        ('c2 info wrote {"token": 1, "client": "c1"}', 2, "`client` occurs twice"),
+        ('c2 info wrote {"token": 1, "level": "debug"}', 2, "`level` occurs twice"),
+        ('c2 INFO wrote {"token": 1}', 2, "does not match `pattern`"),
+        ('{"token": 1, "text": "c1 info wrote "}', 2, "does not match `pattern`"),
+        ('c2 info wrote {"tok', 2, "has no whole JSON object"),
+        ("c2 info wrote ", 2, "has no whole JSON object"),
+        ("c2 info started ", 0, "1 line ignored"),
+        ('{"port": 1}', 0, "1 line ignored"),
+    ],
+)
+def test_a_prefix_never_hides_an_event(line, code, message):
+    pattern = r"pattern = '(?P<client>c\d) (?P<level>[a-z]+) (?P<event>\w+) '"
+    settings = f'{pattern}\nonly = {{ level = "info" }}\nignore = ["*"]\ncollect = {{ Client = "client" }}'
+    result = judge(LOCK, settings, ['c1 info granted {"token": 1}', line])
+    assert result.exit_code == code and message in result.text, result.text
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("voted", "executed", "code"),
+    [("61293075", "61293075", 0), ("1.50", "1.50", 0), ("1", "1.0", 1), ("0", "-0", 1), ("12", '"12"', 0)],
+)
+def test_a_digest_of_digits_stays_as_it_is_written(voted, executed, code):
+    events = pbft_events(CORRECT, voted)
+    events[-1]["digest"] = executed
+    assert judge(PBFT, 'format = "logfmt"', map(logfmt, events)).exit_code == code
+
+
+@pytest.mark.pinned
+def test_a_mapping_may_still_read_a_number_from_the_field_state():
+    lines = [f"{logfmt(event)} state=1" for event in pbft_events(CORRECT)]
+    assert judge(PBFT, 'format = "logfmt"\nonly = { state = 1 }', lines).exit_code == 0
+    own = 'format = "logfmt"\n[events]\nphase = { stutter = true, where = "state = 1" }'
+    assert judge(PBFT, own, [*lines, "event=phase node=a state=1"]).exit_code == 0
+
+
+def test_text_fields_keep_the_digits_of_any_specification():
+    Path("Store.tla").write_text(
+        "---- MODULE Store ----\nVARIABLE hash\nInit == hash = \"12\"\nPut(h) == hash' = h\n"
+        "Next == \\E h \\in STRING : Put(h)\n====\n"
+    )
+
+    def run(settings, line):
+        events = 'put = "Put"\nread = { stutter = true, observe = { hash = "h" } }'
+        Path("Store.trace.toml").write_text(f"[events]\n{events}\n[log]\n{settings}")
+        Path("a.log").write_text(f"{line}\n")
+        return Judge("Store.tla", hint_seconds=0)(Path("a.log"))
+
+    for settings in ('format = "logfmt"', "format = 'text'\npattern = 'event=(?P<event>.*) h=(?P<h>.*)'"):
+        for line in ("event=put h=12", "event=read h=12"):
+            result = run(settings, line)
+            assert result.exit_code == 2 and 'add "h" to `text_fields`' in result.text, result.text
+            assert run(f'{settings}\ntext_fields = ["h"]', line).exit_code == 0
+        assert run(f'{settings}\ntext_fields = ["h"]', "event=read h=12.0").exit_code == 1
+
+
+FOUNDER = {"event": "state", "node": "a", "term": 0, "role": "follower", "commit": 0, "voters": ["a"], "deferred": True}
+LEADER = {"event": "state", "node": "a", "term": 1, "vote": "a", "role": "leader", "commit": 1}
+LOCKED = [{"event": "granted", "client": "c1", "token": 1}]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("spec", "events", "names", "code"),
+    [
+        (PBFT, pbft_events(CORRECT, "12"), {"replicas", "view", "seq"}, 0),
+        (PBFT, pbft_events(EARLY), {"replicas", "view", "seq"}, 1),
+        (
+            RAFT,
+            [FOUNDER, LEADER | {"entries": [{"term": 1, "value": "x"}]}],
+            {"term", "commit", "voters", "deferred", "entries"},
+            0,
+        ),
+        (RAFT, [{"event": "bootstrapped", "node": "a", "term": 0, "index": 0, "voters": ["a"]}], None, 0),
+        (LOCK, LOCKED, {"token"}, 0),
+    ],
+    ids=["pbft", "broken pbft", "raft states", "raft events", "observation"],
+)
+def test_the_hints_lead_to_reading_a_logger_of_strings(spec, events, names, code):
+    listed = []
+    for _ in range(6):
+        result = judge(spec, f"json_fields = {json.dumps(listed)}", map(only_strings, events))
+        _, is_hinted, rest = result.text.partition('add "')
+        if not is_hinted:
+            break
+        listed.append(rest.partition('" to `json_fields`')[0])
+    assert result.exit_code == code and set(listed) == (names or {"term", "index", "voters"}), result.text
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("key", "text"), [("replicas", "[a, b, c, d]"), ("seq", "01"), ("seq", "1,0"), ("seq", "1.5"), ("seq", "true")]
+)
+def test_a_string_that_is_no_json_of_the_right_type_is_malformed(key, text):
+    lines = [json.dumps(event | {key: text}) for event in pbft_events(CORRECT)]
+    result = judge(PBFT, 'json_fields = ["replicas", "seq"]', lines)
+    assert result.exit_code == 2 and f"`{key}` has the wrong type" in result.text
+    assert ("log JSON text" in result.text) == (key == "replicas")
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("text", "code"), [('{"t": 1}', 0), ('{"t": 2}', 1), ('{"t": 2, "t": 1}', 2)])
+def test_json_text_may_be_nested(text, code):
+    settings = 'json_fields = ["ctx.m"]\nobserve = { token = "ctx.m.t" }'
+    released = {"event": "released", "client": "c1", "ctx": {"m": text}}
+    assert judge(LOCK, settings, map(json.dumps, [*LOCKED, released])).exit_code == code
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        ('text_fields = ["token"]', "`token` is not read from text"),
+        ('format = "logfmt"\ntext_fields = ["t"]\njson_fields = ["t"]', "in both"),
+        ('json_fields = ["m"]\nevent = "m.event"', 'root = "m"'),
+        ('json_fields = "token"', "a list of names"),
+        ("format = 'logfmt'\npattern = 'x'", "cannot be used with the format logfmt"),
+    ],
+)
+def test_a_setting_without_a_meaning_is_an_error(settings, message):
+    result = judge(LOCK, settings, map(json.dumps, LOCKED))
+    assert result.exit_code == 2 and message in result.text, result.text
+
+
+def test_a_deep_root_is_suggested():
+    lines = [json.dumps({"text": "x", "record": {"extra": event}}) for event in pbft_events(CORRECT)]
+    assert 'set `root = "record.extra"`' in judge(PBFT, "", lines).text
+    assert judge(PBFT, 'root = "record.extra"', lines).exit_code == 0
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("settings", "has_note"), [("", True), ('order = "nodes"', False)])
+def test_logs_without_any_order_get_a_note(settings, has_note):
+    result = judge_run(f'run = "folder"\n{settings}', EARLY)
+    assert result.exit_code == 0 and not result.warnings, result.text
+    assert ("note: the logs have no timestamps" in result.text) == result.data["no_times"] == has_note
+
+
+def test_the_note_on_the_order_is_shown_once_and_fails_no_job(pytester):
+    write_mapping(PBFT, 'run = "folder"')
+    Path("runs").mkdir()
+    for number in range(2):
+        write_run(EARLY, f"runs/{number}")
+    result = CliRunner().invoke(command, ["runs", "--spec", PBFT, "--mapping", "m.toml", "--strict"])
+    assert result.exit_code == 0 and result.stdout.count("have no timestamps") == 1, result.output
+    assert "(2 without timestamps)" in result.stdout
+
+    tested = pytester.runpytest("--comitia-traces=runs", f"--comitia-spec={PBFT}", "--comitia-mapping=m.toml", "-Werror")
+    tested.assert_outcomes(passed=2, warnings=0)
+    assert "have no timestamps" in tested.stdout.str()
