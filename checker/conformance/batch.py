@@ -92,6 +92,8 @@ class Judge:
     """Further waivers, beside those of the mapping: rule → reason."""
     continues: bool = field(default=False, kw_only=True)
     """True to go on after a broken rule, and to list all that a run breaks."""
+    aliases: dict[Path, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
+    """A run → further names by which a waiver's `runs` can match it, such as that of its test."""
     _pages: Counter[bool] = field(default_factory=Counter)
     """The number of pages made so far, for failing traces (True) and for the others."""
     _last_search: tuple[Result, Search] | None = None
@@ -275,7 +277,8 @@ class Judge:
         # This list is extended in place, which also updates the judgement's JSON data.
         broken = judgement.data["broken"]
         while result.verdict is Verdict.DOES_NOT_CONFORM and (name := result.waivable) is not None:
-            if name in (*validator.mapping.waivers, *validator.mapping.unwaivable):
+            mapping = validator.mapping
+            if name in mapping.unwaivable or (name in mapping.waivers and name not in mapping.waiver_conditions):
                 texts.append(f"  {name} cannot be waived, so the rest of the run is not checked.")
                 break
             key = (validator, name)
@@ -297,6 +300,8 @@ class Judge:
         return self._judgement(path, follow(lambda _: validator, traces))
 
     def _judgement(self, path: Path, result: Result) -> Judgement:
+        if result.excuses:
+            result = result.with_excuses([Path(os.path.abspath(path)), *map(Path, self.aliases.get(path, ()))])
         if missing := self._missing_runs.get(path.absolute()):
             result = result.with_gaps(missing_runs_account(missing, self.log()))
         data = result_object(result)
@@ -347,8 +352,7 @@ class Judge:
             try:
                 validator = load_validator(module, self.mapping, self.max_steps, self.library)
                 validator.hint_seconds = self.hint_seconds
-                waivers = self.waivers | validator.mapping.waivers
-                validator.mapping = replace(validator.mapping, overrides=self.constants, waivers=waivers)
+                validator.mapping = replace(validator.mapping.waiving(self.waivers), overrides=self.constants)
                 self._validators[module] = validator
             except SpecError as error:
                 self._errors[module] = error

@@ -22,9 +22,10 @@ import json
 import re
 from collections.abc import Callable, Iterable
 from collections.abc import Mapping as MappingType
-from dataclasses import dataclass, field
-from functools import cached_property
-from pathlib import Path
+from dataclasses import dataclass, field, replace
+from fnmatch import fnmatchcase
+from functools import cached_property, partial
+from pathlib import Path, PurePosixPath
 from typing import Any, TypeVar
 
 from ...model.diagnostics import TraceError, did_you_mean
@@ -55,6 +56,8 @@ UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "const
 SITUATION_NAME = re.compile(r"\w[\w-]*")
 FREE_TABLES = ("values", "log.defaults")
 """The tables whose keys the user chooses, so that a misplaced setting is not noticed as an unknown key."""
+DERIVED_SETTINGS = ("source", "overrides", "written_keys", "waiver_conditions", "excuses")
+"""The fields of `Mapping` that are no keys of its file."""
 
 Entry = TypeVar("Entry")
 
@@ -155,6 +158,23 @@ class Situation:
 
 
 @dataclass(frozen=True, slots=True)
+class Excuse:
+    """A waiver of a predicate of `at_end`, for the runs that match one of the glob patterns `runs`."""
+
+    reason: str
+    runs: tuple[str, ...]
+
+    def covers(self, path: Path) -> bool:
+        """Test whether a pattern matches the last parts of a path. A `*` stays within one part."""
+        for pattern in self.runs:
+            wanted = PurePosixPath(pattern).parts
+            parts = path.parts[-len(wanted) :]
+            if parts == wanted or (len(parts) == len(wanted) and all(map(fnmatchcase, parts, wanted))):
+                return True
+        return False
+
+
+@dataclass(frozen=True, slots=True)
 class Legacy:
     """Other values of `constants` for old traces, whose header lists exactly the variables `observed`."""
 
@@ -206,6 +226,10 @@ class Mapping:
     legacy: Legacy | None = None
     waivers: dict[str, str] = field(default_factory=dict)
     """Each rule that a run may break → the reason."""
+    waiver_conditions: dict[str, str] = field(default_factory=dict)
+    """Each of those rules that only some steps may break → the `where` condition of these steps."""
+    excuses: dict[str, Excuse] = field(default_factory=dict)
+    """Each predicate of `at_end` that some runs need not satisfy → these runs."""
     unwaivable: tuple[str, ...] = ()
     """The rules that tie an event's fields to the state, so that the invariants mean nothing without them."""
     at_end: tuple[str, ...] = ()
@@ -213,6 +237,11 @@ class Mapping:
     situations: tuple[Situation, ...] = ()
     written_keys: frozenset[str] = field(default=frozenset(), compare=False)
     """The top-level keys in `source`, and those of its `[log]` table, such as `log.skew`."""
+
+    def waiving(self, waivers: MappingType[str, str]) -> Mapping:
+        """Return a mapping that also waives these rules in all steps. A reason of the mapping stays."""
+        conditions = {rule: text for rule, text in self.waiver_conditions.items() if rule not in waivers}
+        return replace(self, waivers={**waivers, **self.waivers}, waiver_conditions=conditions)
 
     def legacy_for(self, observed: Iterable[str] | None) -> Legacy | None:
         """Return the legacy switch if it applies to a trace whose header lists the variables `observed`."""
@@ -295,10 +324,10 @@ class _Reader:
         self.base: Source | None = None
         self.log: Log | None = None
         self._entry: str | None = None
-        """The key of the event, silent action or situation that is being read. Errors are located from there on."""
+        """The key of the entry that is being read, such as an event. Errors are located from there on."""
 
     def read(self, data: dict[str, Any]) -> Mapping:
-        keys = [name for name in Mapping.__dataclass_fields__ if name not in ("source", "overrides", "written_keys")]
+        keys = [name for name in Mapping.__dataclass_fields__ if name not in DERIVED_SETTINGS]
         # Earlier releases have accepted `overrides`, so it only gets a warning.
         self._check_keys([key for key in data if key != "overrides"], keys, "the mapping")
         written_keys = frozenset([*data, *(f"log.{key}" for key in self._table(data, "log"))])
@@ -316,7 +345,7 @@ class _Reader:
             if self.log is not None and name in self.log.collect and not is_set:
                 raise self._error(name, f"`{name}` is collected from the log, but is no set", '{ "#set" = […] }')
 
-        return Mapping(
+        mapping = Mapping(
             source=self.source,
             extends=self.base,
             written_keys=written_keys,
@@ -337,11 +366,32 @@ class _Reader:
             history=self._table(data, "history"),
             constants_from=self._optional_text(data, "constants_from"),
             legacy=self._legacy(self._table(data, "legacy")) if "legacy" in data else None,
-            waivers={rule: self._text(reason, rule) for rule, reason in self._table(data, "waivers").items()},
             unwaivable=tuple(self._texts(data.get("unwaivable", []), "unwaivable")),
             at_end=tuple(self._texts(data.get("at_end", []), "at_end")),
             situations=tuple(self._entries(data, "situations", self._situation).values()),
         )
+        self._entries(data, "waivers", partial(self._add_waiver, mapping))
+        return mapping
+
+    def _add_waiver(self, mapping: Mapping, name: str, form: object) -> None:
+        """Add an entry of `[waivers]`: a reason, or a table with the reason and either `where` or `runs`."""
+        title = f"the waiver `{name}`"
+        table: dict[str, Any] = form if isinstance(form, dict) else {"reason": form}
+        self._check_keys(table, ["reason", "where", "runs"], title)
+        if "reason" not in table:
+            raise self._error(name, f"{title} has no reason", 'reason = "…"')
+        reason = self._text(table["reason"], name)
+
+        if "runs" not in table:
+            mapping.waivers[name] = reason
+            if "where" in table:
+                mapping.waiver_conditions[name] = self._text(table["where"], "where")
+        elif name in mapping.at_end and name not in mapping.unwaivable and "where" not in table:
+            mapping.excuses[name] = Excuse(reason, tuple(self._texts(self._list(table["runs"], "runs"), "runs")))
+        else:
+            raise self._error(
+                "runs", f"{title} cannot have `runs`", "`runs` for a name in `at_end`, `where` for a rule"
+            )
 
     def _read_base(self, name: str) -> Source:
         bundled = bundled_mappings()

@@ -15,9 +15,7 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import warnings
-import zlib
 from collections.abc import Generator, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,6 +23,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from .pytest_evidence import Evidence, kept_lines, save_run
 from .pytest_warnings import PLUGIN, WarningList
 
 if TYPE_CHECKING:
@@ -37,9 +36,6 @@ MARKER_HELP = (
     "comitia(*traces, spec, mapping=None, strict=False): settings for the fixtures comitia_trace (one test per"
     " trace) and comitia_run (validates the trace that the test records)"
 )
-CACHE_FOLDER = "comitia"
-"""Folder in pytest's cache where failing runs are saved."""
-UNSAFE = re.compile(r"[^\w.-]+")
 
 
 class DoesNotConform(Exception):
@@ -329,7 +325,7 @@ def comitia_trace(request: pytest.FixtureRequest) -> Judgement:
 
 @dataclass
 class Run:
-    """The trace that a test records. It is validated if the test passes, once its fixtures have ended.
+    """The trace that a test records. It is validated once the test's fixtures have ended.
 
     The system under test must write its trace to `path`.
     """
@@ -345,6 +341,8 @@ class _Recorded:
     path: Path
     has_passed: bool = False
     """True once the test's body has passed, so that the run decides the outcome."""
+    evidence: Evidence | None = None
+    """Set once the test's own code has failed. The run then only adds to the report."""
     _version: list[tuple[int, int]] | None = None
     """The sizes and modification times of the run's files when they were last validated."""
     _judgement: Judgement | None = None
@@ -362,6 +360,7 @@ class _Recorded:
         version = [(status.st_size, status.st_mtime_ns) for status in statuses]
         has_changed = bool(version) and version != self._version
         if self._judgement is None or has_changed:
+            self.judge.aliases[self.path] = (self.item.name, getattr(self.item, "originalname", self.item.name))
             self._judgement = self.judge(self.path)
             self._version = version
             self._kept = None
@@ -370,11 +369,11 @@ class _Recorded:
     def keep(self) -> None:
         """Save a copy of the run if it fails."""
         if self.validate().exit_code and self._kept is None:
-            self._kept = _save_run(self.item, self.path)
+            self._kept = save_run(self.item, self.path)
 
     def require(self) -> None:
         self.keep()
-        _require(self.item, self.judge, self.validate(), "", f"The run is kept in {self._kept}")
+        _require(self.item, self.judge, self.validate(), *kept_lines(self._kept))
 
 
 RECORDED = pytest.StashKey[_Recorded]()
@@ -387,8 +386,11 @@ def comitia_run(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Run]
     """Provide a file for the test's trace, and fail the test if that trace does not conform."""
     recorded = request.node.stash[RECORDED] = _Recorded(request.node, tmp_path / "run.ndjson")
     yield Run(recorded.path)
+    # pytest may remove tmp_path next.
     if recorded.has_passed:
-        recorded.keep()  # pytest may remove tmp_path next
+        recorded.keep()
+    elif recorded.evidence is not None:
+        recorded.evidence.collect()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -437,22 +439,28 @@ def pytest_runtest_makereport(
     recorded = item.stash.get(RECORDED, None)
     if recorded is None:
         return report
+    is_verdict = call.excinfo is not None and call.excinfo.errisinstance(DoesNotConform)
     if report.when == "call":
         recorded.has_passed = report.passed
+        recorded.evidence = (
+            Evidence(item, recorded.path, recorded.validate) if report.failed and not is_verdict else None
+        )
     if recorded.has_passed:
-        is_other_error = call.excinfo is not None and not call.excinfo.errisinstance(DoesNotConform)
-        setattr(report, DECIDED_LATER, not is_other_error)
-    if report.failed and call.excinfo is not None and call.excinfo.errisinstance(DoesNotConform):
+        setattr(report, DECIDED_LATER, call.excinfo is None or is_verdict)
+    if report.failed and call.excinfo is not None and is_verdict:
         report.longrepr = str(call.excinfo.value)
     if report.when == "teardown":
         del item.stash[RECORDED]
+        if recorded.evidence is not None:
+            recorded.evidence.attach(report)
     return report
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_report_teststatus(report: pytest.CollectReport | pytest.TestReport) -> tuple[str, str, str] | None:
     """Count a test that records a run once: as passed or failed, after its teardown."""
-    if not getattr(report, DECIDED_LATER, False) or report.skipped:
+    # A plugin may set another outcome, such as the "rerun" of pytest-rerunfailures, and then counts that itself.
+    if not getattr(report, DECIDED_LATER, False) or not (report.passed or report.failed):
         return None
     if report.when == "call":
         return "", "", ""
@@ -479,22 +487,3 @@ def _asserted_reports(failure: pytest.ExceptionInfo[BaseException]) -> Iterator[
 
 def _has_whole_lines(path: Path) -> bool:
     return path.is_file() and path.read_bytes().endswith((b"\n", b"}"))
-
-
-def _save_run(item: pytest.Item, run: Path) -> Path:
-    """Copy a failing trace to a file named after its test, and return the path of the copy."""
-    option = item.config.getoption("comitia_keep")
-    cache = getattr(item.config, "cache", None)  # absent with `-p no:cacheprovider`
-    if option is None and cache is None:
-        return run
-    folder = Path(option) if option is not None else cache.mkdir(CACHE_FOLDER)  # pyright: ignore[reportOptionalMemberAccess]
-    folder.mkdir(parents=True, exist_ok=True)
-    # Parameters such as `a<b` and `a>b` differ only in characters that a file name leaves out.
-    unique = f"-{zlib.crc32(os.fsencode(item.nodeid)):08x}" if "[" in item.nodeid else ""
-    copy = folder / f"{UNSAFE.sub('-', item.nodeid)}{unique}{run.suffix}"
-    if run.is_dir():
-        shutil.rmtree(copy, ignore_errors=True)  # the copy of an earlier failure
-        shutil.copytree(run, copy)
-    elif run.exists():
-        shutil.copyfile(run, copy)
-    return copy

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from pathlib import Path
 from typing import Any
 
 from ...model import exit_codes
@@ -18,16 +19,17 @@ from ...model.warning_kinds import Notice, old_warning, warning_tuple
 from ..results.exercised import Exercised, SituationCount, WaiverCount
 from .account import Account
 from .binding.subject import Checks, Subject
+from .binding.waiver_conditions import suggested_condition
 from .binding.waivers import Use, add_uses
 from .diagnosis.causes import Causes
 from .diagnosis.refusal import Refusal
-from .mapping import Mapping
+from .mapping import Excuse, Mapping
 from .protocols.raft_states import MISTAKES
 from .protocols.unlogged import optional_events
 from .replay.findings import Findings, SilentStep, Violation
 from .replay.search import Search
 from .replay.situations import SituationCounter
-from .trace import Event, Trace
+from .trace import TRACE_ROOT, Event, Trace
 
 
 class Verdict(StrEnum):
@@ -99,6 +101,14 @@ class Result:
     """The number of events after the segment."""
     waivers: dict[str, str] = field(default_factory=dict)
     """The rules that the mapping waives, each with its reason."""
+    waiver_conditions: dict[str, str] = field(default_factory=dict)
+    """The `where` of each narrow waiver."""
+    suggested_waiver: str | None = None
+    """A `where` with which a waiver of the broken rule would cover the refused step."""
+    excuses: dict[str, Excuse] = field(default_factory=dict)
+    """The mapping's waivers of predicates of `at_end`."""
+    excused: dict[str, str] = field(default_factory=dict)
+    """Those predicates that are false, and waived for this run, each with its reason."""
     waived: dict[str, Use] = field(default_factory=dict)
     """The uses of those waivers. They are complete only if the trace conforms."""
     situations: dict[str, SituationCount] = field(default_factory=dict)
@@ -131,6 +141,26 @@ class Result:
             gaps=warning_tuple(*self.gaps, *account.gaps),
             account=self.account | account,
         )
+
+    def with_excuses(self, run_names: Sequence[Path]) -> Result:
+        """Close the gaps of those predicates of `at_end` that the mapping waives for a run with one of these names."""
+        account = self.account | Account()
+        excused: dict[str, str] = {}
+        for name, excuse in self.excuses.items():
+            entry = account.entries.get(("properties", name))
+            if entry is not None and entry.unaccounted and any(map(excuse.covers, run_names)):
+                account.exclude("properties", name)
+                excused[name] = excuse.reason
+        closed = set(self.gaps).difference(account.gaps)
+        warnings = warning_tuple(*(warning for warning in self.warnings if warning not in closed))
+        return replace(self, account=account, gaps=account.gaps, warnings=warnings, excused=excused)
+
+    def with_suggested_waiver(self, subject: Subject) -> Result:
+        """Suggest a narrow waiver, if an event of a log breaks a rule that can be waived."""
+        event = self.refused
+        if event is None or event.root == TRACE_ROOT or self.rule in (None, *subject.mapping.unwaivable):
+            return self
+        return replace(self, suggested_waiver=suggested_condition(subject.module, self.refusals[0].step))
 
     def with_situations(self, counter: SituationCounter) -> Result:
         return replace(self, situations=counter.totals(), warnings=warning_tuple(*self.warnings, *counter.warnings()))
@@ -244,6 +274,8 @@ def run_result(result: Result, subject: Subject, account: Account, absent: Seque
         checks=subject.checks,
         absent=tuple(absent),
         waivers=subject.mapping.waivers,
+        waiver_conditions=subject.mapping.waiver_conditions,
+        excuses=subject.mapping.excuses,
     )
 
 

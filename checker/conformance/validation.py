@@ -113,8 +113,7 @@ class Validator:
 
     def waiving(self, waivers: dict[str, str]) -> Validator:
         """Return a validator whose mapping has further waivers."""
-        mapping = replace(self.mapping, waivers=self.mapping.waivers | waivers)
-        return Validator(self.module, mapping, self.max_steps, self.hint_seconds, warn=self._warn)
+        return Validator(self.module, self.mapping.waiving(waivers), self.max_steps, self.hint_seconds, warn=self._warn)
 
     def read(self, path: Path) -> Trace:
         """Read a trace file or log folder, as the mapping specifies. Raises InputError or TraceError."""
@@ -301,7 +300,8 @@ class Validator:
         if announce is not None:
             announce(result)
         hint_seconds = self.hint_seconds if hinted else 0.0
-        return replace(result, causes=find_causes(search, refusals, hint_seconds, result.seconds))
+        result = replace(result, causes=find_causes(search, refusals, hint_seconds, result.seconds))
+        return result.with_suggested_waiver(search.subject)
 
     def invariants_of(self, subject: Subject) -> Invariants:
         """Return the compiled invariants and properties of `subject`."""

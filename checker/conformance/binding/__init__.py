@@ -11,7 +11,7 @@ Done once for a specification and its constants:
   configuration.py  builds the model from them and from the formulas that the mapping names
   successors.py     wraps the generated code of an action, and `expressions.py` compiles observed expressions
   disjuncts.py      narrows Next to the steps of one action
-  labels.py         names guards, and `waivers.py` removes the waived ones
+  labels.py         names guards, and `waivers.py` removes the waived ones, with `waiver_conditions.py`
   monitor.py        checks temporal safety properties
 
 Done for each run or event:

@@ -161,6 +161,11 @@ def check_waivers(module: ResolvedModule, mapping: Mapping, rules: Collection[st
     if properties:
         raise MappingError(f"`{min(properties)}` cannot be waived: properties are always checked")
     unknown = waived.union(mapping.unwaivable).difference(rules, mapping.invariants)
+    at_end = unknown.intersection(waived, mapping.at_end)
+    if at_end:
+        name = min(at_end)
+        expected = f'{name} = {{ runs = ["NAME"], reason = "…" }}'
+        raise MappingError(f"`{name}` can be waived only for named runs", mapping.place(name, name), expected=expected)
     if unknown:
         name = min(unknown)
         raise MappingError(

@@ -60,6 +60,7 @@ from .selection import Choice, Given, Selection, Successors, open_choice
 from .successors import MonitoredSteps, Retry, Rewrite, Steps, initial_states
 from .trace_program import TraceProgram
 from .values import INTEGER, Reading
+from .waiver_conditions import WaiverConditions
 from .waivers import Waiver
 
 Rules = frozenset[str]
@@ -126,7 +127,9 @@ class Subject(OpenModel):
 
         self.labels = read_labels(module, None if mapping.waivers else warn)
         self.waived = frozenset(mapping.waivers)
+        self._waiver_conditions = WaiverConditions(module, mapping)
         self.waived_invariants = self._waived_invariants()
+        self._waiver_conditions.check(self.waived_invariants, partial(self._guards, given=()))
         self._at_end = {name: state_predicate(module, mapping, trace, name) for name in mapping.at_end}
         self.strings = frozenset(self.problem.strings)
 
@@ -250,8 +253,8 @@ class Subject(OpenModel):
             assert self.problem.next is not None
             if waived:
                 strict = self.occurrences(action, given, frozenset())
-                waiver = self._waiver(waived)
-                calls = [replace(call, expr=waiver(call.expr)) for call in strict]
+                waiver = self._waiver(action, given, waived)
+                calls = [replace(call, expr=waiver(call)) for call in strict]
             elif action is None:
                 calls = [Occurrence(self.problem.next, (), {})]
             elif action.name == STUTTER:
@@ -316,7 +319,9 @@ class Subject(OpenModel):
         steps = cache(partial(compiled, choice.given))
         general = cache(partial(compiled, given))
         if self.waived:
-            action = replace_struct(action, body=self._waiver(waived)(action.body))
+            # The index must not rely on a rule that any step may break, so narrow waivers count as whole ones.
+            waiver = Waiver(self.problem, self.labels, self.waived if waived is None else waived)
+            action = replace_struct(action, body=waiver(action.body))
         return Selection(self.program, action, choice, steps, general)
 
     def choice(self, action: ir.Definition, given: Given) -> Choice | None:
@@ -333,15 +338,22 @@ class Subject(OpenModel):
         """
         retry = None
         if action is not None and action in self._unrestricted:
-            retry = Retry(program, self._unrestricted[action], action, given, self._waiver(waived))
+            retry = Retry(program, self._unrestricted[action], action, given, self._waiver(action, given, waived))
         return Steps(program, action, self.occurrences(action, given, waived), retry)
 
     # --- waivers and the end of a run ---------------------------------------------------------------------------------
 
-    def _waiver(self, waived: Rules | None) -> Rewrite:
-        """Return a function that replaces the waived guards of a formula by TRUE."""
+    def _waiver(self, action: ir.Definition | None, given: Given, waived: Rules | None) -> Rewrite:
+        """Return a function that removes the waived guards from an occurrence of `action`."""
         waived = self.waived if waived is None else waived
-        return Waiver(self.problem, self.labels, waived) if waived else lambda expr: expr
+        if not waived:
+            return lambda call: call.expr
+        whole = None if action is None else self._unrestricted.get(action, action)
+        waiver = Waiver(self.problem, self.labels, waived, self._waiver_conditions, whole)
+        # The positions beyond these parameters come last. They belong to the fields that an event's `where` reads.
+        parameters = () if whole is None else whole.params
+        names = [parameters[position].name for position in given if position < len(parameters)]
+        return lambda call: waiver(call.expr, dict(zip(names, call.inputs, strict=False)))
 
     def _guards(self, action: ir.Definition | None, given: Given) -> Rules:
         """Return the names of the predicates that are guards of an action, or of Next."""

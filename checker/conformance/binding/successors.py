@@ -20,7 +20,7 @@ from .disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, occurrences
 from .monitor import Monitor
 from .selection import Given, Successors
 
-Rewrite = Callable[[ir.Expr], ir.Expr]
+Rewrite = Callable[[Occurrence], ir.Expr]
 
 
 class Steps:
@@ -101,7 +101,7 @@ class Retry:
         condition, _call, *outcome = body.items
         conditions = ir.Junction(body.span, True, (condition, *outcome))
         test = program.compile_test(conditions, action=True, parameters=parameters)
-        return [program.compile_action(self._waiver(call.expr), call.inputs) for call in calls], test
+        return [program.compile_action(self._waiver(call), call.inputs) for call in calls], test
 
     def __call__(self, state: State, values: tuple[Value, ...]) -> list[State] | None:
         """Return the successors, or None if the condition cannot be evaluated for any step of the action."""

@@ -109,7 +109,9 @@ def _value_errors(subject: Subject, event: Event, name: str, value: Value, sets:
     elif all(_is_of_other_type(value, allowed) for _, allowed in sets):
         place = event.place(("args", name))
         hint = _type_hint(event, name, list if isinstance(sets[0].allowed, Sequences) else None)
-        yield TraceError(f"`{name}` has the wrong type", place, expected=_describe(sets[0]), got=_json(value), hint=hint)
+        yield TraceError(
+            f"`{name}` has the wrong type", place, expected=_describe(sets[0]), got=_json(value), hint=hint
+        )
     elif all(_names_nodes(subject, expr) and not is_member(value, allowed) for expr, allowed in sets):
         place = event.place(("args", name))
         message = f"{_json(value)} is no node of this run"

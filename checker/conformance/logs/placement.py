@@ -76,7 +76,9 @@ class Placement:
         """Return the time of an event. If a node's clock was set back, the order in the file takes precedence."""
         value = field_at(line.fields, name, ABSENT)
         if value is ABSENT:
-            raise TraceError(f"the line has no field `{name}` for its time", line.place, hint=self._time_hint(line, name))
+            raise TraceError(
+                f"the line has no field `{name}` for its time", line.place, hint=self._time_hint(line, name)
+            )
         try:
             logged = self._times.read(value)
         except TraceError as error:

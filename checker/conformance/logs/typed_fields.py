@@ -48,5 +48,7 @@ def type_hint(name: str, value: object, expected: type | None = None) -> str | N
     if spelled is not str and expected in (spelled, None):
         return f"if your logger writes only strings, {setting}"
     if expected in (list, dict):
-        return f"if your logger cannot write {'arrays' if expected is list else 'objects'}, log JSON text, and {setting}"
+        return (
+            f"if your logger cannot write {'arrays' if expected is list else 'objects'}, log JSON text, and {setting}"
+        )
     return None

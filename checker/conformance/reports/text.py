@@ -82,7 +82,7 @@ def _time_notes(result: Result) -> Iterator[tuple[Event, Iterator[str]]]:
 def _unordered_lines(first: Event) -> Iterator[str]:
     yield f"{first.where}:1: note: the logs have no timestamps, so nothing orders the events of different nodes"
     yield f"{INDENT}Any order may be chosen, which can hide a bug, such as a node that acts before it has a quorum."
-    yield f'{INDENT}Set `time` under [log]; `pattern` reads a time before JSON. If there is none, set `order = "nodes"`.'
+    yield f'{INDENT}Set `time` under [log]; `pattern` reads a time before JSON. Without times, set `order = "nodes"`.'
 
 
 def _coarse_time_lines(first: Event, second: Event) -> Iterator[str]:
@@ -130,7 +130,7 @@ def continued_report(result: Result, rule: str) -> str:
     if result.verdict is Verdict.CONFORMS:
         uses = ", ".join(f"{use.count:,} × {name}" for name, use in result.waived.items())
         return f"{INDENT}Without {rule}, the rest of the run conforms. In all, it breaks {uses}."
-    lines = list(_lines(replace(result, waivers={})))
+    lines = list(_lines(replace(result, waivers={}, suggested_waiver=None)))
     if result.rule is not None and result.verdict is Verdict.DOES_NOT_CONFORM:
         # Keep only the title and the rule, which end at the first blank line.
         lines = lines[: lines.index("")]
@@ -218,11 +218,19 @@ def needs_waived_rule(result: Result) -> bool:
 
 
 def _waiver_lines(result: Result) -> Iterator[str]:
+    yield from (f"{INDENT}excused from {name} ({reason})" for name, reason in result.excused.items())
     if result.waivers and result.verdict is not Verdict.CONFORMS:
         yield ""
-        yield f"{INDENT}Waived: {', '.join(result.waivers)}"
+        conditions = {rule: " ".join(text.split()) for rule, text in result.waiver_conditions.items()}
+        titles = (f"{rule} (where {conditions[rule]})" if rule in conditions else rule for rule in result.waivers)
+        yield f"{INDENT}Waived: {', '.join(titles)}"
         if needs_waived_rule(result):
             yield f"{INDENT}The step cannot be evaluated. The specification may rely on a waived rule for that."
+    if result.suggested_waiver is not None and result.rule not in result.waivers:
+        yield ""
+        yield f"{INDENT}If this is a known fault, waive only the steps that show it, under [waivers] in the mapping:"
+        key = result.rule if str(result.rule).isidentifier() else json.dumps(result.rule)
+        yield f"{INDENT * 2}{key} = {{ where = '{result.suggested_waiver}', reason = \"…\" }}"
 
 
 def _statistics(result: Result) -> str:

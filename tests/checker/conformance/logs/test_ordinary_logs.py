@@ -129,7 +129,7 @@ def test_a_mapping_may_still_read_a_number_from_the_field_state():
 
 def test_text_fields_keep_the_digits_of_any_specification():
     Path("Store.tla").write_text(
-        "---- MODULE Store ----\nVARIABLE hash\nInit == hash = \"12\"\nPut(h) == hash' = h\n"
+        '---- MODULE Store ----\nVARIABLE hash\nInit == hash = "12"\nPut(h) == hash\' = h\n'
         "Next == \\E h \\in STRING : Put(h)\n====\n"
     )
 
@@ -237,6 +237,8 @@ def test_the_note_on_the_order_is_shown_once_and_fails_no_job(pytester):
     assert result.exit_code == 0 and result.stdout.count("have no timestamps") == 1, result.output
     assert "(2 without timestamps)" in result.stdout
 
-    tested = pytester.runpytest("--comitia-traces=runs", f"--comitia-spec={PBFT}", "--comitia-mapping=m.toml", "-Werror")
+    tested = pytester.runpytest(
+        "--comitia-traces=runs", f"--comitia-spec={PBFT}", "--comitia-mapping=m.toml", "-Werror"
+    )
     tested.assert_outcomes(passed=2, warnings=0)
     assert "have no timestamps" in tested.stdout.str()

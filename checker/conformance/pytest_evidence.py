@@ -1,0 +1,79 @@
+"""Keeps the run of a test that has failed, and attaches the report on that run.
+
+Like `pytest_hooks`, every pytest run loads this file, so it must not import the validator.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import zlib
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import pytest
+
+if TYPE_CHECKING:
+    from .judgement import Judgement
+
+CACHE_FOLDER = "comitia"
+"""Folder in pytest's cache where failing runs are saved."""
+UNSAFE = re.compile(r"[^\w.-]+")
+SECTION = "Comitia's report on the run, after teardown"
+"""pytest shows a section of the teardown with the test's failure only if its title has the word `teardown`."""
+
+
+@dataclass
+class Evidence:
+    """The run of a test whose own code has failed. Nothing here changes the outcome of that test."""
+
+    item: pytest.Item
+    path: Path
+    validate: Callable[[], Judgement]
+    _text: str = ""
+
+    def collect(self) -> None:
+        """Save and validate the run, if it exists. An earlier result stays if pytest has removed the run since."""
+        if not (self.path.is_file() or self.path.is_dir()):
+            return
+        lines: list[str] = []
+        try:
+            lines += kept_lines(save_run(self.item, self.path))
+            lines.insert(0, self.validate().text)
+        except (pytest.UsageError, OSError) as error:
+            lines.insert(0, f"The run was not validated: {error}")
+        self._text = "\n".join(lines)
+
+    def attach(self, teardown: pytest.TestReport) -> None:
+        self.collect()
+        if self._text:
+            teardown.sections.append((SECTION, self._text))
+
+
+def kept_lines(copy: Path | None) -> list[str]:
+    """Return the end of a report, which says where the run is."""
+    return [] if copy is None else ["", f"The run is kept in {copy}"]
+
+
+def save_run(item: pytest.Item, run: Path) -> Path | None:
+    """Copy a run to a file named after its test, and return the path of the copy. Return None if there is no run."""
+    if not run.exists():
+        return None
+    option = item.config.getoption("comitia_keep")
+    cache = getattr(item.config, "cache", None)  # absent with `-p no:cacheprovider`
+    if option is None and cache is None:
+        return run
+    folder = Path(option) if option is not None else cache.mkdir(CACHE_FOLDER)  # pyright: ignore[reportOptionalMemberAccess]
+    folder.mkdir(parents=True, exist_ok=True)
+    # Parameters such as `a<b` and `a>b` differ only in characters that a file name leaves out.
+    unique = f"-{zlib.crc32(os.fsencode(item.nodeid)):08x}" if "[" in item.nodeid else ""
+    copy = folder / f"{UNSAFE.sub('-', item.nodeid)}{unique}{run.suffix}"
+    if run.is_dir():
+        shutil.rmtree(copy, ignore_errors=True)  # the copy of an earlier failure
+        shutil.copytree(run, copy)
+    else:
+        shutil.copyfile(run, copy)
+    return copy
