@@ -44,6 +44,7 @@ Other files
   judgement.py       the outcome of a run as plain data, which the processes of `workers.py` send back
   pytest_hooks.py    the pytest plugin, which `pytest_plugin.py` loads
   pytest_warnings.py its list of the warnings of `check` and `verify`
+  pytest_evidence.py keeps the run of a failed test, and attaches its report
   trace_schema.py    checks the lines of Comitia's own trace format
   conditions.py      finds the fields of an event that a `where` condition reads
   unused_keys.py     warns of the keys of a mapping that have no effect

@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from .pytest_evidence import Evidence, kept_lines, save_run
-from .pytest_warnings import PLUGIN, WarningList
+from .pytest_warnings import WarningList
 
 if TYPE_CHECKING:
     from ..results.exercised import Exercised
@@ -52,6 +52,7 @@ class Settings:
 
 
 JUDGES = pytest.StashKey[dict[Settings, "Judge"]]()
+WARNING_LIST = pytest.StashKey[WarningList]()
 RECORDS = pytest.StashKey[list[tuple[str, dict[str, Any]]]]()
 """The specification of each run that a test has validated, with the JSON data of what the run exercised."""
 EXERCISED = "comitia_exercised"
@@ -86,7 +87,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", MARKER_HELP)
     config.stash[JUDGES] = {}
-    config.pluginmanager.register(WarningList(config), PLUGIN)
+    config.stash[WARNING_LIST] = WarningList(config)
+    config.pluginmanager.register(config.stash[WARNING_LIST], "comitia-warnings")
     # Only the workers of pytest-xdist have `workerinput`. The totals are kept by the process that controls them.
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(_Totals(), "comitia-totals")
@@ -177,7 +179,7 @@ def _require(item: pytest.Item, judge: Judge, judgement: Judgement, *more: str) 
     # Real skew and unrelated folders cause these warnings too, so `-W error` must not fail the test.
     advisories = [judgement.remark] if judgement.remark else []
     if judgement.data.get("no_times"):  # 0.8.0 gave no warning for this, so `--max-warnings` must not count it.
-        item.config.pluginmanager.getplugin(PLUGIN).add(advisories.pop())
+        item.config.stash[WARNING_LIST].add(advisories.pop())
     for text in (*judgement.unread, *judgement.waived):
         if kind_of(text) is WarningKind.RUN_WITHOUT_LOG:
             advisories.append(f"{judgement.name}: {text}")
@@ -351,7 +353,9 @@ class _Recorded:
     @property
     def judge(self) -> Judge:
         item = self.item
-        return _judge(item.config, _settings(item.config, item, item.path.parent))
+        judge = _judge(item.config, _settings(item.config, item, item.path.parent))
+        judge.aliases[self.path] = (item.name, getattr(item, "originalname", item.name))
+        return judge
 
     def validate(self) -> Judgement:
         """Validate the file unless it is unchanged, or pytest has removed it since the last call."""
@@ -360,7 +364,6 @@ class _Recorded:
         version = [(status.st_size, status.st_mtime_ns) for status in statuses]
         has_changed = bool(version) and version != self._version
         if self._judgement is None or has_changed:
-            self.judge.aliases[self.path] = (self.item.name, getattr(self.item, "originalname", self.item.name))
             self._judgement = self.judge(self.path)
             self._version = version
             self._kept = None

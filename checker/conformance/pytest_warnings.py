@@ -15,7 +15,6 @@ import pytest
 
 from ..results.strictness import LISTENERS
 
-PLUGIN = "comitia-warnings"
 WARNED = "comitia_warnings"
 """The report attribute that carries the warnings, also from a worker of pytest-xdist."""
 

@@ -165,7 +165,7 @@ def check_waivers(module: ResolvedModule, mapping: Mapping, rules: Collection[st
     if at_end:
         name = min(at_end)
         expected = f'{name} = {{ runs = ["NAME"], reason = "…" }}'
-        raise MappingError(f"`{name}` can be waived only for named runs", mapping.place(name, name), expected=expected)
+        raise MappingError(f"`{name}` cannot be waived for all runs", mapping.place(name, name), expected=expected)
     if unknown:
         name = min(unknown)
         raise MappingError(

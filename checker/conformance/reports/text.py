@@ -226,6 +226,9 @@ def _waiver_lines(result: Result) -> Iterator[str]:
         yield f"{INDENT}Waived: {', '.join(titles)}"
         if needs_waived_rule(result):
             yield f"{INDENT}The step cannot be evaluated. The specification may rely on a waived rule for that."
+
+
+def _suggested_waiver_lines(result: Result) -> Iterator[str]:
     if result.suggested_waiver is not None and result.rule not in result.waivers:
         yield ""
         yield f"{INDENT}If this is a known fault, waive only the steps that show it, under [waivers] in the mapping:"
@@ -369,6 +372,7 @@ def _cause_lines(result: Result) -> Iterator[str]:
     if result.causes.part is not None:
         yield ""
         yield from (INDENT + line for line in _shrunk_trace_lines(result.causes.part))
+    yield from _suggested_waiver_lines(result)
     if refusals:
         yield from _indented(_state_lines(result, refusals[0]))
 

@@ -191,7 +191,7 @@ def test_times(value: Any) -> None:
         ("only = 7", "`only` is not a table"),
         ('format = "text"', "the text format needs a pattern"),
         ('format = "text"\npattern = "("', "`pattern` is not a regular expression"),
-        ('pattern = "x"', "`pattern` cannot be used with the format json"),
+        ('format = "logfmt"\npattern = "x"', "`pattern` cannot be used with the format logfmt"),
         ('order = "time"', "the order `time` needs a field name"),
         ('order = "clocks"', "the order `clocks` needs a field name"),
         ('format = "trace"\ntime = "t"\norder = "time"', "the trace format does not support the order `time`"),

@@ -94,7 +94,7 @@ def test_a_condition_is_not_evaluated_for_a_step_that_obeys_the_rule(tmp_path):
         ('Rule = { reason = "r", when = "a = 1" }', "unknown key `when`"),
         ('Rule = { reason = "r", runs = ["a"] }', "cannot have `runs`"),
         ('Done = { reason = "r", runs = "a" }', "`runs` is malformed"),
-        ('Done = "r"', "only for named runs"),
+        ('Done = "r"', "cannot be waived for all runs"),
     ],
 )
 def test_a_malformed_waiver_is_an_error(entry, message, tmp_path):

@@ -206,7 +206,6 @@ def test_json_text_may_be_nested(text, code):
         ('format = "logfmt"\ntext_fields = ["t"]\njson_fields = ["t"]', "in both"),
         ('json_fields = ["m"]\nevent = "m.event"', 'root = "m"'),
         ('json_fields = "token"', "a list of names"),
-        ("format = 'logfmt'\npattern = 'x'", "cannot be used with the format logfmt"),
     ],
 )
 def test_a_setting_without_a_meaning_is_an_error(settings, message):
