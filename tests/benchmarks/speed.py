@@ -21,7 +21,8 @@ An error, a timeout or a result other than TLC's is a failure. If the results di
 because its results under SYMMETRY or VIEW can depend on the order of its workers.
 
 Profile only the tuning half, and run the other only for a published table. The held-out models binary_search and
-StateTransferFullNetworkModel have led to fixes, so they are no longer unseen.
+StateTransferFullNetworkModel have led to fixes, so they are no longer unseen. Textbook specifications occur in both
+halves.
 """
 
 from __future__ import annotations

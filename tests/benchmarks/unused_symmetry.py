@@ -10,6 +10,9 @@ ratio. TLC also runs with the same SYMMETRY, unless a temporal formula quantifie
 
     auto_ratio           TLC's CPU time to a verdict, over Comitia's with `--symmetry auto`
     same_symmetry_ratio  the same, but TLC gets that SYMMETRY too
+
+The published table leaves out the models that cannot be enlarged or loaded, and one that neither checker finishes.
+Another model that neither finishes counts there with the ratio 1.
 """
 
 from __future__ import annotations
