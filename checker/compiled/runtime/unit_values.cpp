@@ -26,6 +26,7 @@
 #include "values/memo.cpp"
 #include "values/memo_sites.cpp"
 #include "values/library.cpp"
+#include "values/merging.cpp"
 #include "values/bags.cpp"
 #include "values/community.cpp"
 #include "values/community_graphs.cpp"
