@@ -39,8 +39,13 @@ def formula_nodes(problem: Problem) -> Iterator[ir.Node]:
     return (node for node in nodes_of(problem, *roots) if isinstance(node, ir.Node))
 
 
-def nodes_of(program: AnalysedProblem | Problem, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
-    """Yield every IR node in `roots`, and every definition that they reach, with the nodes of its body."""
+def nodes_of(
+    program: AnalysedProblem | Problem, *roots: ir.Node, repeats: Callable[[ir.Definition], bool] | None = None
+) -> Iterator[ir.Node | ir.Definition]:
+    """Yield every IR node in `roots`, and every definition that they reach, with the nodes of its body.
+
+    A definition is visited once. If `repeats` is true for it, it is visited at each call.
+    """
     seen: set[ir.Definition] = set()
     stack: list[ir.Node] = [*roots]
     while stack:
@@ -50,7 +55,8 @@ def nodes_of(program: AnalysedProblem | Problem, *roots: ir.Node) -> Iterator[ir
             continue
         stack += ir.children(node)
         if (target := definition_of(program, node)) is not None and target not in seen:
-            seen.add(target)
+            if repeats is None or not repeats(target):
+                seen.add(target)
             yield target
             stack.append(target.body)
 

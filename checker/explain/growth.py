@@ -7,24 +7,24 @@ then made huge, and the variable must go on growing from there. This is a heuris
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from contextlib import suppress
-from itertools import pairwise
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext, suppress
+from itertools import islice, pairwise
 
 from ...model.semantics import ir
 from ...model.values import Value, is_function
 from ...model.values.order import NewString, frozen_strings
 from ...model.values.persistent_sets import written_out
-from ...model.values.steps import DeadlineExceeded, deadline
+from ...model.values.steps import DeadlineExceeded, TooCostly, deadline, step_limit
 from ..analysis.reachable import nodes_of
 from ..interpreted.library.schedule import SplitMix
-from ..interpreted.program import Program, State
+from ..interpreted.program import MAX_STEPS, Program, State
 from .evaluator import FAILURES
 
-MAX_SECONDS = 0.5
-"""The processor time after which the probe gives up."""
+MAX_SECONDS = 0.35
+"""The processor time after which the walks give up. Generating code does not count, since that may be done already."""
 MAX_NODES = 30_000
-"""Generating the code of a larger Next would take far more than MAX_SECONDS."""
+"""Generating the code of a larger Next would take longer than the walks."""
 WALKS = 20
 PARTS = 4
 PART_STEPS = 100
@@ -42,8 +42,11 @@ class _Enough(Exception):
     """Raised to stop the enumeration of initial states or successors."""
 
 
-def growth_warning(program: Program) -> str | None:
-    """Name the variables that seem to grow without bound. Return None if there are none, or if the probe fails."""
+def growth_warning(program: Program, *, has_ended: bool) -> str | None:
+    """Name the variables that seem to grow without bound. Return None if there are none, or if the probe fails.
+
+    `program` is that of the search, and `has_ended` says whether the search is over.
+    """
     problem = program.problem
     if problem.init is None or problem.next is None:
         return None
@@ -51,12 +54,16 @@ def growth_warning(program: Program) -> str | None:
     formulas = [problem.init, problem.next, *(constraint.expr for constraint in constraints)]
     if any(program.analysis.facts(formula).impure for formula in formulas):
         return None
-    if sum(1 for _ in nodes_of(program, problem.next)) > MAX_NODES:
+    if _is_too_large(program, problem.next):
         return None
 
     # The search may still be running, and a new string would change the order in which its strings compare.
-    with suppress(NewString, DeadlineExceeded, *FAILURES), frozen_strings(), deadline(MAX_SECONDS):
-        growing = _Walks(program, problem.init, problem.next).growing()
+    with suppress(NewString, DeadlineExceeded, TooCostly, *FAILURES), frozen_strings():
+        with _walking_program(program, has_ended=has_ended) as walking:
+            with step_limit(MAX_STEPS):  # generating code evaluates constants
+                walks = _Walks(walking, problem.init, problem.next)
+            with deadline(MAX_SECONDS):
+                growing = walks.growing()
         if growing:
             names = ", ".join(f"`{problem.module.variables[index].name}`" for index in growing)
             seem, them = ("seems", "it") if len(growing) == 1 else ("seem", "them")
@@ -64,13 +71,39 @@ def growth_warning(program: Program) -> str | None:
     return None
 
 
+def _is_too_large(program: Program, relation: ir.Expr) -> bool:
+    """Test whether Next exceeds MAX_NODES. Each call of a definition that reads the next state gets its own code."""
+
+    def is_inlined(definition: ir.Definition) -> bool:
+        return program.analysis.body(definition).primed and not definition.is_recursive
+
+    return any(True for _ in islice(nodes_of(program, relation, repeats=is_inlined), MAX_NODES, None))
+
+
+@contextmanager
+def _walking_program(searched: Program, *, has_ended: bool) -> Iterator[Program]:
+    """Lend the search's program if it has generated Next, and the search has ended. Otherwise create a program.
+
+    The clock decides when a running search is probed. So that probe must share no counter and no cache with the search.
+    """
+    problem = searched.problem
+    coverage = searched.coverage
+    # `--coverage` lists all generated code, and `mutate` records each call of Next.
+    is_observed = (coverage is not None and coverage.everything) or problem.schema
+    if has_ended and problem.next in searched.next_functions and not is_observed:
+        with nullcontext() if coverage is None else coverage.unrecorded():
+            yield searched
+    else:
+        separate = Program(problem)
+        separate.adopt_constants(searched, takes_lazy=False)
+        yield separate
+
+
 class _Walks:
     """Random behaviours of a model, with a fixed seed."""
 
-    def __init__(self, searched: Program, init: ir.Expr, relation: ir.Expr) -> None:
-        problem = searched.problem
-        program = Program(problem, checked=True)  # shares no counter with the search
-        program.adopt_constants(searched)
+    def __init__(self, program: Program, init: ir.Expr, relation: ir.Expr) -> None:
+        problem = program.problem
         self._interned = program.interned
         self._random = SplitMix(0, 0)
         self._initial = program.compile_init(init)

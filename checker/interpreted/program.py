@@ -398,10 +398,13 @@ class Program(AnalysedProblem):
         _, value = self.shared.values[id(key)]
         return None if self.checked and _has_lazy_part(value) else value
 
-    def adopt_constants(self, other: Program) -> None:
-        """Copy the cached values of constant definitions from another `Program` of the same check."""
+    def adopt_constants(self, other: Program, *, takes_lazy: bool = True) -> None:
+        """Copy the cached values of constant definitions from another `Program` of the same check.
+
+        A lazy value may run the code of `other`, and so record coverage there.
+        """
         for key, value in other._constants.values():
-            if isinstance(key, ir.Definition):
+            if isinstance(key, ir.Definition) and (takes_lazy or not _has_lazy_part(value)):
                 self._constants[id(key)] = (key, value)
 
     def _fold(self, node: ir.Expr, may_create_strings: bool, steps: int) -> Value | None:

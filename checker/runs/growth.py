@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import cached_property
 
 from ...model.structs import replace
 from ...model.warning_kinds import Notice, old_warning
@@ -28,12 +27,17 @@ class GrowthWatch:
         self._program = program
         self._observer = observer
         self._make_symmetry_hint = symmetry_hint
+        self._has_probed = False
+        self._warning: str | None = None
 
-    @cached_property
-    def _warning(self) -> str | None:
-        from ..explain.growth import growth_warning
+    def _probe(self, *, has_ended: bool) -> str | None:
+        """Look for growth the first time, and return that answer ever after."""
+        if not self._has_probed:
+            from ..explain.growth import growth_warning
 
-        return growth_warning(self._program)
+            self._warning = growth_warning(self._program, has_ended=has_ended)
+            self._has_probed = True
+        return self._warning
 
     def _is_long(self, stats: Stats) -> bool:
         return stats.behaviours is None and stats.seconds >= LONG_SECONDS
@@ -43,7 +47,7 @@ class GrowthWatch:
             return
         hint = stats.hint or self._symmetry_hint(stats)
         if not hint and self._is_long(stats):
-            hint = self._warning
+            hint = self._probe(has_ended=False)
         self._observer.progress(replace(stats, hint=hint) if hint else stats)
 
     def _symmetry_hint(self, stats: Stats) -> str | None:
@@ -69,4 +73,5 @@ class GrowthWatch:
     def warnings(self, stats: Stats) -> tuple[Notice, ...]:
         """Return the warning, if any, for a search that was stopped with these statistics."""
         is_due = self._is_long(stats) or stats.distinct >= MANY_STATES
-        return (old_warning(self._warning),) if is_due and self._warning else ()
+        warning = self._probe(has_ended=True) if is_due else None
+        return (old_warning(warning),) if warning else ()
