@@ -255,7 +255,7 @@ def symmetry_table(options: argparse.Namespace, models: Sequence[Model], log: Lo
     return [*rows, unused_symmetry.mean_row(rows)]
 
 
-def _rounded(cell: object) -> object:
+def rounded(cell: object) -> object:
     if not isinstance(cell, float):
         return cell
     return round(cell, 3 if cell < 1 else 1)
@@ -273,7 +273,7 @@ def main() -> None:
                 continue
             rows = make_table(options, models, log, Path(scratch))
             writer.writerow(row_type._fields)
-            writer.writerows(map(_rounded, row) for row in rows)
+            writer.writerows(map(rounded, row) for row in rows)
             print(flush=True)
             has_failed |= any(row.failure for row in rows)
     sys.exit(has_failed)
