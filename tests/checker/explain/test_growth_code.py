@@ -33,7 +33,7 @@ Large == Next /\ Often /\ Often
 RECURSIVE Repeat(_)
 Repeat(n) == IF n = 0 THEN Next ELSE Repeat(n - 1)
 Recursive == Repeat(1)
-Slow == Next /\ (CHOOSE n \in 1..2000000000 : n = 1999999999) > 0
+Slow == (CHOOSE n \in 1..2000000000 : n = 1999999999) > 0 /\ Next
 Symmetry == Permutations(Node)
 ====
 """
