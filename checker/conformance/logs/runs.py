@@ -33,6 +33,7 @@ from .reader import LogReader
 from .rotation import rotations
 from .table import FILE, FOLDER
 from .times import SECOND
+from .typed_fields import check_node_types
 
 SHORT_RUN_CHARACTERS = 2**20
 BATCH_EVENTS = 2_000
@@ -232,6 +233,8 @@ class _Run:
             fixed = self.mapping.constants.get(constant, {"#set": []})["#set"]
             collected = (value for name in names for value in values_by_field[name].values())
             self.reader.constants[constant] = {"#set": _canonical([*fixed, *collected])}
+            if self.log.states and NODE in names:
+                check_node_types({node if name == NODE else name: values_by_field[name].values() for name in names})
             present = [name for name in names if values_by_field[name]]
             for name in present:
                 self.account.use("fields", node if name == NODE else name)

@@ -6,9 +6,10 @@ whether `12` is a number or a hash. `formats.py` applies `text_fields`, the oppo
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from ....model.diagnostics import TraceError
 from .duplicates import marked
 from .formats import field_at
 from .json_lines import ESCAPE, LENIENT_DECODER
@@ -35,6 +36,17 @@ def _json_value(text: str) -> Any:
         return LENIENT_DECODER.decode(text)
     except (ValueError, RecursionError):
         return text
+
+
+def check_node_types(nodes_by_field: Mapping[str, Collection[Any]]) -> None:
+    """Raise TraceError if one field gives a node as a number, and another gives it as a string."""
+    numbers = {str(node): name for name, nodes in nodes_by_field.items() for node in nodes if type(node) is int}
+    for name, nodes in nodes_by_field.items():
+        for node in nodes:
+            if type(node) is str and node in numbers:
+                message = f"the node {node} is a string in `{name}`, but a number in `{numbers[node]}`"
+                hint = "under [log], list each field with a node in `json_fields` for numbers, or in `text_fields`"
+                raise TraceError(message, expected="one type for all nodes", hint=hint)
 
 
 def type_hint(name: str, value: object, expected: type | None = None) -> str | None:

@@ -213,6 +213,20 @@ def test_a_setting_without_a_meaning_is_an_error(settings, message):
     assert result.exit_code == 2 and message in result.text, result.text
 
 
+@pytest.mark.parametrize(
+    ("form", "voters", "settings", "cure"),
+    [
+        (only_strings, [12], 'json_fields = ["term", "commit", "voters"]', ('"term"', '"node", "term"')),
+        (logfmt, ["12"], 'format = "logfmt"', ("format", 'text_fields = ["node"]\nformat')),
+    ],
+)
+def test_a_node_of_two_types_names_the_cure(form, voters, settings, cure):
+    lines = [form({"event": "state", "node": "12", "term": 0, "role": "follower", "commit": 0, "voters": voters})]
+    result = judge(RAFT, settings, lines)
+    assert result.exit_code == 2 and "list each field with a node" in result.text, result.text
+    assert judge(RAFT, settings.replace(*cure), lines).exit_code == 0
+
+
 def test_a_deep_root_is_suggested():
     lines = [json.dumps({"text": "x", "record": {"extra": event}}) for event in pbft_events(CORRECT)]
     assert 'set `root = "record.extra"`' in judge(PBFT, "", lines).text
