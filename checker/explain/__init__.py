@@ -8,6 +8,7 @@ evaluator: evaluates subexpressions, enters calls and enumerates quantifiers, wi
 operands, paths: the node of a formula, with the values that it reads and the parts of the state that it names.
 relations: the part of a value that breaks a relation.
 predicates: why a formula is TRUE or FALSE in a state or on a step.
+stored: why a value is FALSE that an invariant reads, by the expression that an action has stored.
 guards, actions: why an action is disabled, or refuses a step.
 ranking: which of several FALSE formulas comes closest to being TRUE.
 refusals: why no action is enabled at a deadlock, or no abstract action allows a step.

@@ -75,6 +75,8 @@ def answer_of(explanation: Explanation, title: str) -> Answer | None:
     facts = list(facts_of(explanation.reasons, FactScope(state=explanation.state)))
     if len(facts) > 1 and facts[0].is_premise and facts[0].form is Form.UNCHANGED:
         del facts[0]  # Every violation of `[A]_v` changes v. The reason lies in A.
+    for stored in explanation.stored:
+        facts += _stored_facts(stored)
     if not facts:
         return None
 
@@ -84,6 +86,13 @@ def answer_of(explanation: Explanation, title: str) -> Answer | None:
         lead.append(CLOSEST_FIRST)
     notes = [*_untaken_notes(explanation.fairness), *explanation.hints]
     return Answer(title, sentence, facts, notes, lead=lead, blocked=_blocked_answer(explanation.fairness))
+
+
+def _stored_facts(stored: Reason) -> Iterator[Fact]:
+    assert stored.state is not None
+    subject = stored.text if stored.called else "FALSE"
+    context = f"step {stored.state + 2} stored {subject} in {stored.paths[0]}"
+    return facts_of(stored.because, FactScope((context,), state=stored.state))
 
 
 def _blocked_answer(fairness: Iterable[FairnessNote]) -> Answer | None:

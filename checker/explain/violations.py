@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 from ...model.problem import NamedExpr
 from ...model.properties import called_definition
@@ -29,6 +29,7 @@ from .operands import observed
 from .predicates import explain
 from .quoting import comment_above
 from .refusals import explain_deadlock, explain_refused_step
+from .stored import stored_reasons
 from .temporal import Behaviour
 
 MAX_EXPLAINED = 10
@@ -240,7 +241,17 @@ def _explain_predicate(
         yield from explain_refused_step(evaluator, explanation, expr.action, scope)
     else:
         reasons = explain(evaluator, expr, scope, holds=False)
-        yield replace(explanation, reasons=tuple(_with_comment(evaluator, violation, reasons)))
+        explanation = replace(explanation, reasons=tuple(_with_comment(evaluator, violation, reasons)))
+        yield explanation
+        if violation.verdict is Verdict.INVARIANT:
+            yield replace(explanation, stored=_stored(evaluator, reasons, violation.counterexample.steps))
+
+
+def _stored(evaluator: Evaluator, reasons: Sequence[Reason], steps: Sequence[Step]) -> tuple[Reason, ...]:
+    """Explain the stored values with half of the budget. The explanation is complete without them."""
+    with suppress(BudgetExhausted), evaluator.half_budget():
+        return tuple(stored_reasons(evaluator, reasons, steps))
+    return ()
 
 
 def _is_next_state_relation(action: ir.Expr) -> bool:

@@ -12,7 +12,7 @@ def explanation_object(explanation: Explanation) -> dict[str, object]:
     return {
         "state": explanation.state,
         "conjunct": conjunct and {"text": conjunct.text, "place": place_object(conjunct.span)},
-        "reasons": list(map(reason_object, explanation.reasons)),
+        "reasons": list(map(reason_object, (*explanation.reasons, *explanation.stored))),
         "actions": list(map(action_object, explanation.actions)),
         "mapping": [
             {"name": variable.name, "before": variable.before and variable.before.text, "after": variable.after.text}

@@ -30,7 +30,7 @@ def explanation_lines(explanation: Explanation) -> Iterator[Text]:
 
     if explanation.entry is not None:
         yield from _binding_lines([explanation.entry], 1, "at ")
-    yield from reason_lines(explanation.reasons)
+    yield from reason_lines([*explanation.reasons, *explanation.stored])
     if explanation.actions:
         predicate = "allows the next step" if explanation.reasons else "is enabled"
         yield Text(f"{STEP}no action {predicate}:")

@@ -220,6 +220,8 @@ class Explanation(Struct, eq=True):
     titles: tuple[Title, ...] = ()
     is_of_step: bool = False
     """True if the formulas are evaluated on the step from `state`, as those of an action property are."""
+    stored: tuple[Reason, ...] = ()
+    """The expressions whose FALSE values an invariant reads. Each has as its only path the place where it is stored."""
 
     @property
     def conjunct(self) -> Reason | None:
