@@ -76,7 +76,7 @@ def print_result(
     for goal, path in result.witnesses:
         if path is not None:
             printer.print(Text(f"reachable in {quantity(len(path.steps) - 1, 'step')}: {goal}", style=NAME_STYLE))
-            print_counterexample(printer, path, report.width, listing=listing or Listing.CHANGES)
+            report.print_witness(path)
 
     if report.is_abridged:
         printer.print(Text(FULL_HINT, FOLDED_STYLE))
@@ -159,6 +159,18 @@ class _Report:
             self.is_abridged = True
         else:
             print_explanation(self.printer, explanation, self.width)
+
+    def print_witness(self, path: Counterexample) -> None:
+        """Print the path to a goal, in the form of a counterexample."""
+        if self._listing is not None:
+            print_counterexample(self.printer, path, self.width, listing=self._listing)
+            return
+        from .timeline_text import TimelineText
+
+        self.printer.print()
+        self._print_wrapped(TimelineText(None, path, self.width, None).lines({len(path.steps) - 1: "reached"}))
+        self.printer.print()
+        self.is_abridged = True
 
     def print_short_answer(self, finding: CheckResult) -> None:
         """Print only the answer, if the finding has one."""

@@ -152,8 +152,9 @@ class TimelineText:
     def _change_phrases(self, index: int) -> tuple[list[Phrase], int]:
         """Describe the changes of a step. Also count those that are too many to format."""
         before, after = self._counterexample.steps[index - 1 : index + 1]
-        changes = state_changes(before.state, after.state)
-        self._added_in |= {explicit(change.after): index + 1 for change in changes if change.before is None}
+        added = [change.after for change in state_changes(before.state, after.state) if change.before is None]
+        self._added_in |= {explicit(value): index + 1 for value in added}
+        changes = state_changes(before.state, after.state, is_brief=True)
 
         # The sort is stable. It keeps the changes that matter among those that are formatted.
         changes.sort(key=lambda change: not self._relevance.overlaps(change.path))

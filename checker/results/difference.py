@@ -13,6 +13,7 @@ from ...model import values
 from ...model.structs import Struct
 from ...model.values import Value
 from ...model.values.persistent_sets import written_out
+from .explicit_values import entries
 from .python_values import PythonValue
 
 MAX_ELEMENTS = 8
@@ -42,21 +43,24 @@ class Change(Struct, eq=True):
         return f"{self.path} {'+' if self.before is None else '='} {values.brief(self.after)}"
 
 
-def state_changes(before: Mapping[str, Value], after: Mapping[str, Value]) -> list[Change]:
-    """Return the changes between two states, in the order of the variables."""
+def state_changes(before: Mapping[str, Value], after: Mapping[str, Value], *, is_brief: bool = False) -> list[Change]:
+    """Return the changes between two states, in the order of the variables. `changes` describes `is_brief`."""
     changed: list[Change] = []
     for name, value in after.items():
         if name in before:
-            changed += changes(name, before[name], value, finds_moves=True)
+            changed += changes(name, before[name], value, finds_moves=True, is_brief=is_brief)
         else:
             changed.append(Change(name, None, value))
     return changed
 
 
-def changes(path: str, before: Value, after: Value, *, finds_moves: bool = False) -> Iterator[Change]:
+def changes(
+    path: str, before: Value, after: Value, *, finds_moves: bool = False, is_brief: bool = False
+) -> Iterator[Change]:
     """Yield the differences between two values, each with its path.
 
     With `finds_moves`, an insertion into or removal from a sequence is one change, although later entries shift.
+    With `is_brief`, a function that is replaced whole is one change, if its value is shorter than its changes.
     """
     if before == after:
         return
@@ -67,7 +71,8 @@ def changes(path: str, before: Value, after: Value, *, finds_moves: bool = False
     before = written_out(before)
     after = written_out(after)
     if values.is_function(before) and values.is_function(after) and len(before) > 1 and len(after) > 1:
-        yield from _function_changes(path, before, after, finds_moves)
+        parts = _function_changes(path, before, after, finds_moves, is_brief)
+        yield from _shorter(Change(path, before, after), list(parts)) if is_brief else parts
     elif type(before) is frozenset and type(after) is frozenset and len(before ^ after) <= MAX_ELEMENTS:
         yield from (Change(path, element, None, is_element=True) for element in values.ordered(before - after))
         yield from (Change(path, None, element, is_element=True) for element in values.ordered(after - before))
@@ -75,7 +80,23 @@ def changes(path: str, before: Value, after: Value, *, finds_moves: bool = False
         yield Change(path, before, after)
 
 
-def _function_changes(path: str, before: Value, after: Value, finds_moves: bool) -> Iterator[Change]:
+def _shorter(whole: Change, parts: list[Change]) -> list[Change]:
+    """Prefer the change of a whole function to its parts, if it keeps at most half its entries and is shorter."""
+    old = entries(whole.before)
+    new = entries(whole.after)
+    kept = sum(key in old and old[key] == entry for key, entry in new.items())
+    if len(parts) < 2 or 2 * kept > max(len(old), len(new)):
+        return parts
+    return [whole] if _length(whole) < sum(map(_length, parts)) else parts
+
+
+def _length(change: Change) -> int:
+    """Estimate the characters of a change in a report, as in `removed x[2] = 1; `."""
+    verb = "" if change.is_element or (change.before is not None and change.after is not None) else "removed "
+    return len(f"{verb}{change.path} = {values.show(change.before if change.after is None else change.after)}; ")
+
+
+def _function_changes(path: str, before: Value, after: Value, finds_moves: bool, is_brief: bool) -> Iterator[Change]:
     """Compare two functions entry by entry. If their domains are disjoint, yield one replacement of the whole."""
     old_domain = before[0]
     new_domain = after[0]
@@ -90,7 +111,9 @@ def _function_changes(path: str, before: Value, after: Value, finds_moves: bool)
     for key, position in old_domain.items():
         here = path + step(key)
         if key in new_domain:
-            yield from changes(here, before[position], after[new_domain[key]], finds_moves=finds_moves)
+            yield from changes(
+                here, before[position], after[new_domain[key]], finds_moves=finds_moves, is_brief=is_brief
+            )
         else:
             yield Change(here, before[position], None)
     for key, position in new_domain.items():
