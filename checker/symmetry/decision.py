@@ -22,6 +22,7 @@ Init and fairness. For an undeclared set it always covers Init. `liveness/orbits
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
@@ -103,7 +104,7 @@ class Examination:
         warnings = [
             Notice(
                 _warning_kind(policy, moves_constant=factor in singled_out, is_late=factor not in rejected_quickly),
-                f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}",
+                f"SYMMETRY {name} {consequence} for {self.name_of(factor)}: {reason}{_cost(policy, factor)}",
                 name,
             )
             for factor, reason in self._rejected.items()
@@ -309,6 +310,16 @@ class Examination:
             if obstacles:
                 return f"for {constant.name}, {max(obstacles, key=obstacles.__getitem__).reason}"
         return replacement_advice(self._program) or "no model values were proved to be interchangeable"
+
+
+def _cost(policy: str, factor: Group) -> str:
+    """Say what it costs to drop a factor, and how to keep it."""
+    if policy == TRUST:
+        return ""
+    return (
+        f"; without it, the search may have up to {math.factorial(len(factor.points)):,} times as many states; "
+        "`--symmetry trust` keeps it, as TLC does, but may then miss a violation"
+    )
 
 
 def _warning_kind(policy: str, *, moves_constant: bool, is_late: bool) -> WarningKind:

@@ -105,7 +105,8 @@ def test_a_refuted_set_is_dropped_unless_it_is_trusted(tmp_path):
     assert "is not used for Node: Flip tells the values {a, b} apart, through `a` (" in dropped.warnings[0]
     trusted = check(tmp_path, DECLARED, "x[a] = 0", symmetry="trust")
     assert trusted.distinct == 2
-    assert "may give a wrong verdict for Node" in trusted.warnings[0]
+    assert "up to 6 times as many states; `--symmetry trust` keeps it" in dropped.warnings[0]
+    assert "may give a wrong verdict for Node" in trusted.warnings[0] and "--symmetry" not in trusted.warnings[0]
 
 
 def test_a_quantified_property_gets_the_unreduced_verdict(tmp_path):
