@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from .pytest_evidence import Evidence, kept_lines, save_run
+from .pytest_frames import UserFrames
 from .pytest_warnings import WarningList
 
 if TYPE_CHECKING:
@@ -89,6 +90,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.stash[JUDGES] = {}
     config.stash[WARNING_LIST] = WarningList(config)
     config.pluginmanager.register(config.stash[WARNING_LIST], "comitia-warnings")
+    config.pluginmanager.register(UserFrames(), "comitia-frames")
     # Only the workers of pytest-xdist have `workerinput`. The totals are kept by the process that controls them.
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(_Totals(), "comitia-totals")
