@@ -16,7 +16,8 @@ from ...model.structs import field, replace, values_of
 from ...model.warning_kinds import Notice, WarningKind, kind_of, warning_tuple
 from ...model.writing import write_text
 from ..conformance import validation
-from ..conformance.reports.text import text_report
+from ..conformance.reports.answer import trace_answer
+from ..conformance.reports.text import protocol_notes, text_report
 from ..explain.answer import Answer
 from ..page.data import run_data
 from ..page.options import DiagramOptions
@@ -94,6 +95,8 @@ class Report:
         """Replaces the usual phrase for the verdict."""
         self._answer: Answer | None = None
         self._explanation = ""
+        self._refusal = ""
+        """The validator's whole report on a refused step that `_answer` states. Only JSON and the page have it."""
         self._next_steps: list[str] = []
         self._shown: Counterexample | None = None
         """The counterexample of `result`, with its states as Python values."""
@@ -101,12 +104,30 @@ class Report:
     def _warn(self, *warnings: Notice) -> None:
         self.result = replace(self.result, warnings=warning_tuple(*dict.fromkeys((*self.result.warnings, *warnings))))
 
+    def _state_refusal(self, refused: validation.Result, place: Span | None = None) -> None:
+        """Explain the last step of the counterexample, which the specification refuses."""
+        answer = trace_answer(refused, links_events=False)
+        if answer is None or self._shown is None:
+            self._explanation = refusal_text(refused, place)
+            return
+        self._refusal = refusal_text(refused, place)
+        number = len(self._shown.steps)
+        if refused.violation is not None:
+            lead = f"{refused.violation.invariant} is false after step {number}:"
+        else:
+            assert refused.refused is not None
+            lead = f"step {number} reports {refused.refused.title}, which is refused:"
+            if (breach := refused.refusals[0].breach) is not None:
+                answer = with_fields(answer, title=breach.name)
+        self._answer = with_fields(answer, lead=[lead], notes=[*protocol_notes(refused), *answer.notes])
+
     def _name_rule(self, refused: validation.Result) -> None:
         """Name the broken rule in the first line and in the last, since the report on a core is long."""
         breach = refused.refusals[0].breach if refused.refusals else None
         if breach is not None and not breach.is_action:
             self._headline = f"{self._headline}; it breaks {breach.name}"
-            self._explanation += f"\n\nbroken rule: {breach.name}. {breach.comment or ''}".rstrip()
+            rule = f"broken rule: {breach.name}. {breach.comment or ''}".rstrip()
+            self._explanation = f"{self._explanation}\n\n{rule}".lstrip()
 
     def suggest_reporting(self, reporter: str) -> None:
         """Say what to do if the specification has missed a step of a subclass."""
@@ -160,7 +181,7 @@ class Report:
             "unreached": self.unreached,
             "untaken": self.untaken,
             "headline": self._headline,
-            "notes": [*self._all_notes(), *budgets],
+            "notes": [*self._refusal.splitlines(), *self._all_notes(), *budgets],
             "stages": self.stages,
             "exercised": self.exercised,
         }
@@ -172,7 +193,7 @@ class Report:
         run = with_fields(
             run,
             verdict=self._headline or run.verdict,
-            explanation="\n".join([*self._all_notes(), *bounds]),
+            explanation="\n".join([*self._refusal.splitlines(), *self._all_notes(), *bounds]),
             marks=[Mark(str(result.verdict), mark.span) for mark in run.marks],
         )
         return run_data(self._with_behaviour(run), DiagramOptions())

@@ -19,7 +19,6 @@ from ...model.gc_pause import gc_paused
 from ...model.structs import replace
 from ...model.warning_kinds import Notice, old_warning
 from ..compiled.driver.budget import budget_of, resident_bytes
-from ..conformance.reports.answer import trace_answer
 from ..control.interface import Limits
 from ..explain.answer import Answer
 from ..page.run import MAX_FRAMES, Drawing, ShownRun
@@ -33,7 +32,7 @@ from .hunt import Found, Hunt
 from .monitor import Monitor
 from .properties import Property, progress_of, properties_of
 from .replay import Replay
-from .report import Report, refusal_text
+from .report import Report
 from .rules import Rules
 from .run import Run
 from .search import Path, Search
@@ -362,8 +361,7 @@ class Verification(Report):
         event = refused.violation.event if refused.violation else refused.refused
         place = None if event is None else replay.traced_at(event.seq)
         self.result = replace(self.result, violated_at=place)
-        self._explanation = refusal_text(refused, place)
-        self._answer = trace_answer(refused, links_events=False)
+        self._state_refusal(refused, place)
         if self._core_model:
             self._name_rule(refused)
 

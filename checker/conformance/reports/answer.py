@@ -1,4 +1,4 @@
-"""Summarises why a trace does not conform, for the top of the HTML report.
+"""Summarises why a trace does not conform, for the top of the HTML report and of the report of `verify`.
 
 A `Refusal` is one failed way to match the event, and a `Breach` is the named definition that is false in it. The
 page shows an `Answer`: a name and a sentence, with a `Fact` for each false formula and its values.
@@ -7,6 +7,7 @@ page shows an `Answer`: a name and a sentence, with a `Fact` for each false form
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from ....model.source import Span
 from ....model.values import Value
@@ -15,8 +16,9 @@ from ...explain.facts import Fact, NamedValue
 from ...explain.quoting import source_text, value_text
 from ..binding.values import MISSING
 from ..diagnosis.breach import Breach
-from ..diagnosis.refusal import Kind, Refusal
+from ..diagnosis.refusal import Kind, Nearest, Refusal
 from ..result import Result, Verdict
+from .refusal_text import change_lines, nearest_lines
 
 
 def trace_answer(result: Result, *, links_events: bool = True) -> Answer | None:
@@ -59,19 +61,33 @@ def _false_fact(
     if breach is not None and breach.is_empty_choice and breach.place == place:
         formula = rf"\E {formula} : …"  # The place is only the quantifier's `x \in S`.
     bindings = [parameter for parameter in parameters if parameter not in values]
-    return Fact(formula, values=values, bindings=bindings, paths=paths)
+    return Fact(formula, values=values, bindings=bindings, paths=paths, place=place.short_place)
 
 
 def _refusal_facts(refusal: Refusal, setting_events: dict[str, str]) -> Iterator[Fact]:
-    if refusal.kind is Kind.GUARD and refusal.place is not None:
+    if refusal.kind in (Kind.GUARD, Kind.CHOICE) and refusal.place is not None:
         values = _named_values(refusal.values, setting_events)
         parameters = _parameters(refusal.breach, setting_events) if refusal.breach else []
-        yield _false_fact(refusal.place, refusal.paths, refusal.breach, values, parameters)
+        fact = _false_fact(refusal.place, refusal.paths, refusal.breach, values, parameters)
+        yield fact if refusal.nearest is None else replace(fact, note=_nearest_note(refusal.nearest))
 
     context = "before the event" if refusal.kind is Kind.BEFORE else "after the event"
     for mismatch in refusal.mismatches:
         values = _named_values([("observed", mismatch.got), ("specified", mismatch.expected)], {})
-        yield Fact(f"{mismatch.path} is as specified", values=values, context=context, paths=[mismatch.path])
+        parts = tuple(change for change in mismatch.differences if change.path or change.is_element)
+        yield Fact(
+            f"{mismatch.path} is as specified",
+            values=values,
+            note="; ".join(change_lines(parts)) or None,
+            context=context,
+            paths=[mismatch.path],
+            place=mismatch.place.short_place if mismatch.place else "",
+        )
+
+
+def _nearest_note(nearest: Nearest) -> str:
+    summary, *differences = (line.strip() for line in nearest_lines(nearest))
+    return f"{summary} {'; '.join(differences)}".rstrip()
 
 
 def _setting_events(result: Result, refusal: Refusal) -> dict[str, str]:

@@ -100,7 +100,7 @@ def _guard_lines(refusal: Refusal, origins: Origins) -> Iterator[str]:
         yield f"is not possible: no `{refusal.unmatched}` satisfies `where`; for the nearest one, this is false"
     yield from formula_lines(refusal.place, refusal.values, origins.note_on)
     if refusal.nearest is not None:
-        yield from _nearest_lines(refusal.nearest)
+        yield from nearest_lines(refusal.nearest)
     if refusal.is_cut_short:
         yield "The search for the closest choice reached its limit."
 
@@ -123,7 +123,7 @@ def formula_lines(
         yield f"{INDENT}{name:{width}} = {brief(value)}{origin(name)}"
 
 
-def _nearest_lines(nearest: Nearest) -> Iterator[str]:
+def nearest_lines(nearest: Nearest) -> Iterator[str]:
     if not nearest.size:
         yield f"{INDENT}the set is empty"
     elif not nearest.differences:
@@ -131,7 +131,7 @@ def _nearest_lines(nearest: Nearest) -> Iterator[str]:
     else:
         nearest_is = "its only element" if nearest.size == 1 else f"the nearest of its {nearest.size} elements"
         yield f"{INDENT}{nearest_is} differs in"
-        yield from (INDENT * 2 + line for line in _change_lines(nearest.differences))
+        yield from (INDENT * 2 + line for line in change_lines(nearest.differences))
 
 
 def _mismatch_lines(refusal: Refusal, origins: Origins) -> Iterator[str]:
@@ -147,12 +147,12 @@ def _mismatch_lines(refusal: Refusal, origins: Origins) -> Iterator[str]:
             yield f"{INDENT * 2}expected: {show(mismatch.expected)}"
             yield f"{INDENT * 2}got:      {show(mismatch.got)}"
         else:
-            yield from (INDENT * 2 + line for line in _change_lines(differences))
+            yield from (INDENT * 2 + line for line in change_lines(differences))
     if refusal.agreeing:
         yield "1 other observation agrees" if refusal.agreeing == 1 else f"{refusal.agreeing} other observations agree"
 
 
-def _change_lines(differences: tuple[Change, ...]) -> Iterator[str]:
+def change_lines(differences: tuple[Change, ...]) -> Iterator[str]:
     """Format differences as `.mterm: expected 3, got 4`. An entry missing on one side is shown as `nothing`."""
     for change in differences[:MAX_DIFFERENCES]:
         path = f"{change.path}: " if change.path else ""

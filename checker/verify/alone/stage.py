@@ -14,7 +14,6 @@ from ....model.source import Span
 from ....model.structs import replace, values_of
 from ....model.warning_kinds import Notice, WarningKind
 from ...conformance.diagnosis.refusal import Refusal
-from ...conformance.reports.answer import trace_answer
 from ...explain.answer import Answer
 from ...page.run import ShownRun
 from ...report.page import step_frames
@@ -26,7 +25,7 @@ from ..display import snapshot, value_of
 from ..edited_rules import edited_rules
 from ..errors import CodeError, failure_span, failure_text, line_span
 from ..recorded_runs import UnknownStep
-from ..report import Exercised, Report, refusal_text
+from ..report import Exercised, Report
 from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
 from .harness import Harness, Json, Unsupported
@@ -192,8 +191,7 @@ class Alone(Report):
             return
         if refused.refusals:
             self._refused_at = _place_of(refused.refusals[0]) or self._refused_at
-        self._explanation = refusal_text(refused)
-        self._answer = trace_answer(refused, links_events=False)
+        self._state_refusal(refused)
         unnamed = self._headline
         self._name_rule(refused)
         if self._headline == unnamed and refused.refused is not None:

@@ -55,7 +55,9 @@ def verify_ticker(folder, increment):
 def test_a_forbidden_step_is_located_where_it_was_traced(tmp_path):
     result = verify_ticker(tmp_path, increment=2)
     assert 'self.claim("Tick")' in result.report
-    assert "events:" not in result.report
+    # The refusal is stated once, under the number of its step.
+    assert result.report.count("FALSE ") == 1 and "step 2 reports Tick by a, which is refused:" in result.report
+    assert "events" not in result.report and "does not conform" not in result.report
     assert "Ticker(ctx=Context(), log=[0, 0])" in result.report
     assert "nodes['a'].log[1]  0 -> 1" in result.report
     assert result.trace[-1].state["nodes"]["a"]["log"] == (0, 1)
