@@ -1,3 +1,5 @@
+"""The short report of a small model, as lines."""
+
 import re
 
 import pytest
