@@ -36,7 +36,7 @@ OWN_FRAME = re.compile(r"(checker|model)/[\w/]+\.py:\d+")
 def failure(pytester, name, *options):
     pytester.makefile(".tla", Bad="---- MODULE Bad ----\nInit == unknown\n====")
     pytester.makepyfile(test_user=TESTS)
-    result = pytester.runpytest("-k", name, *options)
+    result = pytester.runpytest_subprocess("-k", name, *options)
     result.assert_outcomes(failed=1)
     return result.stdout.str()
 
