@@ -123,6 +123,7 @@ ENTRY_POINTS = (
     "checker/hosts/api",
     "checker/hosts/child",
     "checker/processes/api",
+    "checker/processes/pytest_network",
     "checker/commands/coverage",
     "checker/conformance/pytest_plugin",
     "checker/conformance/protocols/watcher",

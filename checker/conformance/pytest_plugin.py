@@ -10,6 +10,8 @@ import pytest
 
 if hasattr(pytest, "StashKey") and "wrapper" in signature(pytest.hookimpl).parameters:
     from .pytest_hooks import *  # noqa: F403 (pytest looks for the hooks in this module)
+
+    pytest_plugins = ["comitia.checker.processes.pytest_network"]
 else:
     _TOO_OLD = "Comitia's fixtures need pytest 7 and pluggy 1.2, or newer: pip install --upgrade pytest pluggy"
 

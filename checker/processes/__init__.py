@@ -2,14 +2,18 @@
 
 docs/test-code/real-processes.md is the guide.
 
-`api` draws a `schedule` of faults from each seed, and `run` follows it. Each of the `nodes` runs below a `keeper`,
-which ends its processes with the test. Meanwhile the `clients` make calls, and record a history. `verdicts` judges that
-history and the nodes' logs, `contradictions` explains it, and `reports` words the result. A run's files lie in its
-`workspace`.
+`api` draws a `schedule` of faults from each seed, or reads the user's `own_schedule`, and `run` follows it. Each of the
+`nodes` runs below a `keeper`, which ends its processes with the test. Meanwhile the `clients` call some `keys` and
+record a history, and the `monitor` ends the run at a wrong answer. `verdicts` judges that history and the nodes' logs,
+`contradictions` and `stalls` explain a failure, and `reports` words the result. A run's files, such as the nodes'
+`outputs`, lie in its `workspace`, unless they are kept as `evidence`.
 
 There are two kinds of network. The `relay` is a proxy on loopback, which asks the kernel who is calling (`sockets`).
-The `router` joins `namespaces`, one for each node, and configures them over `netlink`. A helper process, the `hub`,
-creates these namespaces, and the sockets with which the clients reach them.
+The `router` joins `namespaces`, one for each node, and configures them over `netlink`. The test's process creates these
+itself if `pytest_network` has moved it into a `private_network`. Otherwise a helper process, the `hub`, creates them,
+and the sockets with which the clients reach them.
 
 The test's thread follows the schedule. The relay has one thread, and so has each client.
 """
+
+PRIVATE_NETWORK_OPTION = "--comitia-private-network"

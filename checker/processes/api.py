@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import math
 import os
 import sys
@@ -17,10 +16,12 @@ from ..hosts.failures import TOO_LITTLE, RunFailed, seed_list
 from ..hosts.plan import KINDS
 from ..results.exercised import Exercised
 from .clients import CAS, FUNCTIONS, READ, WRITE, ClientFunction, ReadyFunction
+from .evidence import WarnedRuns
 from .nodes import CommandLine, Node, node_names
-from .reports import failure, give_warnings, success_lines
+from .own_schedule import Schedule, is_blocking, read_schedule
+from .reports import failure, give_warnings, success_lines, warning_lines
 from .run import NAMESPACES, NETWORKS, RELAY, Run
-from .schedule import ALL_KINDS, NAMESPACE_KINDS, PARTIAL, PARTITIONS, draw_schedule
+from .schedule import ALL_KINDS, NAMESPACE_KINDS, PARTIAL, PARTITIONS, Round, draw_schedule, group_rounds
 from .sockets import can_look_up_sockets
 from .verdicts import RunResult, judge_run
 
@@ -38,6 +39,9 @@ class Processes:
     threads call it at once.
 
     `ready(nodes)` is called after the first start until it returns True. It may set the cluster up.
+
+    `schedule` replaces the faults that a seed draws. It lists faults, such as "partition of n1 for 2 s", and functions
+    of the nodes. An inner list is a burst, in which the cluster gets no time to recover.
 
     Raises SpecError if a field is invalid.
     """
@@ -58,18 +62,20 @@ class Processes:
     events: Callable[[Path], str | os.PathLike[str]] | None = None
     network: str = RELAY
     ready: ReadyFunction | None = None
+    schedule: Schedule | None = None
 
     def __post_init__(self) -> None:
         for holds, problem in self._requirements():
             if not holds:
                 raise ConfigError(f"the processes are invalid: {problem}")
+        read_schedule(self)
 
     def _requirements(self) -> Iterator[tuple[object, str]]:
         """Yield each requirement as a truth value, with the message for when it is false."""
-        yield _accepts(self.command, 1), "`command` must be a function of a node"
-        yield _accepts(self.call, 4), "`call` must be a blocking function of (node, function, key, value)"
-        yield self.events is None or _accepts(self.events, 1), "`events` must be a function of the run's folder"
-        yield self.ready is None or _accepts(self.ready, 1), "`ready` must be a blocking function of the nodes"
+        yield is_blocking(self.command, 1), "`command` must be a function of a node"
+        yield is_blocking(self.call, 4), "`call` must be a blocking function of (node, function, key, value)"
+        yield self.events is None or is_blocking(self.events, 1), "`events` must be a function of the run's folder"
+        yield self.ready is None or is_blocking(self.ready, 1), "`ready` must be a blocking function of the nodes"
         yield self.network in NETWORKS, f'`network` must be "{RELAY}" or "{NAMESPACES}"'
         yield type(self.count) is int and 1 <= self.count <= MAX_NODES, f"`count` must be from 1 to {MAX_NODES}"
         for name in ("outage", "interval", "patience"):
@@ -81,6 +87,7 @@ class Processes:
             yield is_list and all(isinstance(item, str) for item in items), f"`{name}` must be a list of names"
         for name in ("spec", "mapping"):
             yield isinstance(getattr(self, name), str | os.PathLike | None), f"`{name}` must be a text or a path"
+        yield isinstance(self.schedule, list | tuple | None), "`schedule` must be a list of faults and functions"
         yield isinstance(self.waivers, Mapping), "`waivers` must be a dictionary from rules to reasons"
 
         faults = set(self.faults)
@@ -106,32 +113,30 @@ class Processes:
             mapping = None if self.mapping is None else Path(self.mapping)
             judge = Judge(os.fspath(self.spec), mapping, is_strict=True, hint_seconds=0, waivers=dict(self.waivers))
         results: list[RunResult] = []
-        for seed in seeds:
-            with ExitStack() as resources:
-                run = Run(self, seed, resources)
-                run.play(draw_schedule(seed, node_names(self.count), self.faults, self.outage))
-                result = judge_run(self, run, judge)
-                if result.findings:
-                    raise failure(run, result, judge)
-            results.append(result)
+        with ExitStack() as held_folders:
+            warned_runs = WarnedRuns(held_folders)
+            for seed in seeds:
+                with ExitStack() as resources:
+                    run = Run(self, seed, resources)
+                    run.play(self._rounds(seed))
+                    result = judge_run(self, run, judge)
+                    if result.findings:
+                        raise failure(run, result, judge)
+                    warned_runs.hold(run, list(warning_lines(self, [result])))
+                results.append(result)
 
-        exercised = sum((result.exercised for result in results), Exercised())
-        if shortfall := exercised.shortfall(sorted(self.require)):
-            title = f"the test has checked too little in {quantity(len(results), 'run')}"
-            raise RunFailed("\n".join([title, shortfall, *exercised.lines()]), TOO_LITTLE, seeds[-1])
-        give_warnings(self, results)
-        return "\n".join(success_lines(self, results, exercised))
+            exercised = sum((result.exercised for result in results), Exercised())
+            if shortfall := exercised.shortfall(sorted(self.require)):
+                title = f"the test has checked too little in {quantity(len(results), 'run')}"
+                raise RunFailed("\n".join([title, shortfall, *exercised.lines()]), TOO_LITTLE, seeds[-1])
+            folder_lines = warned_runs.keep() if any(warning_lines(self, results)) else []
+        give_warnings(self, results, folder_lines)
+        return "\n".join(success_lines(self, results, exercised, folder_lines))
 
-
-def _accepts(function: object, count: int) -> bool:
-    """Test for a blocking function that takes this many arguments."""
-    if not callable(function) or inspect.iscoroutinefunction(function):
-        return False
-    try:
-        inspect.signature(function).bind(*range(count))
-    except (TypeError, ValueError):
-        return False
-    return True
+    def _rounds(self, seed: int) -> list[Round]:
+        if self.schedule is not None:
+            return read_schedule(self)
+        return group_rounds(draw_schedule(seed, node_names(self.count), self.faults, self.outage))
 
 
 def _require_linux(network: str) -> None:

@@ -13,6 +13,7 @@ import time
 import traceback
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Sequence
+from concurrent.futures import Future
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -20,17 +21,16 @@ from typing import Any, NamedTuple
 
 from ...model.diagnostics import ConfigError
 from ..histories.recorder import Recorder
+from .keys import Keys
+from .monitor import Monitor
 from .nodes import Node
+from .schedule import StepFunction, step_name
 
 READ, WRITE, CAS = FUNCTIONS = "read", "write", "cas"
-WRITES_PER_KEY = {"ok": 6, "info": 12}
-"""The clients move to a new key after this many writes with one outcome.
-
-A later write would hide a lost one, and unknown outcomes make the search for a linearization exponential.
-"""
-OLD_KEY_SHARE = 0.2
 CAS_SHARE = 0.3
 READY_SECONDS = 0.2
+ERROR_HEAD, ERROR_TAIL = 300, 100
+"""The characters that a report shows from both ends of a long error. Libraries put the cause at either."""
 SUCCEEDED, REFUSED, UNANSWERED = ANSWERS = "succeeded", "refused", "unanswered"
 MISTAKES = NameError, ImportError
 """No fault causes these exceptions, so they end the test."""
@@ -78,6 +78,7 @@ class Clients:
         self.ready_error: str | None = None
         """The error of the latest call of `ready`, if that call has raised one."""
         self.final_keys: frozenset[int] = frozenset()
+        self.final_write_once_keys: frozenset[int] = frozenset()
         self.unread_keys: dict[str, frozenset[int]] = {}
         """For each node, the final keys that it has yet to read."""
         self.final_failures: dict[str, float] = {}
@@ -105,23 +106,77 @@ class Clients:
         self._stopped = threading.Event()
         self._is_writing = True
         self._values = itertools.count(1)
-        self._key = 0
-        self._key_outcomes = Counter[str]()
-        self._written_keys: set[int] = set()
+        self._keys = Keys()
+        self._monitor = Monitor()
+        self._names: list[str] = []
+        self._idle_writers: set[str] = set()
+        """The nodes whose latest write has succeeded, and whose next one has not begun."""
+        self._alarms: dict[tuple[str, str], threading.Event] = {}
+        """For each node and role, the event that ends the client's wait between two calls."""
+        self._news = threading.Event()
+
+    @property
+    def has_wrong_answer(self) -> bool:
+        return self._monitor.has_violation
+
+    @property
+    def write_once_count(self) -> int:
+        """Return the number of acknowledged writes to write-once keys."""
+        return len(self._keys.written_once)
 
     def start_setup(self, ready: ReadyFunction, nodes: Sequence[Node]) -> None:
         """Call `ready` until it returns True."""
         self.ready_began = time.monotonic()
         self._start_thread("setup", partial(self._set_up, ready, nodes))
 
+    def start_step(self, function: StepFunction, nodes: Sequence[Node]) -> Future[str | None]:
+        """Call a function of the schedule while it returns False. The result describes its exception, if any."""
+        error_text = Future[str | None]()
+        self._start_thread(f"step `{step_name(function)}`", partial(self._take_step, function, nodes, error_text))
+        return error_text
+
     def start(self, nodes: Sequence[Node], seed: int) -> None:
+        self._names = [node.name for node in nodes]
         roles = {"writer": self._write}
         if READ in self._functions:
             roles["reader"] = self._read
         for node, (role, step) in itertools.product(nodes, roles.items()):
             name = f"{node.name} {role}"
             draw = random.Random(f"{seed} {name}")
-            self._start_thread(name, partial(self._repeat, step, node, draw))
+            alarm = self._alarms[node.name, role] = threading.Event()
+            self._start_thread(name, partial(self._repeat, step, node, draw, alarm))
+
+    def await_news(self, seconds: float) -> None:
+        """Wait for that time, but only until the next successful write."""
+        if self._news.wait(seconds):
+            self._news.clear()
+
+    def prompt_write_once(self, victims: Collection[str], since: float) -> bool:
+        """Let a node write to a write-once key now, a victim if possible. Return False if none is likely to succeed.
+
+        Only the nodes with a successful write that has begun after `since` are asked.
+        """
+        with self._lock:
+            recent = {name: began for name, began in self._write_starts.items() if began > since}
+            if READ not in self._functions or not recent:
+                return False
+            writers = self._idle_writers.intersection(victims, recent) or {max(recent, key=recent.__getitem__)}
+            self._keys.demand(writers)
+        for name in writers:
+            self._alarms[name, "writer"].set()
+        return True
+
+    def request_write_once(self) -> None:
+        """Let each node's next acknowledged write go to a write-once key, as far as possible."""
+        if READ in self._functions:
+            with self._lock:
+                self._keys.request(self._names)
+
+    def set_sharing(self, is_sharing: bool) -> None:
+        """Without sharing, all writes go to write-once keys."""
+        if READ in self._functions:
+            with self._lock:
+                self._keys.set_sharing(is_sharing)
 
     def writers_since(self, moment: float) -> set[str]:
         """Return the nodes at which a write has begun after `moment`, and has succeeded."""
@@ -148,8 +203,10 @@ class Clients:
         self._is_writing = False
         if READ in self._functions:
             with self._lock:
-                self.final_keys = frozenset(self._written_keys)
+                self.final_keys = frozenset(self._keys.written)
+                self.final_write_once_keys = frozenset(self._keys.written_once)
             self.unread_keys = {node.name: self.final_keys for node in nodes}
+            self._wake_all()
 
     def keys_read_nowhere(self) -> frozenset[int]:
         return self.final_keys.intersection(*self.unread_keys.values())
@@ -157,10 +214,15 @@ class Clients:
     def stop(self, seconds: float) -> list[str]:
         """Begin no more calls, and wait for the pending ones. Return the clients that are still in a call."""
         self._stopped.set()
+        self._wake_all()
         deadline = time.monotonic() + seconds
         for thread in self._threads:
             thread.join(max(0, deadline - time.monotonic()))
         return [thread.name for thread in self._threads if thread.is_alive()]
+
+    def _wake_all(self) -> None:
+        for alarm in self._alarms.values():
+            alarm.set()
 
     def _start_thread(self, name: str, work: Callable[[], None]) -> None:
         def run() -> None:
@@ -184,56 +246,97 @@ class Clients:
             except Exception as error:
                 self.ready_error = _describe(error)
             else:
-                _require_boolean(result)
+                _require_boolean("ready", result, "the cluster has formed")
                 self.is_ready = result
                 self.ready_error = None
             if self.is_ready or self._stopped.wait(READY_SECONDS):
                 return
 
-    def _repeat(self, step: Callable[[Node, random.Random], None], node: Node, draw: random.Random) -> None:
-        while not self._stopped.wait(draw.uniform(0, 2 * self._interval)):
-            step(node, draw)
+    def _take_step(self, function: StepFunction, nodes: Sequence[Node], error_text: Future[str | None]) -> None:
+        while True:
+            try:
+                result = function(nodes)
+            except MISTAKES:
+                raise
+            except Exception as error:
+                error_text.set_result(_describe(error))
+                return
+            _require_boolean(step_name(function), result, "the step is done")
+            if result is not False:
+                error_text.set_result(None)
+                return
+            if self._stopped.wait(READY_SECONDS):
+                return
+
+    def _repeat(
+        self, step: Callable[[Node, random.Random], None], node: Node, draw: random.Random, alarm: threading.Event
+    ) -> None:
+        while not self._stopped.is_set():
+            if alarm.wait(draw.uniform(0, 2 * self._interval)):
+                alarm.clear()
+            if not self._stopped.is_set():
+                step(node, draw)
 
     def _read(self, node: Node, draw: random.Random) -> None:
+        if self._read_final_keys(node, draw):
+            with self._lock:
+                key = self._keys.choose_for_read(draw)
+            self._invoke(node, READ, key)
+
+    def _read_final_keys(self, node: Node, draw: random.Random) -> bool:
+        """Read the final keys that this node has yet to read. Return False if that has to wait."""
         while keys := self.unread_keys.get(node.name):
             key = draw.choice(sorted(keys))
             began = time.monotonic()
             outcome, _ = self._invoke(node, READ, key)
             if outcome != "ok":
                 self.final_failures[node.name] = began
-                return
+                return False
             if self._stopped.is_set():  # The history may have been closed before this read.
-                return
-            self.unread_keys[node.name] = keys - {key}
-        is_old = self._key > 0 and draw.random() < OLD_KEY_SHARE
-        self._invoke(node, READ, self._key - 1 if is_old else self._key)
+                return False
+            with self._lock:
+                self.unread_keys[node.name] -= {key}
+        return True
 
     def _write(self, node: Node, draw: random.Random) -> None:
         if not self._is_writing:
+            # This halves the final reads' time. Without `cas`, a user's `call` may rely on one reader for each node.
+            if CAS in self._functions:
+                self._read_final_keys(node, draw)
             return
-        key = self._key
+        with self._lock:
+            self._idle_writers.discard(node.name)
+            choice = self._keys.choose_for_write(node.name)
+        key = choice.key
         old = None
-        if CAS in self._functions and draw.random() < CAS_SHARE:
+        if CAS in self._functions and not choice.attempts and draw.random() < CAS_SHARE:
             _, old = self._invoke(node, READ, key)
         began = time.monotonic()
         with self._lock:
             new = str(next(self._values))
+            self._monitor.begin_write(key, new, began)
         outcome, _ = self._invoke(node, WRITE, key, new) if old is None else self._invoke(node, CAS, key, (old, new))
 
         with self._lock:
+            self._keys.note_outcome(node.name, choice, outcome)
             if outcome == "ok":
                 self._write_starts[node.name] = began
-                self._written_keys.add(key)
-            if key == self._key:
-                self._key_outcomes[outcome] += 1
-                if self._key_outcomes[outcome] == WRITES_PER_KEY.get(outcome):
-                    self._key += 1
-                    self._key_outcomes.clear()
+                self._idle_writers.add(node.name)
+                self._news.set()
+            elif outcome == "fail" and not self._stopped.is_set():
+                self._monitor.refuse_write(key, new)
 
-    def _invoke(self, node: Node, function: str, key: int, value: object = None) -> tuple[str, object]:
+    def _observe(self, key: int, values: Sequence[object], began: float) -> None:
+        """Show the monitor a successful call. Its times must enclose those in the history, which decides."""
+        with self._lock:
+            if not self._stopped.is_set():  # Otherwise the history may lack the call.
+                for value in values:
+                    self._monitor.observe(key, value, began, time.monotonic())
+
+    def _invoke(self, node: Node, function: str, key: int, value: Any = None) -> tuple[str, object]:
         """Make one call and record it. Return its outcome and its result."""
-        call = self._history.invoke(threading.current_thread().name, node.name, function, value, f"k{key}")
         began = time.monotonic()
+        call = self._history.invoke(threading.current_thread().name, node.name, function, value, f"k{key}")
         result = None
         error_text = None
         answer = UNANSWERED
@@ -259,6 +362,8 @@ class Clients:
             self.answered.add((node.name, function))
             outcome = "fail" if result is False else "ok"
         self._history.complete(call, outcome, result if function == READ else value, error=error_text)
+        if outcome == "ok":
+            self._observe(key, {READ: [result], WRITE: [value], CAS: value}[function], began)
 
         with self._lock:
             self.outcomes[function, outcome] += 1
@@ -281,7 +386,10 @@ class Clients:
 
 def _describe(error: Exception) -> str:
     """Word an exception of the user's function. Add its line there, if that function may have a bug."""
-    text = f"{type(error).__name__}: {error!s:.200}".strip().removesuffix(":")
+    message = " ".join(str(error).split())
+    if len(message) > ERROR_HEAD + ERROR_TAIL:
+        message = f"{message[:ERROR_HEAD]} ... {message[-ERROR_TAIL:]}"
+    text = f"{type(error).__name__}: {message}".strip().removesuffix(":")
     _, *user_frames = traceback.walk_tb(error.__traceback__)
     if isinstance(error, OSError | Refused) or not user_frames:
         return text
@@ -289,11 +397,11 @@ def _describe(error: Exception) -> str:
     return f"{text} ({Path(frame.f_code.co_filename).name}:{line})"
 
 
-def _require_boolean(result: object) -> None:
-    """Refuse a result of `ready` such as `[False]` or a generator, which Python would take for true."""
+def _require_boolean(function: str, result: object, goal: str) -> None:
+    """Refuse a result such as `[False]` or a generator, which Python would take for true."""
     if not isinstance(result, bool | None):
-        hint = "return True once the cluster has formed, and False until then; `all` combines several answers"
-        raise ConfigError(f"`ready` has returned {result!r:.100}", hint=hint)
+        hint = f"return True once {goal}, and False until then; `all` combines several answers"
+        raise ConfigError(f"`{function}` has returned {result!r:.100}", hint=hint)
 
 
 def _require_valid_result(function: str, result: object) -> None:

@@ -57,6 +57,10 @@ def call_libc(name: str, *arguments: object) -> int:
     return result
 
 
+def error_text(error: OSError) -> str:
+    return f"{error.filename or 'socket'}: {error.strerror}"
+
+
 def _write(path: str, text: object) -> None:
     try:
         with open(path, "wb", buffering=0) as file:
@@ -65,7 +69,7 @@ def _write(path: str, text: object) -> None:
         raise OSError(error.errno, error.strerror, path) from None
 
 
-def _enter_namespaces() -> None:
+def enter_namespaces() -> None:
     user, group = os.geteuid(), os.getegid()
     call_libc("unshare", CLONE_NEWUSER | CLONE_NEWNET)
     _write("/proc/self/setgroups", "deny")
@@ -79,22 +83,23 @@ def _open(path: str, stack: ExitStack) -> int:
     return descriptor
 
 
-def _prepare_namespace(stack: ExitStack) -> list[int]:
-    """Configure the current network namespace. Return its user namespace, itself, a netlink socket and its tables."""
+def prepare_namespace(stack: ExitStack) -> list[int]:
+    """Configure this thread's network namespace. Return its user namespace, itself, a netlink socket and its tables."""
     for name, value in SETTINGS.items():
         _write(f"/proc/sys/net/ipv4/{name}", value)
     netlink = stack.enter_context(socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, socket.NETLINK_ROUTE))
-    namespaces = [_open(f"/proc/self/ns/{kind}", stack) for kind in ("user", "net")]
-    paths = [f"/proc/self/net/{name}" for name in TABLES]
+    namespaces = [_open(f"/proc/thread-self/ns/{kind}", stack) for kind in ("user", "net")]
+    paths = [f"/proc/thread-self/net/{name}" for name in TABLES]
     tables = [_open(path, stack) for path in paths if os.path.exists(path)]
     return [*namespaces, netlink.fileno(), *tables]
 
 
-def _create_namespace(stack: ExitStack) -> list[int]:
-    home = _open("/proc/self/ns/net", stack)
+def create_namespace(stack: ExitStack) -> list[int]:
+    """Move this thread into a new network namespace until the stack closes. Return that as `prepare_namespace` does."""
+    home = _open("/proc/thread-self/ns/net", stack)
     call_libc("unshare", CLONE_NEWNET)
     stack.callback(call_libc, "setns", home, CLONE_NEWNET)
-    return _prepare_namespace(stack)
+    return prepare_namespace(stack)
 
 
 def _ioctl(descriptor: int, request: int, argument: object) -> None:
@@ -124,12 +129,12 @@ def _answer(request: bytes, reply: socket.socket, is_busy: bool) -> None:
         descriptors: list[int] = []
         try:
             if request == START:
-                _enter_namespaces()
-                descriptors = _prepare_namespace(stack)
+                enter_namespaces()
+                descriptors = prepare_namespace(stack)
             elif request == CREATE:
-                descriptors = _create_namespace(stack)
+                descriptors = create_namespace(stack)
         except OSError as error:
-            text = f"{error.filename or 'socket'}: {error.strerror}".encode()
+            text = error_text(error).encode()
         with suppress(BrokenPipeError):  # The test was interrupted.
             socket.send_fds(reply, [text], descriptors)
 

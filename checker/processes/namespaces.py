@@ -21,7 +21,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from ...model.diagnostics import InputError
-from . import hub
+from . import PRIVATE_NETWORK_OPTION, hub
 from .netlink import Netlink
 
 OFFER = 'or pass network="relay", which needs no namespaces'
@@ -116,11 +116,18 @@ class Hub:
             listener = _install_filter()
         except OSError as error:
             problem = f"the clients cannot enter the nodes' network, since seccomp fails: {error.strerror}"
-            raise InputError(problem, hint=f"run the test outside any sandbox that uses seccomp, {OFFER}") from None
+            causes = "sandboxes such as gVisor cause that, and so does WSL 2 with mirrored networking"
+            hint = f"{causes}; run `pytest {PRIVATE_NETWORK_OPTION}`, which needs no seccomp, {OFFER}"
+            raise InputError(problem, hint=hint) from None
         try:
             self._ask(hub.SERVE, listener)
         finally:
             os.close(listener)
+
+    @contextmanager
+    def starting_in(self, namespace: Namespace) -> Generator[list[int]]:
+        """Provide the descriptors of the namespaces that a new process must enter."""
+        yield [namespace.user_descriptor, namespace.descriptor]
 
     def has_threads(self) -> bool:
         """Return True if some thread still needs the hub."""
@@ -143,7 +150,7 @@ class Hub:
         if not text:
             raise ConnectionResetError("the helper process that holds the namespaces has ended")
         if text not in (hub.DONE, hub.BUSY):
-            raise InputError(f"this system forbids network namespaces ({text.decode()})", hint=_refusal_hint())
+            raise refusal(text.decode())
         return text, received
 
 
@@ -170,23 +177,44 @@ def shared_hub() -> Generator[Hub]:
                 _close_hub()
 
 
+def thread_names() -> dict[int, str]:
+    """Return the name of each thread of this process by its id, also for threads that Python does not know."""
+    python_names = {thread.native_id: thread.name for thread in threading.enumerate()}
+    tasks = map(int, os.listdir("/proc/self/task"))
+    return {task: python_names.get(task) or name for task in tasks if (name := _status(task, "Name"))}
+
+
 def adopted_threads() -> list[str]:
-    """Return the names of the threads whose sockets the hub creates. They have more filters than the main thread."""
+    """Return the names of the threads whose sockets the hub creates."""
     if os.getpid() not in _hubs:
         return []
-    python_names = {str(thread.native_id): thread.name for thread in threading.enumerate()}
-    inherited = _count_filters(Path("/proc/self"))
-    names: list[str] = []
-    for task in Path("/proc/self/task").iterdir():
-        with suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
-            if _count_filters(task) > inherited:
-                names.append(python_names.get(task.name) or os.fsdecode((task / "comm").read_bytes()).strip())
-    return sorted(names)
+    return sorted(name for task, name in thread_names().items() if _is_adopted(task))
 
 
-def _count_filters(task: Path) -> int:
-    found = re.search(rb"^Seccomp_filters:\s*(\d+)", (task / "status").read_bytes(), re.MULTILINE)
-    return int(found[1]) if found else 0
+def outside_threads() -> list[str]:
+    """Return the names of the other threads that may serve a client, but whose sockets stay in the machine's network.
+
+    Native threads without a name of their own are left out, since NumPy starts some in every test.
+    """
+    own = os.getpid(), threading.get_native_id()
+    unnamed = _status(os.getpid(), "Name")
+    others = {task: name for task, name in thread_names().items() if task not in own and name != unnamed}
+    return sorted({name for task, name in others.items() if not _is_adopted(task)})
+
+
+def _is_adopted(task: int) -> bool:
+    """Test if a thread has more filters than the main thread."""
+    return int(_status(task, "Seccomp_filters") or 0) > int(_status(os.getpid(), "Seccomp_filters") or 0)
+
+
+def _status(task: int, field: str) -> str:
+    """Return a field of a thread's status, or "" if the thread has ended."""
+    try:
+        status = os.fsdecode(Path(f"/proc/self/task/{task}/status").read_bytes())
+    except (FileNotFoundError, ProcessLookupError):
+        return ""
+    found = re.search(rf"^{field}:\t(.*)", status, re.MULTILINE)
+    return found[1] if found else ""
 
 
 @atexit.register
@@ -201,6 +229,10 @@ def _require_kernel() -> None:
     if version < OLDEST_KERNEL or system.machine not in SYSTEM_CALLS or sys.maxsize < 2**32:
         problem = 'network="namespaces" needs Linux 5.14 or newer, and a 64-bit Python on x86-64 or Arm'
         raise InputError(problem, hint=f"use such a system, {OFFER}")
+
+
+def refusal(cause: str) -> InputError:
+    return InputError(f"this system forbids network namespaces ({cause})", hint=_refusal_hint())
 
 
 def _refusal_hint() -> str:

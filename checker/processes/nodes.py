@@ -9,7 +9,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import ExitStack
+from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -18,15 +18,16 @@ from ...model.diagnostics import ConfigError
 from ..hosts.plan import TRACE
 from ..results.escaping import printable
 from . import keeper
+from .outputs import Output
 from .sockets import Address, reserve, sockets_of
 
 PEER_PORT, CLIENT_PORT = 7000, 7001
 """The ports of `listen` and `client`, if a node has an address of its own."""
-OUTPUT_LINES = 15
-OUTPUT_BYTES = 2**14
-ERROR_WORDS = re.compile("error|exception|panic|fatal", re.IGNORECASE)
+REFUSAL_OF_ROOT = re.compile(r"""\b(as|user) (the )?["']?root\b|\broot["']? (execution|user)""", re.IGNORECASE)
 
 CommandLine = str | Sequence[str | int | float | os.PathLike[str]]
+Entrance = Callable[[], AbstractContextManager[list[int]]]
+"""Surrounds the start of a process in a namespace, and provides the descriptors that the process itself must enter."""
 
 
 @dataclass(eq=False)
@@ -102,17 +103,16 @@ def create_nodes(places: Sequence[Addresses], folder: Path) -> list[Node]:
 
 
 class NodeProcess:
-    """Starts, pauses and kills the processes of one node. `namespaces` has the descriptors of those that it enters."""
+    """Starts, pauses and kills the processes of one node. Without `entrance`, the node shares the test's network."""
 
     def __init__(
-        self, node: Node, command: Callable[[Node], CommandLine], workspace_descriptor: int, namespaces: Sequence[int]
+        self, node: Node, command: Callable[[Node], CommandLine], workspace_descriptor: int, entrance: Entrance | None
     ) -> None:
         self.node = node
+        self.output = Output(node.folder.with_suffix(".txt"))
         self._command = command
         self._workspace_descriptor = workspace_descriptor
-        self._namespaces = namespaces
-        self._output = node.folder.with_suffix(".txt")
-        self._output_start = 0
+        self._entrance = entrance
         self._words: list[str] = []
         self._keeper: subprocess.Popen[bytes] | None = None
         self._pids: list[int] = []
@@ -130,14 +130,14 @@ class NodeProcess:
     def start(self) -> None:
         """Start the node. It is killed when the calling thread ends."""
         variables, self._words = _parse(self._command(self.node))
-        namespaces = " ".join(map(str, self._namespaces))
-        with self._output.open("ab") as output:
-            self._output_start = output.tell()
+        entrance = nullcontext(list[int]()) if self._entrance is None else self._entrance()
+        with self.output.open_for_start() as output, entrance as descriptors:
+            namespaces = " ".join(map(str, descriptors))
             self._keeper = subprocess.Popen(
                 [sys.executable, "-I", "-S", keeper.__file__, str(os.getpid()), namespaces, *self._words],
                 cwd=self.node.folder,
                 env={"PYTHONUNBUFFERED": "1", **os.environ, **variables},  # A kill would lose buffered output.
-                pass_fds=[self._workspace_descriptor, *self._namespaces],
+                pass_fds=[self._workspace_descriptor, *descriptors],
                 stdin=subprocess.PIPE,  # Some programs quit at the end of their input.
                 stdout=output,
                 stderr=output,
@@ -179,9 +179,7 @@ class NodeProcess:
 
     def describe(self) -> list[str]:
         """Return the latest command line and the end of its output, as lines of a report."""
-        with self._output.open("rb") as output:
-            output.seek(max(self._output_start, self._output.stat().st_size - OUTPUT_BYTES))
-            tail = output.read(OUTPUT_BYTES).decode(errors="replace").splitlines()[-OUTPUT_LINES:]
+        tail = self.output.tail()
         heading = "its output ends with:" if tail else "it has no output, or has not flushed it"
         lines = [f"  command: {shlex.join(self._words)}", f"  {heading}"]
         lines += [f"    {line.expandtabs():.300}" for line in tail]
@@ -189,21 +187,14 @@ class NodeProcess:
             if os.path.isfile(word) and not os.path.exists(self.node.folder / word):
                 lines.append(f"hint: a node runs in its own folder, so give {word} as an absolute path")
         if any("already in use" in line for line in tail):
-            ports = "its ports" if self._namespaces else "only `node.listen` and `node.client`,"
+            ports = "its ports" if self._entrance else "only `node.listen` and `node.client`,"
             lines.append(f"hint: a node must bind {ports} with the socket option SO_REUSEADDR")
-        if self._namespaces and os.geteuid() == 0 and any("permission denied" in line.lower() for line in tail):
+        if self._entrance and os.geteuid() == 0 and any("permission denied" in line.lower() for line in tail):
             lines.append("hint: in namespaces, root has no special rights to other users' files and folders")
             lines.append("hint: give all users access to the program and its files, or copy them to a folder of root")
+        if os.geteuid() == 0 and any(map(REFUSAL_OF_ROOT.search, tail)):
+            lines.append("hint: a node has the test's user id, so run the test as another user if it refuses root")
         return list(map(printable, lines))
-
-    def last_error_line(self) -> str | None:
-        """Return the last line of output that mentions an error, with its place. Routine lines often bury it."""
-        last = None
-        with self._output.open(encoding="utf-8", errors="replace", newline="\n") as output:
-            for number, line in enumerate(output, 1):
-                if ERROR_WORDS.search(line):
-                    last = f"{self._output.name}:{number}: {line.strip().expandtabs():.300}"
-        return last
 
 
 def _parse(line: object) -> tuple[dict[str, str], list[str]]:

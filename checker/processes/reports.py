@@ -1,14 +1,12 @@
-"""Words the result of a test of real processes, and keeps the files of a failed run."""
+"""Words the result of a test of real processes."""
 
 from __future__ import annotations
 
 import os
-import shutil
 import warnings
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import quantity
@@ -22,16 +20,17 @@ from ..page.options import DiagramOptions
 from ..results.escaping import printable
 from ..results.exercised import Exercised
 from .clients import ANSWERS, CAS, FUNCTIONS, READ, SUCCEEDED, UNANSWERED, WRITE
+from .evidence import REPORT, save_run
 from .nodes import node_names
+from .own_schedule import fault_kinds, schedule_text
 from .run import Run, Strike
 from .schedule import ALL_KINDS, NAMESPACE_KINDS
+from .stalls import PRIVATE_NETWORK_HINT
 from .verdicts import STORE, RunResult
 
 if TYPE_CHECKING:
     from .api import Processes
 
-SCHEDULE = "schedule.txt"
-REPORT = "report.txt"
 OUTCOMES = {"ok": "succeeded", "fail": "failed", "info": "unknown"}
 MIN_READS_PER_FAULT = 5
 """With fewer successful reads for each partition or pause, the clients have mostly been idle or waiting."""
@@ -39,7 +38,6 @@ MIN_READS_PER_FAULT = 5
 
 def failure(run: Run, result: RunResult, judge: Judge | None) -> RunFailed:
     """Copy the run's files to a lasting folder, and return the exception that reports the run."""
-    (run.folder / SCHEDULE).write_text("".join(map(_schedule_line, run.strikes)), encoding="utf-8")
     draw_history(run.folder / HISTORY, STORE)
     if judge is not None and result.refused_log is not None:
         with isolated():
@@ -48,49 +46,39 @@ def failure(run: Run, result: RunResult, judge: Judge | None) -> RunFailed:
                 (run.folder / PAGE).write_text(report_page([page]), encoding="utf-8")
 
     folder = failure_folder() / f"seed-{run.seed}"
-    if folder.exists():
-        shutil.rmtree(folder)
-    shutil.copytree(run.folder, folder, symlinks=True, copy_function=_move_regular_file)
+    save_run(run, folder, result.refused_log)
     names = ", ".join(sorted(path.name for path in folder.iterdir() if path.is_file()))
     texts = [finding.text.replace(f"{run.folder}{os.sep}", "") for finding in result.findings]
+    if run.rounds:
+        texts.append(f"To repeat or shorten its faults, give `Processes` this setting:\n{schedule_text(run.rounds)}")
     ending = f"check([{run.seed}]) repeats the faults, but not their timing.\nThe folder {folder} has {names}."
     report = "\n\n".join([f"seed {run.seed} fails", *texts, ending])
     (folder / REPORT).write_text(f"{report}\n", encoding="utf-8")
     return RunFailed(report, result.findings[0].rule, run.seed, range(1, len(run.strikes) + 1))
 
 
-def _move_regular_file(source: str, target: str) -> None:
-    """Skip the sockets and pipes that a node has left, which cannot be copied."""
-    if Path(source).is_file():
-        shutil.move(source, target)
-
-
-def _schedule_line(strike: Strike) -> str:
-    remarks = [str(strike.fault)]
-    if strike.has_stalled:
-        remarks.append("no write succeeds meanwhile")
-    if strike.has_lone_writes:
-        remarks.append("writes succeed only on that side")
-    if strike.fault.breaks_connections:
-        remarks.append("its end breaks the connections")
-    return f"{strike.began:6.2f} s to {strike.ended:6.2f} s  {'; '.join(remarks)}\n"
-
-
 def warning_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator[str]:
     yield from _strict_lines(settings, results)
     yield from _advisory_lines(settings, results)
+    yield from _thread_lines(results)
 
 
-def give_warnings(settings: Processes, results: Sequence[RunResult]) -> None:
+def give_warnings(settings: Processes, results: Sequence[RunResult], folder_lines: Sequence[str] = ()) -> None:
     """Give the warnings of a pass to the caller of `check`."""
-    if strict := "\n".join(_strict_lines(settings, results)):
-        warnings.warn(strict, stacklevel=3)
-    if advisory := "\n".join(_advisory_lines(settings, results)):
+    strict = list(_strict_lines(settings, results))
+    advisory = list(_advisory_lines(settings, results))
+    # These lines join another warning if there is one. `pytest.warns` would give a separate one again, as an error.
+    last = strict if strict and not advisory else advisory
+    last.extend(_thread_lines(results))
+    if strict:
+        warnings.warn("\n".join([*strict, *folder_lines]), stacklevel=3)
+    if advisory:
+        text = "\n".join([*advisory, *folder_lines])
         try:
-            warnings.warn(advisory, stacklevel=3)
+            warnings.warn(text, stacklevel=3)
         except UserWarning:  # Only an error filter is overridden, so an `ignore` filter still works.
             with warnings.catch_warnings(action="always"):
-                warnings.warn(advisory, stacklevel=3)
+                warnings.warn(text, stacklevel=3)
 
 
 def _strict_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator[str]:
@@ -103,6 +91,7 @@ def _strict_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator
     if all(any(map(_stalls_unexpectedly, result.strikes)) for result in results):
         yield "warning: in each run, a fault of a minority has stopped all writes, so a stale leader may go unnoticed"
         yield _outage_hint(settings)
+        yield from _interval_lines(settings)
 
 
 def _advisory_lines(settings: Processes, results: Sequence[RunResult]) -> Iterator[str]:
@@ -115,8 +104,15 @@ def _advisory_lines(settings: Processes, results: Sequence[RunResult]) -> Iterat
     if unhealed is not None:
         yield f"warning: after the {unhealed.fault}, fewer nodes have answered than before, so later faults show less"
         yield "hint: a node may not have rejoined, or `call` may be backing off; if recovery is slow, raise `outage`"
+        yield from _interval_lines(settings)
     if READ in settings.functions:
         yield from _stale_read_lines(results)
+
+
+def _thread_lines(results: Sequence[RunResult]) -> Iterator[str]:
+    if threads := ", ".join(sorted({name for result in results for name in result.outside_threads})):
+        yield printable(f"warning: these threads cannot reach the nodes, and stay in the machine's network: {threads}")
+        yield PRIVATE_NETWORK_HINT
 
 
 def _stale_read_lines(results: Sequence[RunResult]) -> Iterator[str]:
@@ -136,6 +132,11 @@ def _stale_read_lines(results: Sequence[RunResult]) -> Iterator[str]:
 
 def _outage_hint(settings: Processes) -> str:
     return f"hint: if it takes more than {settings.outage:g} s to replace a leader, raise `outage`"
+
+
+def _interval_lines(settings: Processes) -> Iterator[str]:
+    if settings.interval >= settings.outage:
+        yield "remark: `interval` is not below `outage`, so a client may make no call during a fault; lower `interval`"
 
 
 def _stalls_unexpectedly(strike: Strike) -> bool:
@@ -176,7 +177,9 @@ def _error_lines(results: Sequence[RunResult]) -> Iterator[str]:
         yield printable(f"  {count:,} at {nodes}: {alike[-1].text}")
 
 
-def success_lines(settings: Processes, results: Sequence[RunResult], exercised: Exercised) -> Iterator[str]:
+def success_lines(
+    settings: Processes, results: Sequence[RunResult], exercised: Exercised, folder_lines: Sequence[str] = ()
+) -> Iterator[str]:
     checks = ["linearizability"] if READ in settings.functions else []
     if settings.spec is not None:
         checks.append(os.fspath(settings.spec))
@@ -198,13 +201,19 @@ def success_lines(settings: Processes, results: Sequence[RunResult], exercised: 
     if isolations and READ in settings.functions:
         answers = ", ".join(f"{cut_off_reads[answer]:,} {answer}" for answer in ANSWERS)
         yield f"reads at nodes that were cut off, in {quantity(len(isolations), 'partition')}: {answers}"
+    if strikes and READ in settings.functions:
+        writes = quantity(sum(result.write_once_reads for result in results), "write")
+        yield f"read back in the end: {writes} from around the faults, each to a key that nobody wrote again"
     yield from _error_lines(results)
     yield from exercised.lines()
     yield from (result.remark for result in results if result.remark)
-    yield from warning_lines(settings, results)
+    warned = list(warning_lines(settings, results))
+    yield from warned
+    yield from (line for line in _interval_lines(settings) if strikes and line not in warned)
+    yield from folder_lines
 
     yield "These runs cannot show:"
-    yield "  a missing fsync or a torn write" if CRASH in settings.faults else "  what a crash would lose"
+    yield "  a missing fsync or a torn write" if CRASH in fault_kinds(settings) else "  what a crash would lose"
     yield "  clocks that drift, or a Byzantine node"
     # This is no warning, since a read that rightly waits for a quorum looks the same from outside.
     if cut_off_reads[UNANSWERED] and cut_off_reads[SUCCEEDED] < MIN_READS_PER_FAULT * len(isolations):

@@ -11,8 +11,9 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 
 from ...model.diagnostics import InputError
-from .namespaces import OFFER, Namespace, shared_hub
+from .namespaces import OFFER, Namespace, outside_threads, shared_hub
 from .nodes import Node
+from .private_network import private_network
 from .schedule import Fault
 
 NETWORKS = "198.18"
@@ -29,7 +30,10 @@ class Router:
     """Lasts until the stack closes. The constructor raises InputError if the system does not allow it."""
 
     def __init__(self, names: Sequence[str], stack: ExitStack) -> None:
-        hub = stack.enter_context(shared_hub())
+        self.needs_filter = private_network() is None
+        hub = private_network() or stack.enter_context(shared_hub())
+        self.outside_threads = outside_threads() if self.needs_filter else []
+        self.starting_in = hub.starting_in
         self.adopt_thread = hub.adopt_thread
         self.namespaces = {name: hub.create_namespace(stack) for name in names}
         self._own = hub.create_namespace(stack)

@@ -10,26 +10,30 @@ from collections import Counter
 from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
+from datetime import datetime
+from functools import partial
 from typing import TYPE_CHECKING
 
+from ..histories.checking import INCONCLUSIVE
 from ..histories.recorder import Recorder
 from ..hosts.failures import HISTORY, TOO_LITTLE, Finding
 from ..hosts.plan import CRASH, PARTITION, PAUSE
 from ..results.escaping import printable
-from .clients import READY_SECONDS, Clients
-from .namespaces import adopted_threads
+from .clients import Clients
 from .nodes import NodeProcess, create_nodes, node_names, own_addresses, reserved_addresses
+from .own_schedule import fault_kinds
 from .relay import Relay, raise_descriptor_limit
 from .router import Router
-from .schedule import PARTITIONS, Fault
+from .schedule import PARTITIONS, Fault, Round, Step, StepFunction, faults_in, step_name
+from .stalls import NO_PROGRESS, never_ready_lines, no_progress_lines
 from .workspace import create_workspace
 
 if TYPE_CHECKING:
     from .api import Processes
 
 RELAY, NAMESPACES = NETWORKS = "relay", "namespaces"
-NO_PROGRESS = "no progress"
 NODE_FAILED = "node failed"
+STEP_FAILED = "step failed"
 POLL_SECONDS = 0.05
 BYPASS_POLL_SECONDS = 0.15
 FIRST_INTERVALS = 3
@@ -78,6 +82,8 @@ class Run:
         folder, workspace_descriptor = create_workspace(resources)
         self.seed = seed
         self.folder = folder
+        self.rounds: list[Round] = []
+        """The part of the schedule that has begun."""
         self.strikes: list[Strike] = []
         self.finding: Finding | None = None
         """The reason why the run is incomplete."""
@@ -89,33 +95,34 @@ class Run:
         self._history = Recorder(resources.enter_context((folder / HISTORY).open("wb")), self._now)
         resources.callback(self._history.close)
         self._settings = settings
-        self._network: Relay | Router
+        self.network: Relay | Router
         if settings.network == NAMESPACES:
-            self._network = router = Router(node_names(settings.count), resources)
+            self.network = router = Router(node_names(settings.count), resources)
             self._nodes = create_nodes(own_addresses(router.hosts.values()), folder)
-            self._processes = [
-                NodeProcess(node, settings.command, workspace_descriptor, [space.user_descriptor, space.descriptor])
+            self.processes = [
+                NodeProcess(node, settings.command, workspace_descriptor, partial(router.starting_in, space))
                 for node, space in zip(self._nodes, router.namespaces.values(), strict=True)
             ]
         else:
             self._nodes = create_nodes(reserved_addresses(settings.count, resources), folder)
-            self._processes = [NodeProcess(node, settings.command, workspace_descriptor, []) for node in self._nodes]
-            self._network = Relay(self._processes)
-        enter_network = self._network.adopt_thread if isinstance(self._network, Router) else lambda: None
+            self.processes = [NodeProcess(node, settings.command, workspace_descriptor, None) for node in self._nodes]
+            self.network = Relay(self.processes)
+        enter_network = self.network.adopt_thread if isinstance(self.network, Router) else lambda: None
         self.clients = Clients(settings.call, settings.functions, settings.interval, self._history, enter_network)
-        self._can_be_bypassed = settings.network == RELAY and PARTITION in settings.faults
+        self._kinds = fault_kinds(settings)
+        self._can_be_bypassed = settings.network == RELAY and PARTITION in self._kinds
         self._next_bypass_poll: float | None = None
 
-    def play(self, schedule: Sequence[Fault]) -> None:
+    def play(self, schedule: Sequence[Round]) -> None:
         """Follow the schedule as far as possible. No process of a node is left afterwards."""
-        with self._network.running() if isinstance(self._network, Relay) else nullcontext():
+        with self.network.running() if isinstance(self.network, Relay) else nullcontext():
             try:
                 self._follow(schedule)
             except _Abandoned as abandoned:
                 self.finding = abandoned.finding
             finally:
                 self.clients.stop(0)
-                _kill(self._processes)
+                _kill(self.processes)
         self._note_log_size()
         hung = self.clients.stop(self._settings.patience)
         self._history.close()
@@ -124,38 +131,75 @@ class Run:
         if hung and self.finding is None:
             self.finding = Finding(TOO_LITTLE, f"the {hung[0]} is stuck in a call\nhint: give `call` a timeout")
 
-    def _follow(self, schedule: Sequence[Fault]) -> None:
-        for process in self._processes:
+    def _follow(self, schedule: Sequence[Round]) -> None:
+        self._mark("the run begins")
+        for process in self.processes:
             process.start()
         self._await_cluster()
         self.clients.start(self._nodes, self.seed)
         self._await_write(0)
         # The first write may precede the other nodes' first calls, which show whether they answer.
         self._sleep(min(FIRST_INTERVALS * self._settings.interval, self._settings.outage))
-        for faults in _rounds(schedule):
-            answering_count = len(self.clients.answering)
-            began = self._now()
-            for fault in faults:
-                self._strike(fault)
-            # TCP doubles its delay with each lost packet, so a connection may stay silent for as long again.
-            drops_packets = isinstance(self._network, Router) and any(fault.kind in PARTITIONS for fault in faults)
-            backoff_seconds = self._now() - began if drops_packets else 0
-            self._await_write(backoff_seconds)
-            self._await_answering(answering_count, backoff_seconds)
+        for steps in schedule:
+            self._play_round(steps)
         if not schedule:
             self._sleep(self._settings.outage)
         self._read_all_keys()
         self.clients.stop(self._settings.outage)
-        if self._can_be_bypassed and PAUSE not in self._settings.faults:
+        if self._can_be_bypassed and PAUSE not in self._kinds:
             self._probe_for_bypass()
-        if isinstance(self._network, Router):
+        if isinstance(self.network, Router):
             self._require_dropped_packets()
+        elif self._settings.schedule is not None and PARTITION in self._kinds and not self.network.held:
+            # A schedule may have partitions only in bursts, which do not wait for traffic.
+            self.remarks.append(f"in seed {self.seed}, no partition has held anything back\n{RELAY_HINT}")
         self._require_running()
+
+    def _play_round(self, steps: Round) -> None:
+        answering_count = len(self.clients.answering)
+        faults = faults_in(steps)
+        self._end_with_write_once(steps[0])
+        self.rounds.append([_as_struck(step, self.network) for step in steps])
+        began = self._now()
+        for step in self.rounds[-1]:
+            self.clients.request_write_once()
+            if isinstance(step, Fault):
+                self._strike(step)
+            else:
+                self._take_step(step)
+        self.clients.request_write_once()
+        # TCP doubles its delay with each lost packet, so a connection may stay silent for as long again.
+        drops_packets = isinstance(self.network, Router) and any(fault.kind in PARTITIONS for fault in faults)
+        backoff_seconds = self._now() - began if drops_packets else 0
+        self._await_write(backoff_seconds)
+        if faults:
+            self._await_answering(answering_count, backoff_seconds)
+
+    def _end_with_write_once(self, next_step: Step) -> None:
+        """End the calm before a round with a write-once write, since a fault is likeliest to lose the latest write."""
+        victims: Sequence[str] = ()
+        if isinstance(next_step, Fault):
+            victims = next_step.nodes
+            # A run has one such crash, so no write at all may overwrite another until the nodes are dead.
+            if next_step.kind == CRASH and (next_step.is_total or next_step.leaves_no_majority):
+                self.clients.set_sharing(False)
+        self._await_write_once(victims, 0)
+
+    def _take_step(self, function: StepFunction) -> None:
+        name, patience = step_name(function), self._settings.patience
+        self._mark(f"the step `{name}` begins")
+        error_text = self.clients.start_step(function, list(self._nodes))
+        if not self._wait(error_text.done, patience):
+            problem = f"the step `{name}` has not ended within {patience:g} s, or keeps returning False"
+            raise _Abandoned(STEP_FAILED, problem, "hint: give each of its requests a timeout, or raise `patience`")
+        if text := error_text.result():
+            hint = "hint: a step that returns False is called again"
+            raise _Abandoned(STEP_FAILED, printable(f"the step `{name}` has raised {text}"), hint)
 
     # --- faults -------------------------------------------------------------------------------------------------------
 
     def _strike(self, fault: Fault) -> None:
-        victims = [process for process in self._processes if process.node.name in fault.nodes]
+        victims = [process for process in self.processes if process.node.name in fault.nodes]
         answering = tuple(name for name in fault.nodes if name in self.clients.answering)
         if fault.kind in PARTITIONS:
             self._partition(fault, answering)
@@ -173,17 +217,22 @@ class Run:
         self.strikes.append(strike)
         self.clients.note_fault(fault.nodes)
         self._history.start_fault(fault.kind, fault.nodes, fault.links)
+        self._mark(f"the {fault} begins")
         try:
             yield strike
+            if fault.awaits_write:  # A node that catches up is likeliest to miss the latest write.
+                self._await_write_once(fault.cut_off, self._began + strike.began)
         finally:
+            self._mark(f"the {fault} ends")
             self._note_log_size()
             strike.ended = self._now()
             self._history.stop_fault(fault.kind, fault.nodes)
 
     def _crash(self, fault: Fault, answering: tuple[str, ...], victims: Sequence[NodeProcess]) -> None:
         must_listen = self._settings.ready is None
-        listeners = [victim for victim in victims if must_listen or self._network.is_listening(victim.node)]
+        listeners = [victim for victim in victims if must_listen or self.network.is_listening(victim.node)]
         _kill(victims)
+        self.clients.set_sharing(True)
         with self._recorded(fault, answering) as strike:
             self._hold(strike)
         for victim in victims:
@@ -192,9 +241,7 @@ class Run:
             self._await_listener(victim)
 
     def _partition(self, fault: Fault, answering: tuple[str, ...]) -> None:
-        network = self._network
-        if isinstance(network, Router):  # There, the nodes' own timeouts decide whether a connection breaks.
-            fault = replace(fault, breaks_connections=False)
+        network = self.network
         held_before = network.held
         network.set_partition(fault)
         with self._recorded(fault, answering) as strike:
@@ -227,19 +274,19 @@ class Run:
     def _probe_for_bypass(self) -> None:
         """Pause each node in turn. The user has excluded that fault, so it must not affect the history."""
         self._history.close()
-        for process in self._processes:
+        for process in self.processes:
             with self._paused([process]):
                 self._sleep(self._settings.outage)
 
     def _require_no_bypass(self) -> None:
-        if isinstance(self._network, Relay) and (bypass := self._network.find_bypass()):
+        if isinstance(self.network, Relay) and (bypass := self.network.find_bypass()):
             caller, callee = bypass
             problem = f"{caller} is connected to the `listen` address of {callee}, where no partition can cut it off"
             raise _Abandoned(TOO_LITTLE, problem, RELAY_HINT, NAMESPACES_HINT)
 
     def _require_dropped_packets(self) -> None:
         partitions = [strike.fault for strike in self.strikes if strike.fault.kind in PARTITIONS]
-        if not partitions or self._network.held:
+        if not partitions or self.network.held:
             return
         problem = "no partition has dropped a packet"
         hint = "hint: nodes must reach their peers at each peer's `host`; Unix sockets and files are not affected"
@@ -278,17 +325,17 @@ class Run:
         """Wait until `ready` says that the cluster has formed. Without it, wait until each node listens."""
         ready, patience = self._settings.ready, self._settings.patience
         if ready is None:
-            for process in self._processes:
+            for process in self.processes:
                 self._await_listener(process)
             return
         self.clients.start_setup(ready, list(self._nodes))
         if not self._wait(lambda: bool(self.clients.is_ready), patience):
-            raise self._never_ready()
+            raise _Abandoned(NO_PROGRESS, *never_ready_lines(self, patience))
 
     def _await_listener(self, process: NodeProcess) -> None:
         node = process.node
         patience = self._settings.patience
-        if self._wait(lambda: self._network.is_listening(node), patience):
+        if self._wait(lambda: self.network.is_listening(node), patience):
             return
         if self._settings.ready is not None:  # It may have listened only while it was the leader.
             self.remarks.append(f"{node.name} has listened before a crash, but not within {patience:g} s afterwards")
@@ -298,7 +345,7 @@ class Run:
             "hint: if a healthy node need not listen, pass `ready`",
         ]
         place = "any port"
-        if isinstance(self._network, Relay):
+        if isinstance(self.network, Relay):
             place = node.listen
             hints.append("hint: the relay needs TCP at `node.listen` or `node.client`, and cannot carry UDP")
             hints.append(NAMESPACES_HINT)
@@ -310,6 +357,12 @@ class Run:
         seconds = self._settings.patience + backoff_seconds
         if not self._wait(lambda: bool(self.clients.writers_since(since)), seconds):
             raise self._no_progress("write", seconds)
+
+    def _await_write_once(self, victims: Sequence[str], since: float) -> None:
+        """Ask for a write to a write-once key, and return as soon as it is acknowledged. The run can do without it."""
+        count = self.clients.write_once_count
+        if self.clients.prompt_write_once(victims, since):
+            self._wait(lambda: self.clients.write_once_count > count, self._settings.outage)
 
     def _await_answering(self, count: int, backoff_seconds: float) -> None:
         """Wait until that many nodes answer again, or else the next fault would hit a cluster that is still weakened.
@@ -343,53 +396,8 @@ class Run:
         self._wait(is_decided, self._settings.patience)
         return clients.unread_keys != before
 
-    def _error_mentions(self) -> list[str]:
-        lines = {process.node.name: process.last_error_line() for process in self._processes}
-        return [f"  the last mention of an error by {name}: {line}" for name, line in lines.items() if line]
-
-    def _network_hints(self) -> list[str]:
-        """List the reasons for which the clients may never have reached a node."""
-        if isinstance(self._network, Relay):
-            threads = ", ".join(adopted_threads())
-            hint = f'hint: these threads stem from a test with network="namespaces", and cannot leave it: {threads}'
-            return [hint, "hint: give each test its own threads and clients"] if threads else []
-        hints = ["hint: a node must bind `node.host`; only `call`, `ready` and the threads they start reach it"]
-        for name, namespace in self._network.namespaces.items():
-            if ports := ", ".join(map(str, namespace.private_ports())):
-                hints.append(f"hint: {name} has bound these ports only on its private loopback: {ports}")
-        return hints
-
-    def _never_ready(self) -> _Abandoned:
-        clients, patience = self.clients, self._settings.patience
-        lines = [f"{NO_PROGRESS}: `ready` has not returned True within {patience:g} s"]
-        hints = [*self._network_hints(), "hint: if the cluster is slow to form, raise `patience`"]
-        pending_seconds = time.monotonic() - clients.ready_began
-        if pending_seconds > max(patience / 2, 2 * READY_SECONDS):
-            lines.append(f"  its last call has not ended after {pending_seconds:.1f} s")
-            hints.insert(0, "hint: give each request in `ready` a timeout")
-        elif clients.ready_error:
-            lines.append(f"  its last call has raised {clients.ready_error}")
-        elif clients.is_ready is None:
-            lines.append("  its last call has returned None")
-            hints.insert(0, "hint: `ready` may lack a `return`")
-        return _Abandoned(NO_PROGRESS, *map(printable, [*lines, *self._error_mentions(), *hints]))
-
     def _no_progress(self, function: str, seconds: float) -> _Abandoned:
-        cause = self.strikes[-1].fault if self.strikes else "start"
-        errors = sorted(self.clients.latest_errors.copy().items())
-        lines = [f"{NO_PROGRESS}: no {function} has succeeded for {round(seconds, 1):g} s after the {cause}"]
-        lines += [f"  the last {called} at {node}: {text}" for (node, called), text in errors]
-        for strike in self.strikes:
-            if strike.has_stalled:
-                lines.append(f"  writes had already stalled during the {strike.fault}, from {strike.began:.2f} s")
-        lines += self._error_mentions()
-        if self.clients.outcomes[function, "ok"]:
-            lines.append(f"hint: earlier {function}s have succeeded, so the nodes may be stuck; read their output")
-        else:
-            lines.append(f"hint: no {function} has ever succeeded, so look for a mistake in `call` or `command`")
-            lines += self._network_hints()
-        lines.append("hint: on a slow machine, raise `patience`, `interval` and the timeout in `call`")
-        return _Abandoned(NO_PROGRESS, *map(printable, lines))
+        return _Abandoned(NO_PROGRESS, *no_progress_lines(self, function, seconds))
 
     def _sleep(self, seconds: float) -> None:
         self._wait(lambda: False, seconds)
@@ -400,6 +408,11 @@ class Run:
         while True:
             self._note_log_size()
             self._require_running()
+            if self.clients.has_wrong_answer:
+                # The check of the history gives the verdict. This rule shows only if that check is undecided.
+                raise _Abandoned(
+                    INCONCLUSIVE, f"The run has ended at its first wrong answer, after {self._now():.1f} s."
+                )
             if self._next_bypass_poll is not None and self._now() >= self._next_bypass_poll:
                 self._require_no_bypass()
                 self._next_bypass_poll = self._now() + BYPASS_POLL_SECONDS
@@ -407,15 +420,21 @@ class Run:
                 return True
             if time.monotonic() >= deadline:
                 return False
-            time.sleep(POLL_SECONDS)
+            self.clients.await_news(POLL_SECONDS)
 
     def _require_running(self) -> None:
         if self.clients.mistake is not None:
             raise self.clients.mistake
-        for process in self._processes:
+        for process in self.processes:
             if (code := process.exit_code) is not None:
                 problem = f"{process.node.name} has ended by itself at {self._now():.2f} s, with the exit code {code}"
                 raise _Abandoned(NODE_FAILED, problem, *process.describe())
+
+    def _mark(self, text: str) -> None:
+        """Relate the run's seconds to the time of day, by which servers log."""
+        moment = datetime.now().astimezone().isoformat(" ", "milliseconds")
+        for process in self.processes:
+            process.output.mark(f"--- comitia: {moment}, at {self._now():.2f} s: {text}")
 
     def _note_log_size(self) -> None:
         log = self._nodes[0].events
@@ -426,15 +445,11 @@ class Run:
         return time.monotonic() - self._began
 
 
-def _rounds(schedule: Sequence[Fault]) -> list[list[Fault]]:
-    """Group the faults after which the cluster may recover: each alone, but those of a burst together."""
-    rounds: list[list[Fault]] = []
-    for fault in schedule:
-        if rounds and fault.is_in_burst and rounds[-1][-1].is_in_burst:
-            rounds[-1].append(fault)
-        else:
-            rounds.append([fault])
-    return rounds
+def _as_struck(step: Step, network: Relay | Router) -> Step:
+    """In namespaces, the nodes' own timeouts decide whether a connection breaks."""
+    if isinstance(step, Fault) and isinstance(network, Router):
+        return replace(step, breaks_connections=False)
+    return step
 
 
 def _kill(processes: Sequence[NodeProcess]) -> None:

@@ -7,10 +7,11 @@ in between. A "burst" of faults follows without such recovery, to interrupt elec
 from __future__ import annotations
 
 import random
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 
 from ..hosts.plan import CRASH, KINDS, PARTITION
+from .nodes import Node
 
 ONE_WAY, PARTIAL = NAMESPACE_KINDS = "one-way-partition", "partial-partition"
 ALL_KINDS = (*KINDS, *NAMESPACE_KINDS)
@@ -34,11 +35,13 @@ class Fault:
     """True if a one-way partition drops the packets to `nodes`, and not those from them."""
     peers: tuple[str, ...] = ()
     """The nodes from which a partial partition separates `nodes`. The remaining ones reach both sides."""
+    leaves_no_majority: bool = False
+    """True if the user's own schedule strikes several nodes, and at least half of all."""
 
     @property
     def awaits_write(self) -> bool:
         """Return True if the other nodes are expected to complete a write during the fault."""
-        return self.seconds > 0 and not (self.is_total or self.is_in_burst)
+        return self.seconds > 0 and not (self.is_total or self.is_in_burst or self.leaves_no_majority)
 
     @property
     def cut_off(self) -> tuple[str, ...]:
@@ -65,6 +68,31 @@ class Fault:
     def __str__(self) -> str:
         victims = "all nodes" if self.is_total else " and ".join(self.nodes)
         return f"{self.kind} of {victims} {self.links}".rstrip()
+
+
+StepFunction = Callable[[Sequence[Node]], bool | None]
+Step = Fault | StepFunction
+Round = list[Step]
+"""The steps after which the cluster must recover."""
+
+
+def faults_in(steps: Round) -> list[Fault]:
+    return [step for step in steps if isinstance(step, Fault)]
+
+
+def step_name(function: StepFunction) -> str:
+    return getattr(function, "__name__", None) or repr(function)
+
+
+def group_rounds(schedule: Sequence[Fault]) -> list[Round]:
+    """Give each fault a round of its own, but keep those of a burst together."""
+    rounds: list[Round] = []
+    for index, fault in enumerate(schedule):
+        if index and fault.is_in_burst and schedule[index - 1].is_in_burst:
+            rounds[-1].append(fault)
+        else:
+            rounds.append([fault])
+    return rounds
 
 
 def draw_schedule(seed: int, names: Sequence[str], faults: Collection[str], outage: float) -> list[Fault]:

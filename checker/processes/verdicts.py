@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
@@ -20,6 +21,7 @@ from ..hosts.plan import TRACE
 from ..results.exercised import Exercised
 from .clients import READ, CallError
 from .contradictions import source_lines
+from .router import Router
 from .run import Run, Strike
 
 if TYPE_CHECKING:
@@ -40,6 +42,10 @@ class RunResult:
     final_keys: int = 0
     final_reads: dict[str, int] = field(default_factory=dict)
     """For each node, the number of the final keys that it has read."""
+    write_once_reads: int = 0
+    """The number of acknowledged writes to write-once keys that the final reads have covered."""
+    outside_threads: Sequence[str] = ()
+    """The threads that could not have reached the nodes."""
     lapse: str = ""
     """A remark that names the nodes which have answered earlier, but not in the end."""
     violations: list[Finding] = field(default_factory=list)
@@ -62,6 +68,9 @@ def judge_run(settings: Processes, run: Run, judge: Judge | None) -> RunResult:
     result = RunResult(run.strikes, clients.outcomes, clients.errors, clients.answered, clients.successes)
     result.final_keys = len(clients.final_keys)
     result.final_reads = {name: result.final_keys - len(keys) for name, keys in clients.unread_keys.items()}
+    result.write_once_reads = len(clients.final_write_once_keys - clients.keys_read_nowhere())
+    if isinstance(run.network, Router):
+        result.outside_threads = run.network.outside_threads
     earlier = {name for name, _ in clients.successes}
     if lapsed := [name for name in sorted(earlier - clients.answering) if not result.final_reads.get(name)]:
         result.lapse = f"in seed {run.seed}, {' and '.join(lapsed)} answered earlier, but not in the end"

@@ -1,11 +1,12 @@
 """Tests how `comitia.Processes` awaits a cluster, reads it in the end, and reports what it has seen."""
 
+import os
 import re
 import sys
 import threading
 import warnings
 from collections import Counter
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -14,6 +15,7 @@ import pytest
 from comitia import Refused, SpecError
 from comitia.checker.histories.recorder import Recorder
 from comitia.checker.hosts.failures import history_finding
+from comitia.checker.processes.clients import _describe
 from comitia.checker.processes.contradictions import source_lines
 from comitia.checker.processes.reports import give_warnings, success_lines, warning_lines
 from comitia.checker.processes.run import Run, Strike
@@ -198,7 +200,7 @@ def test_reads_that_hang_at_a_cut_off_node_are_reported_without_a_warning(succee
 @pytest.mark.pinned
 def test_an_old_key_that_only_one_node_has_lost_is_found(set_schedule, monkeypatch):
     def await_third_key(run, backoff_seconds):
-        run._wait(lambda: run.clients._key > 1, 120)
+        run._wait(lambda: run.clients._keys._shared > 1, 120)
         original(run, backoff_seconds)
 
     original = Run._await_write
@@ -245,6 +247,37 @@ def test_a_warning_that_is_newer_than_a_test_does_not_fail_it(reads, has_lone_wr
 def test_a_warning_of_a_release_can_still_be_made_an_error():
     with warnings.catch_warnings(action="error"), pytest.raises(UserWarning, match="has stopped all writes"):
         give_warnings(STORE, pass_with(1, has_stalled=True))
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("signs", [{}, {"has_stalled": True}, {"has_lone_writes": True}], ids=str)
+def test_the_warning_about_threads_fails_no_test_that_turns_warnings_into_errors(signs):
+    results = [replace(pass_with(10, **signs)[0], outside_threads=["pool_0"])]
+    expecting = pytest.warns(UserWarning, match="^warning: (in each run|during the)") if signs else nullcontext()
+    with warnings.catch_warnings(record=True, action="error") as shown, expecting as expected:
+        give_warnings(STORE, results)
+    [warning] = expected or shown
+    assert "stay in the machine's network: pool_0" in str(warning.message)
+
+
+@pytest.mark.parametrize(("interval", "count"), [(0.02, 0), (0.1, 1)])
+@pytest.mark.parametrize("has_stalled", [False, True])
+def test_an_interval_that_outlasts_the_faults_gets_a_remark(interval, count, has_stalled):
+    lines = success_lines(replace(STORE, interval=interval), pass_with(10, has_stalled=has_stalled), Exercised())
+    assert sum("`interval` is not below `outage`" in line for line in lines) == count
+
+
+def test_a_long_error_shows_both_of_its_ends_on_one_line():
+    with pytest.raises(OSError) as raised:
+        raise OSError(f"<Error of RPC:\n\tstatus = UNAVAILABLE\n{'x' * 900} Connection refused>")
+    text = _describe(raised.value)
+    assert re.fullmatch(r"OSError: <Error of RPC: status = UNAVAILABLE x+ \.\.\. x+ Connection refused>", text)
+
+
+@pytest.mark.parametrize("text", ['"root" execution of the server is not permitted', "cannot be run as root"])
+def test_a_server_that_refuses_root_gets_a_hint(text, monkeypatch):
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    assert "as another user" in str(failure_of(command=lambda node: ["sh", "-c", 'echo "$0"; exit 1', text]))
 
 
 def report_of(*steps, fault=None):

@@ -3,6 +3,7 @@
 import errno
 import itertools
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -22,7 +23,10 @@ from comitia.checker.processes.schedule import ALL_KINDS, Fault
 
 from .support import STORE, call, command, failure_of, require_namespaces
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="needs Linux"),
+    pytest.mark.filterwarnings("ignore:warning. these threads"),  # The time limit of tests has a thread.
+]
 
 NETWORKED = replace(STORE, network="namespaces")
 NAMES = "n0", "n1", "n2"
@@ -200,10 +204,44 @@ def test_threads_that_stay_in_the_namespace_are_named_to_a_later_test(short_wait
     namespaces._close_hub()
 
 
+@pytest.mark.pinned
+def test_an_older_thread_gets_a_warning_and_an_adopted_one_does_not():
+    with ThreadPoolExecutor(1, "older") as older, ThreadPoolExecutor(1, "adopted") as adopted:
+        older.submit(int).result()
+        store = replace(NETWORKED, call=lambda *request: adopted.submit(call, *request).result(), faults=[], count=1)
+        with pytest.warns(UserWarning, match="cannot reach the nodes.*older_0") as given:
+            store.check(2)
+    assert "adopted_0" not in str(given[0].message).splitlines()[0]
+    namespaces._close_hub()
+
+
+def test_clients_that_reach_no_node_are_told_of_proxies_and_older_threads(short_waits, monkeypatch):
+    def refuse(*_):
+        raise ConnectionRefusedError
+
+    monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")  # Nothing here obeys it.
+    short_waits("_await_write")
+    with ThreadPoolExecutor(1, "older") as older:
+        older.submit(int).result()
+        report = str(failure_of(network="namespaces", call=refuse, faults=[], count=1))
+    assert re.search("hint: unset .*http_proxy", report)
+    assert re.search("cannot reach them: .*older_0\nhint: with `pytest --comitia-private-network`", report)
+
+
+def test_a_system_that_refuses_the_filter_is_offered_the_private_network(monkeypatch):
+    def refuse():
+        raise OSError(errno.EBUSY, os.strerror(errno.EBUSY))
+
+    monkeypatch.setattr(namespaces, "_install_filter", refuse)
+    with pytest.raises(SpecError, match="seccomp fails") as raised:
+        replace(NETWORKED, faults=[], count=1).check(1)
+    assert re.search("WSL 2.*--comitia-private-network", raised.value.hint)
+
+
 @pytest.mark.parametrize("has_ready", [False, True])
 def test_a_port_on_the_private_loopback_is_named(has_ready, monkeypatch):
     def await_listener(run):
-        run._await_listener(run._processes[0])
+        run._await_listener(run.processes[0])
         run._settings = replace(run._settings, patience=0.3)
         original(run)
 

@@ -201,7 +201,7 @@ def test_a_lack_of_progress_shows_stalls_and_errors_of_nodes(short_waits, set_sc
     short_waits("_read_all_keys")
     report = str(failure_of(command=noisy, call=only_write, count=3))
     assert "already stalled during the pause of n0" in report
-    assert "n2.txt:1: KeyError: term" in report
+    assert "n2.txt:2: KeyError: term" in report  # The first line marks the start of the run.
     assert "no read has ever succeeded, so look for a mistake in `call`" in report
 
 

@@ -11,12 +11,16 @@ from comitia.impl.runtime.traces.tracing import merge
 
 from ..service_commands import COMMAND
 
+MAX_LAG = 8
+"""A PBFT replica has caught up if at most this many sequence numbers separate it from the furthest one."""
+
 
 def check_service(protocol, seed, **options):
     """Return the report of one run."""
     is_byzantine = protocol in BYZANTINE
     client = threading.local()
     connections = ExitStack()
+    applied = {}
 
     def command(node):
         file = node.folder.parent / "cluster.json"
@@ -27,6 +31,18 @@ def check_service(protocol, seed, **options):
         limits = ["--log-megabytes", 0.05, "--election-timeout", 3] if is_byzantine else ["--log-megabytes", 0.01]
         return [*COMMAND, "node", node.name, *places, *limits]
 
+    def require_caught_up(node):
+        """Let a read succeed only at a replica that takes part, so that the next fault waits for each one.
+
+        A PBFT client asks all replicas, so its answer says nothing about one of them.
+        """
+        furthest = max(applied.copy().values(), default=0)
+        status = client.store.blocking(client.store._inner.client.status)(node.name, 2)
+        applied[node.name] = status["applied"]
+        # A stranded replica waits for a view change, which only the next fault brings.
+        if status["applied"] < furthest - MAX_LAG and not status.get("stranded"):
+            raise comitia.Refused(f"{node.name} is catching up")
+
     def call(node, function, key, value):
         # With a connection each, some clients stay at a deposed leader while others have found the new one.
         if not hasattr(client, "store"):
@@ -34,6 +50,8 @@ def check_service(protocol, seed, **options):
             client.store = connections.enter_context(store)
         try:
             if function == "read":
+                if is_byzantine:
+                    require_caught_up(node)
                 return client.store.get(key)
             if function == "write":
                 return client.store.put(key, value)
@@ -56,8 +74,8 @@ def check_service(protocol, seed, **options):
         functions=["read", "write", "cas"],
         spec=protocol,
         events=merge_traces,
-        interval=6 if is_byzantine else 0.5,
-        outage=2 if is_byzantine else 0.7,
+        interval=1 if is_byzantine else 0.5,
+        outage=6 if is_byzantine else 0.7,
         patience=180,
         **options,
     )

@@ -1,0 +1,114 @@
+"""Chooses the keys of the clients' calls.
+
+Most writes go to one shared key, where they can be reordered or applied twice. But there the next write hides a lost
+one. So some writes around each fault go to a write-once key, which no client writes again.
+
+Keys are consecutive numbers, since a user's `call` may use them as the indexes of a table.
+"""
+
+from __future__ import annotations
+
+import itertools
+import random
+from collections import Counter
+from collections.abc import Iterable
+from typing import NamedTuple
+
+WRITES_PER_KEY = {"ok": 6, "info": 12}
+"""The clients move to a new shared key after this many writes with one outcome.
+
+A later write would hide a lost one, and unknown outcomes make the search for a linearization exponential.
+"""
+OLD_KEY_SHARE = 0.2
+WRITE_ONCE_READ_SHARE = 0.5
+MAX_ATTEMPTS = 2
+"""A writer gives up a requested write-once key after this many unknown outcomes."""
+MAX_STREAK = 2
+"""After this many write-once keys in a row, a writer uses the shared key. Otherwise a slow writer never would."""
+
+
+class Choice(NamedTuple):
+    """The key of a write. `attempts` counts the remaining attempts at a write-once key, and is 0 for the shared key."""
+
+    key: int
+    attempts: int = 0
+
+
+class Keys:
+    """The keys of one run. The caller must hold a lock."""
+
+    def __init__(self) -> None:
+        self.written: set[int] = set()
+        """The keys with an acknowledged write."""
+        self.written_once: set[int] = set()
+        """The write-once keys among them."""
+        self._numbers = itertools.count()
+        self._shared = self._previous = self._latest = next(self._numbers)
+        self._outcomes = Counter[str]()
+        self._is_sharing = True
+        self._requests: dict[str, int] = {}
+        self._urgent: set[str] = set()
+        self._streaks = Counter[str]()
+        self._refused: dict[str, int] = {}
+
+    def request(self, writers: Iterable[str]) -> None:
+        """Let each of these writers soon complete a write to a write-once key."""
+        self._requests.update(dict.fromkeys(writers, MAX_ATTEMPTS))
+
+    def demand(self, writers: Iterable[str]) -> None:
+        """Give the very next write of each of these writers a write-once key."""
+        self._urgent.update(writers)
+
+    def set_sharing(self, is_sharing: bool) -> None:
+        """Without sharing, each write gets a write-once key. The shared key is a new one afterwards."""
+        if is_sharing and not self._is_sharing:
+            self._move_on()
+        self._is_sharing = is_sharing
+
+    def choose_for_read(self, draw: random.Random) -> int:
+        # A node that is cut off must get the chance to miss the latest write, wherever that went.
+        if self._latest in self.written_once and draw.random() < WRITE_ONCE_READ_SHARE:
+            return self._latest
+        return self._previous if draw.random() < OLD_KEY_SHARE else self._shared
+
+    def choose_for_write(self, writer: str) -> Choice:
+        if writer in self._urgent or not self._is_sharing:
+            self._urgent.discard(writer)
+            return Choice(self._unused_key(writer), 1)
+        if writer in self._requests and self._streaks[writer] < MAX_STREAK:
+            self._streaks[writer] += 1
+            return Choice(self._unused_key(writer), self._requests.pop(writer))
+        self._streaks[writer] = 0
+        return Choice(self._shared)
+
+    def note_outcome(self, writer: str, choice: Choice, outcome: str) -> None:
+        if outcome == "ok":
+            self.written.add(choice.key)
+            self._latest = choice.key
+        if choice.attempts:
+            self._note_write_once(writer, choice, outcome)
+        elif choice.key == self._shared:
+            self._outcomes[outcome] += 1
+            if self._outcomes[outcome] == WRITES_PER_KEY.get(outcome):
+                self._move_on()
+
+    def _note_write_once(self, writer: str, choice: Choice, outcome: str) -> None:
+        if outcome == "ok":
+            self.written_once.add(choice.key)
+            return
+        # Failed writes must reach the shared key too, where the readers would see their effects.
+        self._streaks[writer] = MAX_STREAK
+        if outcome == "fail":
+            self._refused[writer] = choice.key
+            self._requests.setdefault(writer, choice.attempts)
+        elif choice.attempts > 1:
+            self._requests.setdefault(writer, choice.attempts - 1)
+
+    def _unused_key(self, writer: str) -> int:
+        """Reuse the key of a refused write, or else a follower would use up a key with each attempt."""
+        return self._refused.pop(writer) if writer in self._refused else next(self._numbers)
+
+    def _move_on(self) -> None:
+        self._previous = self._shared
+        self._shared = next(self._numbers)
+        self._outcomes.clear()

@@ -1,0 +1,91 @@
+"""Explains why a cluster has not formed, or has made no progress."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from ..results.escaping import printable
+from . import PRIVATE_NETWORK_OPTION
+from .clients import READY_SECONDS
+from .namespaces import adopted_threads
+from .router import NETWORKS, Router
+from .schedule import Fault, Round, faults_in, step_name
+
+if TYPE_CHECKING:
+    from .run import Run
+
+NO_PROGRESS = "no progress"
+PROXY_VARIABLES = "http_proxy", "https_proxy", "all_proxy", "grpc_proxy"
+PRIVATE_NETWORK_HINT = f"hint: with `pytest {PRIVATE_NETWORK_OPTION}`, every thread reaches the nodes"
+
+
+def never_ready_lines(run: Run, patience: float) -> list[str]:
+    clients = run.clients
+    lines = [f"{NO_PROGRESS}: `ready` has not returned True within {patience:g} s"]
+    hints = [*_network_hints(run), "hint: if the cluster is slow to form, raise `patience`"]
+    pending_seconds = time.monotonic() - clients.ready_began
+    if pending_seconds > max(patience / 2, 2 * READY_SECONDS):
+        lines.append(f"  its last call has not ended after {pending_seconds:.1f} s")
+        hints.insert(0, "hint: give each request in `ready` a timeout")
+    elif clients.ready_error:
+        lines.append(f"  its last call has raised {clients.ready_error}")
+    elif clients.is_ready is None:
+        lines.append("  its last call has returned None")
+        hints.insert(0, "hint: `ready` may lack a `return`")
+    return list(map(printable, [*lines, *_error_mentions(run), *hints]))
+
+
+def no_progress_lines(run: Run, function: str, seconds: float) -> list[str]:
+    cause = _round_name(run.rounds[-1]) if run.rounds else "the start"
+    errors = sorted(run.clients.latest_errors.copy().items())
+    lines = [f"{NO_PROGRESS}: no {function} has succeeded for {round(seconds, 1):g} s after {cause}"]
+    lines += [f"  the last {called} at {node}: {text}" for (node, called), text in errors]
+    for strike in run.strikes:
+        if strike.has_stalled:
+            lines.append(f"  writes had already stalled during the {strike.fault}, from {strike.began:.2f} s")
+    lines += _error_mentions(run)
+    if run.clients.outcomes[function, "ok"]:
+        lines.append(f"hint: earlier {function}s have succeeded, so the nodes may be stuck; read their output")
+        lines.append("hint: if they need an operator now, put a function after that fault in `schedule`")
+    else:
+        lines.append(f"hint: no {function} has ever succeeded, so look for a mistake in `call` or `command`")
+        lines += _network_hints(run)
+    lines.append("hint: on a slow machine, raise `patience`, `interval` and the timeout in `call`")
+    return list(map(printable, lines))
+
+
+def _round_name(steps: Round) -> str:
+    faults = faults_in(steps)
+    names = [f"a burst of {len(faults)} faults"] if len(faults) > 1 else [f"the {fault}" for fault in faults]
+    names += [f"`{step_name(step)}`" for step in steps if not isinstance(step, Fault)]
+    return " and ".join(names)
+
+
+def _error_mentions(run: Run) -> list[str]:
+    lines = {process.node.name: process.output.last_error_line() for process in run.processes}
+    return [f"  the last mention of an error by {name}: {line}" for name, line in lines.items() if line]
+
+
+def _network_hints(run: Run) -> Iterator[str]:
+    """List the reasons for which the clients may never have reached a node."""
+    network = run.network
+    if not isinstance(network, Router):
+        if threads := ", ".join(adopted_threads()):
+            yield f'hint: these threads stem from a test with network="namespaces", and cannot leave it: {threads}'
+            yield f"hint: run `pytest {PRIVATE_NETWORK_OPTION}`, or give each test its own threads and clients"
+        return
+
+    yield "hint: a node must bind `node.host`"
+    if network.needs_filter:
+        yield "hint: only `call`, `ready` and the threads they start reach the nodes"
+        if network.outside_threads:
+            yield f"hint: these threads are older, and cannot reach them: {', '.join(network.outside_threads)}"
+        yield PRIVATE_NETWORK_HINT
+    for name, namespace in network.namespaces.items():
+        if ports := ", ".join(map(str, namespace.private_ports())):
+            yield f"hint: {name} has bound these ports only on its private loopback: {ports}"
+    if proxies := " and ".join(name for name, value in os.environ.items() if value and name.lower() in PROXY_VARIABLES):
+        yield f"hint: unset {proxies}, since no proxy reaches the nodes at {NETWORKS}.0.0/16"

@@ -1,0 +1,70 @@
+"""Tests the folders that `comitia.Processes` keeps, and the marks of the faults in the nodes' output."""
+
+import re
+import sys
+import warnings
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from comitia.checker.processes import reports
+from comitia.checker.processes.outputs import Output
+
+from .support import STORE, command
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+
+
+def warn_if(monkeypatch, condition):
+    monkeypatch.setattr(reports, "_advisory_lines", lambda _, results: ["warning: odd"] * condition(results))
+
+
+@pytest.mark.pinned
+def test_a_pass_that_warns_keeps_its_first_such_run_with_marked_output(monkeypatch):
+    def greeting(node):
+        return ["sh", "-c", 'echo started; exec "$@"', "sh", *command(node)]
+
+    def read_output(nodes):
+        outputs.append(nodes[1].folder.with_suffix(".txt").read_text())
+
+    outputs = []
+    warn_if(monkeypatch, bool)
+    with pytest.warns(UserWarning, match="warning: odd\nThe folder failed-runs/.*/warned-seed-1 has"):
+        report = replace(STORE, command=greeting, schedule=["crash of n1 for 0 s", read_output]).check(2)
+    [folder] = Path("failed-runs").glob("*/*")
+    assert str(folder) in report
+    assert {"history.jsonl", "schedule.txt", "report.txt", "n0"} <= {path.name for path in folder.iterdir()}
+    assert outputs == ["started\nstarted\n"] * 2  # A test of 0.8.0 may parse that file.
+    moment = r"--- comitia: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}[+-]\d\d:\d\d, at \d+\.\d\d s: "
+    assert re.sub(moment, "", (folder / "n1.txt").read_text()).splitlines() == [
+        *("the run begins", "started", "the crash of n1 begins", "the crash of n1 ends"),
+        *("started", "the step `read_output` begins"),
+    ]
+    assert "the crash of n1 begins" in (folder / "n0.txt").read_text()
+
+
+def test_a_warning_that_later_runs_make_up_for_keeps_nothing(monkeypatch):
+    warn_if(monkeypatch, lambda results: len(results) == 1)
+    assert "warning" not in replace(STORE, faults=[], count=1).check(2)
+    assert not Path("failed-runs").exists()
+
+
+@pytest.mark.pinned
+def test_a_folder_that_cannot_be_kept_fails_no_pass(monkeypatch):
+    warn_if(monkeypatch, bool)
+    Path("failed-runs").touch()
+    with warnings.catch_warnings(record=True, action="error") as given:
+        replace(STORE, faults=[], count=1).check(1)
+    assert "warned-seed-1 cannot be written" in str(given[0].message)
+
+
+def test_marks_tear_no_line_and_count_in_the_place_of_an_error():
+    output = Output(Path("n0.txt"))
+    output.mark("first")
+    output.path.write_text("one\ntw")
+    output.mark("an error in a mark")
+    output.path.write_text("one\ntwo\npanic")
+    output.mark("last error")
+    assert output.last_error_line() == "n0.txt:5: panic"
+    output.insert_marks()
+    assert output.path.read_text() == "first\none\ntwo\nan error in a mark\npanic\nlast error\n"

@@ -1,0 +1,145 @@
+"""Tests the setting `schedule` of `comitia.Processes`, and the schedules that seeds draw without it."""
+
+import hashlib
+import re
+import sys
+from dataclasses import replace
+from operator import attrgetter
+
+import pytest
+from comitia import Refused, SpecError
+from comitia.checker.processes.own_schedule import read_schedule, schedule_text
+from comitia.checker.processes.run import Run
+from comitia.checker.processes.schedule import ALL_KINDS, KINDS
+
+from .support import STORE, call, failure_of
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+
+NETWORKED = replace(STORE, network="namespaces", faults=ALL_KINDS, count=3, outage=2)
+fields_of = attrgetter(
+    *("kind", "nodes", "seconds", "is_total", "is_in_burst"),
+    *("breaks_connections", "is_inbound", "peers", "awaits_write"),
+)
+
+
+@pytest.mark.pinned
+def test_seeds_keep_the_schedules_of_0_8_0():
+    stores = [replace(NETWORKED, count=count) for count in (3, 4, 5)]
+    rounds = [steps for seed in range(50) for store in stores for steps in store._rounds(seed)]
+    faults = [fields_of(fault) for steps in rounds for fault in steps]
+    assert hashlib.sha256(repr(faults).encode()).hexdigest()[:16] == "1182740bf1b9d419"
+    assert sorted({len(steps) for steps in rounds}) == [1, 6]
+
+
+@pytest.mark.parametrize("count", [2, 3, 4, 5])
+@pytest.mark.parametrize("network", ["relay", "namespaces"])
+def test_a_printed_schedule_is_read_as_the_same_faults(network, count):
+    def comparable(rounds):
+        return [[fields_of(replace(fault, seconds=round(fault.seconds, 3))) for fault in steps] for steps in rounds]
+
+    is_relay = network == "relay"
+    store = replace(NETWORKED, network=network, count=count, faults=KINDS if is_relay or count == 2 else ALL_KINDS)
+    for seed in range(5):
+        drawn = [
+            [replace(fault, breaks_connections=is_relay and fault.breaks_connections) for fault in steps]
+            for steps in store._rounds(seed)
+        ]
+        setting = eval(f"dict({schedule_text(drawn)})")
+        assert comparable(read_schedule(replace(store, **setting))) == comparable(drawn)
+
+
+@pytest.mark.parametrize(
+    ("schedule", "message"),
+    [
+        ("crash of n0", "`schedule` must be a list"),
+        (["crash n0"], "`schedule[0]` is 'crash n0'"),
+        (["crash of n0 for -1 s"], "`schedule[0]` is"),
+        ([[]], "`schedule[0]` is []"),
+        (["crash of n0", ["pause of n0", ["pause of n1"]]], "`schedule[1][1]` is"),
+        ([lambda: None], "`schedule[0]` is <function"),
+        (["flood of n0"], "`faults` does not have flood"),
+        (["crash of n3"], "the nodes are n0, n1, n2"),
+        (["crash of n0 and n0"], "names a node twice"),
+        (["crash of n0 (inbound)"], "and no other fault, has (inbound)"),
+        (["one-way-partition of n0"], "has (inbound) or (outbound)"),
+        (["partition of n0 from n1"], "and no other fault, has `from`"),
+        (["partial-partition of n0 from n1 and n2"], "must spare a node"),
+        (["partition of n0, breaking connections"], "only a partition of the relay"),
+    ],
+)
+def test_an_invalid_step_is_refused_with_its_place(schedule, message):
+    with pytest.raises(SpecError, match=re.escape(message)):
+        replace(NETWORKED, schedule=schedule)
+
+
+def test_only_a_fault_that_leaves_a_majority_awaits_a_write():
+    rounds = read_schedule(replace(NETWORKED, schedule=["crash of n0", "crash of n0 and n1"]))
+    assert [(fault.seconds, fault.awaits_write) for [fault] in rounds] == [(2, True), (2, False)]
+
+
+def needing_operator():
+    """Return a `call` that refuses after a crash, and the operator's function, which succeeds at its second call."""
+    attempts = []
+
+    def guarded_call(node, *request):
+        if node.restarted and len(attempts) < 2:
+            raise Refused("waiting for an operator")
+        return call(node, *request)
+
+    def bootstrap(nodes):
+        attempts.append([node.restarted for node in nodes])
+        return attempts == [[True, True]] * 2
+
+    return guarded_call, bootstrap
+
+
+@pytest.mark.pinned
+def test_a_function_runs_before_the_cluster_must_recover():
+    guarded_call, bootstrap = needing_operator()
+    report = replace(STORE, call=guarded_call, schedule=["crash of all nodes for 0 s", bootstrap]).check(1)
+    assert "faults: crash 1\n" in report
+
+
+def test_a_lack_of_progress_names_the_whole_burst(monkeypatch):
+    def impatient_after_faults(run, backoff_seconds):
+        if run.strikes:
+            run._settings = replace(run._settings, patience=0.3)
+        original(run, backoff_seconds)
+
+    def look(nodes):
+        return None
+
+    original = Run._await_write
+    monkeypatch.setattr(Run, "_await_write", impatient_after_faults)
+    schedule = [["pause of n0 for 0 s", "crash of all nodes for 0 s"], look]
+    report = str(failure_of(call=needing_operator()[0], schedule=schedule))
+    assert "after a burst of 2 faults and `look`" in report
+    assert "put a function after that fault in `schedule`" in report
+    assert '        "crash of all nodes for 0 s",\n        look,\n    ],\n]' in report
+
+
+def test_an_exception_of_a_step_fails_the_run():
+    failure = failure_of(schedule=[lambda nodes: {}["leader"]])
+    assert failure.rule == "step failed"
+    assert "has raised KeyError: 'leader' (test_own_schedule.py:" in str(failure)
+
+
+def test_a_step_that_never_succeeds_fails_the_run(short_waits):
+    short_waits("_take_step")
+    assert "keeps returning False" in str(failure_of(schedule=[lambda nodes: False]))
+
+
+def test_a_step_must_return_a_boolean_or_nothing():
+    with pytest.raises(SpecError, match=r"`<lambda>` has returned \[False\]"):
+        replace(STORE, schedule=[lambda nodes: [False]]).check(1)
+
+
+def test_a_pass_names_what_its_own_schedule_has_left_out():
+    assert "what a crash would lose" in replace(STORE, schedule=[]).check(1)
+
+
+def test_a_burst_of_partitions_that_hold_nothing_back_gets_a_warning():
+    store = replace(STORE, call=lambda node, *request: call(node.cluster[0], *request))
+    with pytest.warns(UserWarning, match="no partition has held anything back"):
+        replace(store, schedule=[["partition of n1"]]).check(1)
