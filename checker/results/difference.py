@@ -82,10 +82,12 @@ def changes(
 
 def _shorter(whole: Change, parts: list[Change]) -> list[Change]:
     """Prefer the change of a whole function to its parts, if it keeps at most half its entries and is shorter."""
+    if len(parts) < 2 or all(part.is_element for part in parts):
+        return parts  # An element that moves between two sets reads better as a move.
     old = entries(whole.before)
     new = entries(whole.after)
     kept = sum(key in old and old[key] == entry for key, entry in new.items())
-    if len(parts) < 2 or 2 * kept > max(len(old), len(new)):
+    if 2 * kept > max(len(old), len(new)):
         return parts
     return [whole] if _length(whole) < sum(map(_length, parts)) else parts
 

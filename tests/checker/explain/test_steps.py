@@ -31,6 +31,11 @@ Next == cmd' = <<<<"drop", 3>>>> /\ table' = <<1, 1, 0, 0, 0>> /\ texts' = <<tex
     assert "cmd[1][3]" in json.dumps(json.loads((tmp_path / "out.json").read_text()))  # Programs still get each change.
 
 
+def test_an_element_that_moves_is_no_replacement(report):
+    body = "VARIABLE inbox\nInit == inbox = <<{1}, {}>>\nNext == inbox' = <<{}, {1}>>"
+    assert "inbox[2] + 1; inbox[1] - 1" in report(body, "", "--invariant", "inbox[2] = {}")
+
+
 def test_the_path_to_a_goal_has_the_form_of_a_counterexample(report):
     body = "VARIABLES x, y\nInit == x = 0 /\\ y = {}\nNext == x' = (x + 1) % 3 /\\ y' = {x}"
     reached = report(body, "", "--reachable", "x = 2")
