@@ -118,7 +118,7 @@ def _peers(choice: Refused, ranked: Sequence[Refused]) -> tuple[Binding, ...]:
         return ()
     local, own = process
     alike = [other for other in ranked if _guard(other) == _guard(choice) and not _is_other_case(other)]
-    values = (value for other in alike for name, value in other.action.names if name.span == local.span)
+    values = (value for other in alike for name, value in other.action.names if name.name == local.name)
     return tuple(binding(local.name, value) for value in dict.fromkeys(values) if value != own)
 
 
