@@ -21,8 +21,8 @@ EXERCISES = {
     Exercise.UNUSED: "no model of this check uses it",
 }
 REMEDIES = {
-    Exercise.NARROWS: "try larger constants",
-    Exercise.NOT_REACHED: "try larger constants",
+    Exercise.NARROWS: "try larger or other constants",
+    Exercise.NOT_REACHED: "try larger or other constants",
     Exercise.IN_PROPERTY: "try `--reachable` with a state that needs it",
     Exercise.NOT_COMPARED: "try `--reachable` with a state that needs it",
     Exercise.NOT_HUNTED: "try a hunt that uses it",
@@ -50,6 +50,10 @@ def caveats(comparison: Comparison) -> Iterator[str]:
             names = [edit.name for edit in comparison.edits if proof.short_name in edit.fails]
             subject = f"{_listed(names)} is edited" if len(names) == 1 else "the copy is edited"
             yield f"{subject} and its proof fails ({SAFE_EDITS_FAIL}; try `comitia prove inductive {proof.name}`)"
+            return
+    if unproved := [edit for edit in comparison.edits if edit.unfinished_proof]:
+        advice = f"try `comitia prove inductive {unproved[0].unfinished_proof}`"
+        yield f"the edit of {_listed([edit.name for edit in unproved])} is not proved for any size ({advice})"
 
 
 def comparison_lines(comparison: Comparison, *, has_passed: bool) -> Iterator[str]:

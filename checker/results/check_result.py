@@ -340,6 +340,8 @@ class EditReport(Struct, eq=True):
     fails: tuple[str, ...] = ()
     """The proofs that fail in a part that uses the edit."""
     is_tested: bool | None = None
+    unfinished_proof: str | None = None
+    """A proof for any size that was not run to its end, if the edit adds steps and no other such proof holds."""
 
 
 class ProofReport(Struct, eq=True):

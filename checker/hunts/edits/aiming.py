@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 from math import ceil
+from pathlib import Path
 
 from ....model.diagnostics import SpecError
 from ....model.files import is_file
@@ -21,7 +22,7 @@ from ....model.warning_kinds import Notice, WarningKind
 from ...control.interface import Aim
 from ...report.comparison import EXERCISES, REMEDIES
 from ...results.check_result import CheckResult, Comparison, EditReport, Exercise, NewStep
-from ...targets.catalog import CatalogHunt, Suite, Target
+from ...targets.catalog import CatalogHunt, CatalogModel, Suite, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules
 from .differences import by_file, config_words, copied_protocol, edits_of
@@ -103,9 +104,22 @@ class CopyCheck:
             if (uses := by_family[family]) is not None:
                 self._evidence.uses[hunt] = uses
 
+        for problem in filter(None, map(load, self._added_models())):
+            self._evidence.note_other_model(self._edits.uses(problem))
+
         self._proofs.survey()
-        self._evidence.list_edits(self._edits, self._model.name.rpartition("/")[2], self._proofs)
+        self._evidence.list_edits(self._edits, _short_name(self._model), self._proofs)
         return list(self._evidence.reports.values())
+
+    def _added_models(self) -> list[CatalogHunt]:
+        """Return a hunt without steps for each model that the original lacks, or whose configuration is edited."""
+        assert self._original is not None
+        released = {_short_name(model) for model in self._original.models}
+        return [
+            CatalogHunt((), 0, _short_name(model))
+            for model in Suite(self._model.protocol, self._model.root).models
+            if _short_name(model) not in released or Path(model.config).name in self._edits.files
+        ]
 
     def rank(self, hunt: CatalogHunt) -> tuple[bool, bool]:
         """Return a key that sorts first the hunts whose steps use an edit, and then those whose properties do."""
@@ -159,7 +173,7 @@ class CopyCheck:
         if self._original is None or self._has_own_seed or configuration.seed_offset:
             return False
         hunt = configuration.hunt
-        name = f"{self._original.name}/{self._model.name.rpartition('/')[2]}"
+        name = f"{self._original.name}/{_short_name(self._model)}"
         model = next((model for model in self._original.models if model.name == name), None)
         if model is None or hunt not in model.hunts:
             return False
@@ -179,7 +193,7 @@ class CopyCheck:
 
     def prove(self) -> None:
         removing = self._evidence.removing()
-        self._proofs.run(PROOF_SECONDS * len(self._model.hunts), removing)
+        self._proofs.run(PROOF_SECONDS * len(self._model.hunts), removing, self._evidence.overridden)
 
     def further_hunts(self, model: Problem, *, checks_lemmas: bool) -> list[tuple[CatalogHunt, int]]:
         """Choose the hunts that follow the listed ones, each with its steps. `model` is the checked one."""
@@ -279,6 +293,10 @@ class CopyCheck:
 
         hunt, visit = min(met, key=lambda pair: pair[1].signs.level)
         return new_step_of(load(hunt), visit.signs, visit.scope)
+
+
+def _short_name(model: CatalogModel) -> str:
+    return model.name.rpartition("/")[2]
 
 
 def _has_sign(visit: Visit) -> bool:

@@ -43,6 +43,9 @@ class Evidence:
         self.reports: dict[Edit, EditReport] = {}
         """The edits that get a line of their own, which helpers do not."""
         self.visits: list[tuple[CatalogHunt, Visit]] = []
+        self.overridden: set[str] = set()
+        """The new definitions that a model replaces. A proof would be about another protocol."""
+        self._of_other_models: set[Edit] = set()
         self._own: set[Edit] = set()
         self._in_properties: set[Edit] = set()
 
@@ -51,13 +54,18 @@ class Evidence:
         uses = edits.uses(problem)
         self._own |= own_edits(problem, edits, uses.in_behaviour) | (uses.anywhere - uses.in_behaviour)
         self._in_properties |= edits.rules_in_properties(problem, lemmas)
+        self.overridden.update(edits.overridden(problem))
         return uses
+
+    def note_other_model(self, uses: Uses) -> None:
+        """Note the new properties of a model that this check does not run. They change nothing that it checks."""
+        self._of_other_models.update(edit for edit in uses.anywhere - uses.in_behaviour if edit.is_new)
 
     def list_edits(self, edits: Edits, checked_model: str, proofs: Proofs) -> None:
         """Fill in `reports`, once all models are examined."""
         for edit in edits.definitions:
             users = [hunt for hunt, uses in self.uses.items() if edit in uses.anywhere]
-            if edit in self._own or not (users or edit.is_in_new_module):
+            if edit in self._own or not (users or edit.is_in_new_module or edit in self._of_other_models):
                 models = dict.fromkeys((hunt and hunt.model) or checked_model for hunt in users)
                 self.reports[edit] = EditReport(edit.name, edit.file, tuple(models), proofs.using(edit))
 
@@ -73,12 +81,16 @@ class Evidence:
         if exercise is Exercise.UNUSED and any(edit not in outcome.in_steps for outcome in (*proved, *failed)):
             exercise = Exercise.AS_WRITTEN  # a lemma of a proof
         # A proof may claim nothing about the harm of an edit. So it only confirms an edit that looks harmless anyway.
-        is_covered = exercise is Exercise.NARROWS and any(outcome.proof.any_size for outcome in proved)
+        is_general = any(outcome.proof.any_size for outcome in proved)
+        is_covered = exercise is Exercise.NARROWS and is_general
+        skipped = [outcome for outcome in outcomes if outcome.answer == ProofReport.NOT_RUN and outcome.proof.any_size]
+        needs_proof = exercise is Exercise.EXERCISED and not is_general
         return replace(
             self.reports[edit],
             exercise=exercise,
             proved_by=tuple(outcome.report().short_name for outcome in proved),
             fails=tuple(outcome.report().short_name for outcome in failed),
+            unfinished_proof=skipped[0].proof.name if skipped and needs_proof else None,
             is_tested=exercise not in REMEDIES or is_covered,
         )
 

@@ -70,7 +70,7 @@ def with_probes(compared: Compared, edits: Edits, own: frozenset[Edit]) -> Probe
     """Add a probe for each edit in `own` that needs one."""
     problem = compared.problem
     assert problem.init is not None and problem.next is not None
-    shapes = Shapes(problem)
+    shapes = Shapes(problem, is_helper=edits.is_new)
     if shapes.implies(problem.init, compared.init) and shapes.implies(problem.next, compared.next):
         return Probed(problem, (), own, None)
 

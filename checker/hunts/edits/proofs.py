@@ -45,7 +45,7 @@ class Outcome(Struct):
     answer: str | None
     reason: str = ""
     edits: frozenset[Edit] = frozenset()
-    """The edits of which it is proved, or those in the part that fails."""
+    """The edits of which it is proved, or those in the part that fails. If it is not run, all that it uses."""
     in_steps: frozenset[Edit] = frozenset()
     """The edits that its Init and Next use."""
     actions: tuple[str, ...] | None = None
@@ -102,10 +102,11 @@ class Proofs:
         uses = self._edits.uses(problem, _claimed(claim))
         return uses.anywhere if uses.may_change_result else None
 
-    def run(self, allowance_seconds: float, removing: Set[Edit]) -> None:
+    def run(self, allowance_seconds: float, removing: Set[Edit], overridden: Set[str]) -> None:
         """Run the strongest proofs first, and none after a failure. Leave out one that would show nothing further.
 
         The edits in `removing` only remove steps. They can do no harm, so they are worth only a quick proof.
+        `overridden` names the new definitions that a model's configuration replaces.
         """
         by_strength = sorted(self._affected, key=lambda pair: _weakness(pair[0]))
         for proof, used in by_strength:
@@ -115,6 +116,8 @@ class Proofs:
                 continue
             if find_spec("z3") is None:
                 outcome = Outcome(proof, ProofReport.NOT_RUN, "the prover is not installed")
+            elif overridden:
+                outcome = Outcome(proof, ProofReport.NOT_RUN, f"a model's configuration replaces {min(overridden)}")
             elif self.failure is not None:
                 outcome = Outcome(proof, ProofReport.NOT_RUN, "another proof has failed")
             else:
@@ -122,6 +125,8 @@ class Proofs:
                 attempt = partial(_run, proof, self._as_released(proof), self._edits, allowance_seconds)
                 outcome = run_one(attempt).result or Outcome(proof, ProofReport.NOT_RUN, "it has run out of memory")
             allowance_seconds -= outcome.seconds
+            if outcome.answer == ProofReport.NOT_RUN:
+                outcome = replace(outcome, edits=used)
             if outcome.answer is not None:
                 self.outcomes.append(outcome)
 

@@ -5,24 +5,36 @@ Equal *shapes* have equal meanings. Different shapes may have equal meanings too
 
 from __future__ import annotations
 
-from collections.abc import Set
+from collections.abc import Callable, Iterator, Set
 
 from ....model.problem import Problem
 from ....model.semantics import ir
+from ....model.semantics.names import bound_by, referent
 from ....model.semantics.operators import Operator
+from ....model.semantics.substitute import unfold
 from ....model.structs import names_of
 from ....model.values import show
 from ...analysis.actions import entered_definition
+from ...analysis.reachable import nodes_of
 
 NARROWER_RELATIONS = {("<", r"\leq"), ("=", r"\leq"), (">", r"\geq"), ("=", r"\geq"), ("<", "#"), (">", "#")}
 """The first relation of each pair implies the second, for the same operands."""
 
 
 class Shapes:
-    """Numbers the shapes of one model's formulas. Numbers are comparable with those of the model `beside`."""
+    """Numbers the shapes of one model's formulas. Numbers are comparable with those of the model `beside`.
 
-    def __init__(self, problem: Problem, beside: Shapes | None = None) -> None:
+    A call of a definition for which `is_helper` holds has the shape of its body, with the arguments substituted.
+    """
+
+    def __init__(
+        self,
+        problem: Problem,
+        beside: Shapes | None = None,
+        is_helper: Callable[[ir.Definition], bool] = lambda _definition: False,
+    ) -> None:
         self._problem = problem
+        self._is_helper = is_helper
         self._numbers: dict[object, int] = {} if beside is None else beside._numbers
         self._known: dict[ir.Node | ir.Definition, int] = {}
         self._recursing: set[ir.Definition] = set()
@@ -33,9 +45,24 @@ class Shapes:
         if not isinstance(value, ir.Node | ir.Definition):
             return self._number(value)
         if value not in self._known:
-            shape = self._number(value)
+            body = self._unfolded(value)
+            shape = self._number(value) if body is None else self.of(body)
             self._known[value] = shape
         return self._known[value]
+
+    def _unfolded(self, call: object) -> ir.Expr | None:
+        """Return the body of a helper's call, or None for any other value."""
+        if not isinstance(call, ir.Call) or call.stands_for:
+            return None
+        helper = entered_definition(self._problem, call)
+        if helper is None or helper.is_let_bound or not self._is_helper(helper):
+            return None
+        # A shape knows a local by its name alone. So a name that the helper binds would capture that of an argument.
+        bound = {name.name for node in _nodes_in(helper.body) for name in bound_by(node)}
+        passed = (referent(node) for node in nodes_of(self._problem, *call.args) if isinstance(node, ir.Node))
+        if any(isinstance(name, ir.Local) and name.name in bound for name in passed):
+            return None
+        return unfold(call, helper)
 
     def _number(self, value: object) -> int:
         return self._numbers.setdefault(self._parts(value), len(self._numbers))
@@ -87,6 +114,8 @@ class Shapes:
         return self._implications[pair]
 
     def _is_narrower(self, stronger: ir.Argument, weaker: ir.Argument) -> bool:
+        if (body := self._unfolded(stronger)) is not None and self.implies(body, weaker):
+            return True
         match stronger, weaker:
             case _, ir.Junction(is_and=True):
                 return all(self.implies(stronger, conjunct) for conjunct in weaker.items)
@@ -130,3 +159,9 @@ class Shapes:
                 return self.implies(formula, old_formula)
             case _:
                 return False
+
+
+def _nodes_in(node: ir.Node) -> Iterator[ir.Node]:
+    yield node
+    for child in ir.children(node):
+        yield from _nodes_in(child)

@@ -58,6 +58,10 @@ class Edits:
                 return edit
         return None
 
+    def is_new(self, definition: ir.Definition) -> bool:
+        edit = self.at(definition.span)
+        return edit is not None and edit.is_new
+
     def _is_in_copy(self, path: Path) -> bool:
         """Tell the copy's files from the original's, which have the same names."""
         if path not in self._is_own:
@@ -77,6 +81,11 @@ class Edits:
         called = (definition_of(problem, call) for call in calls if self.at(call.span) is None)
         edits = (self.at(definition.span) for definition in called if definition and not definition.is_let_bound)
         return frozenset(edit for edit in edits if edit is not None and edit.is_new)
+
+    def overridden(self, problem: Problem) -> list[str]:
+        """Name the new definitions that the configuration of a model replaces."""
+        names = (*problem.constants, *problem.overrides)
+        return [name.name for name in names if isinstance(name, ir.Definition) and self.is_new(name)]
 
     def rules_in_properties(self, problem: Problem, lemmas: Container[str]) -> frozenset[Edit]:
         """Return the edits that a safety property reads, except its own conjuncts and the helpers of other edits."""

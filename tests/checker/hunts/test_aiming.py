@@ -223,7 +223,7 @@ def test_each_edit_is_judged_alone(compiler):
         "Spare": "unused",
         "FewTurns": "checked as written",
     }
-    assert "mine/standard: no error found, but the edit of Drain, Spare is not tested (try larger constants" in output
+    assert "mine/standard: no error found, but the edit of Drain, Spare is not tested (try larger or other" in output
     assert check("--workers", "3")[1]["comparison"] == report["comparison"]
 
 
@@ -284,6 +284,30 @@ def test_a_rule_that_has_moved_to_a_new_module_is_judged(compiler, rule, exercis
     _, report = check()
     assert exercises(report) == {"Has": exercise}
     assert report["comparison"]["differences"]["Rules.tla"] == ["the whole module"]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("helper", "call", "exercise"),
+    [
+        ("Below(n) == level < n", "Below(3)", "only removes steps"),
+        ("Raised(n) == n", "Raised(level) < 3", "only removes steps"),
+        ("Below(n) == level < n", "Below(4)", "exercised"),
+    ],
+    ids=["guard", "value", "other-argument"],
+)
+def test_a_guard_that_has_moved_into_a_helper_adds_no_step(compiler, helper, call, exercise):
+    edit("Tank.tla", "MayFill == level < 3", f"{helper}\nMayFill == {call}")
+    assert exercises(check("--strict")[1]) == {"MayFill": exercise}
+
+
+@pytest.mark.pinned
+def test_a_new_invariant_is_untested_only_if_no_model_has_it(compiler):
+    edit("Tank.tla", "Spare ==", "Calm == turns < 5\nSpare ==")
+    assert exercises(check("--strict", exit_code=1)[1]) == {"Calm": "unused"}
+    with Path("mine/models.toml").open("a") as suite:
+        suite.write('[[model]]\nname = "own"\nmodule = "MCTank.tla"\ninvariant = "Calm"\n')
+    assert exercises(check("--strict")[1]) == {}
 
 
 def add_nodes(assumption="TRUE"):
@@ -471,6 +495,23 @@ def test_a_proof_that_needs_too_much_work_is_neither_proved_nor_failed(monkeypat
     edit("Tank.tla", "level < 3", "level < 5")
     output, _ = check("--engine", "interpreted")
     assert "bounded is not run: it needs more work than a check allows" in output
+
+
+@pytest.mark.pinned
+def test_a_proof_for_any_size_that_is_left_out_is_in_the_first_line(compiler):
+    add_proof(ANY_SIZE, seconds=100)
+    edit(*ONE_MORE)
+    advice = "(try `comitia prove inductive mine/bounded`)"
+    assert f"no error found, but the edit of MayFill is not proved for any size {advice}" in check("--strict")[0]
+
+
+@pytest.mark.pinned
+def test_nothing_is_proved_if_a_model_replaces_a_new_helper(compiler):
+    add_proof(ANY_SIZE)
+    edit("Tank.tla", "MayFill == level < 3", "Extra == FALSE\nLate == turns = 8\nMayFill == level < 4 \\/ Extra")
+    assert check()[1]["comparison"]["proofs"] == {"bounded": "proved"}
+    edit("MCTank.cfg", "Top = 1", "Top = 1 Extra <- Late")
+    assert "bounded is not run: a model's configuration replaces Extra" in check()[0]
 
 
 def test_a_missing_prover_fails_no_check(compiler, monkeypatch):

@@ -65,6 +65,18 @@ def test_only_a_narrower_formula_implies_another(tmp_path, stronger, weaker, is_
     assert not Shapes(problem).implies(second, first)
 
 
+def test_the_body_of_a_helper_captures_no_argument(tmp_path):
+    helper = r"Some(m) == \E n \in 1..2 : n # m"
+    formulas = [r"\E n \in 1..2 : Some(n)", r"\E k \in 1..2 : Some(k)", r"\E k \in 1..2 : \E n \in 1..2 : n # k"]
+    formulas += [r"Never == \E n \in 1..2 : n # n", r"\E n \in 1..2 : Never"]
+    definitions = [text if "==" in text else f"F{number} == {text}" for number, text in enumerate(formulas)]
+    problem = load(tmp_path, HEAD + "\n".join([helper, *definitions]))
+    shapes = Shapes(problem, is_helper=lambda definition: definition.name in ("Some", "Never"))
+    shape = {number: shapes.of(problem.module.definitions[f"F{number}"].body) for number in (0, 1, 2, 4)}
+    assert shape[1] == shape[2]
+    assert shape[0] != shape[4]
+
+
 def test_an_edit_changes_the_shape_of_each_definition_in_its_recursion(tmp_path):
     problems = load(tmp_path / "old", HEAD), load(tmp_path / "new", HEAD.replace("n = 0", "n = 1"))
     old = Shapes(problems[0])
