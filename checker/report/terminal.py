@@ -30,7 +30,8 @@ LONG_SEARCH_SECONDS = 120
 """A longer search is costly to repeat, so its report omits nothing."""
 NOTABLE_COLLISION_CHANCE = 1e-6
 MAX_LINES = 52
-"""The lines for a finding that ends in a refused step or a loop. With the counts, they stay within 60."""
+"""The lines for a finding that has an answer. With the counts and warnings, they stay within 60."""
+MIN_STEP_LINES = 15
 FULL_HINT = "`comitia check --full` shows the complete states and the full explanation"
 NAMES_HINT = "`comitia check --full` names the bounds, the lemmas and the specifications"
 
@@ -146,9 +147,7 @@ class _Report:
         if is_short:
             from .timeline_text import TimelineText
 
-            is_stuck = dead_end is not None or counterexample.loop is not None
-            is_refusal = is_stuck or finding.verdict in (Verdict.DEADLOCK, Verdict.ACTION)
-            most = MAX_LINES - len(opening) if is_refusal else None
+            most = max(MAX_LINES - len(opening), MIN_STEP_LINES) if has_answer else None
             timeline = TimelineText(answer, counterexample, self.width, explanation, departures)
             self._print_wrapped(timeline.lines(marks, most))
         else:

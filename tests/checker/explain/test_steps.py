@@ -36,6 +36,15 @@ def test_an_element_that_moves_is_no_replacement(report):
     assert "inbox[2] + 1; inbox[1] - 1" in report(body, "", "--invariant", "inbox[2] = {}")
 
 
+def test_a_long_counterexample_is_folded_without_cutting_a_value(report):
+    body = r"""VARIABLES text, n
+Init == n = 0 /\ text = <<>>
+Next == n' = n + 1 /\ text' = <<"a text that is too long to share a line with the title of its step", n>>"""
+    lines = report(body, "", "--invariant", "n < 30", width=80)
+    assert len(lines) < 60 and "5  Next: n = 4; text[2] = 3" in lines and "2  Next: n = 1; +1 more" in lines
+    assert "…" not in "".join(lines)
+
+
 def test_the_path_to_a_goal_has_the_form_of_a_counterexample(report):
     body = "VARIABLES x, y\nInit == x = 0 /\\ y = {}\nNext == x' = (x + 1) % 3 /\\ y' = {x}"
     reached = report(body, "", "--reachable", "x = 2")
