@@ -21,8 +21,8 @@ require_option = click.option(
     "--require",
     "required",
     multiple=True,
-    metavar="SITUATION",
-    help="Exit with 2 unless some run reaches this situation of the mapping. `all` requires each one.",
+    metavar="NAME",
+    help="Exit with 2 unless the runs reach this situation or test this rule. `all`: each non-optional situation.",
 )
 min_coverage_option = click.option(
     "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Exit with 2 if coverage is below PERCENT."
@@ -46,7 +46,7 @@ def coverage(
         write_json(out, coverage_object(modules))
     ctx.meta["report"] = {"percent": percentage(modules), "coverage": coverage_object(modules)}
     if out != "-":
-        for line in (*coverage_lines(modules), *exercised.lines()):
+        for line in (*coverage_lines(modules), *exercised.lines(required)):
             click.echo(line)
 
     if shortfall := exercised.shortfall(required):

@@ -144,7 +144,13 @@ def validate(
         _require_followable(judge, traces)
     paths = list(map(Path, traces)) if follow else judge.traces(traces)
 
-    summary = Summary(len(paths), is_quiet=not shared.prints_text, shows_account=shared.is_strict)
+    summary = Summary(
+        len(paths),
+        is_quiet=not shared.prints_text,
+        shows_account=shared.is_strict,
+        is_following=follow,
+        required=required,
+    )
     results = ValidationResults(summary)
     try:
         with shared.time_limit():
@@ -167,6 +173,8 @@ def validate(
             raise
     except BaseException:
         results.add_early_end("failed", SpecError.exit_code)
+        with suppress(OSError):  # The failure may be a closed output.
+            summary.print_verdicts()
         raise
     finally:
         results.write_reports(shared, target, sys.exception())

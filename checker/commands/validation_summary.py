@@ -1,4 +1,8 @@
-"""Prints the output of `comitia validate`: failures in full, successes in one line, and each warning once."""
+"""Prints the output of `comitia validate`.
+
+A single trace gets its full report. A *job* of several traces gets its summary first, then one short report for each
+broken rule, and each warning once. Only `--follow` reports on several traces as they end.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,8 @@ from ..results.exercised import Exercised
 MAX_LINES = 10
 """Conforming traces are listed individually only if there are at most this many traces."""
 MAX_REPORTS = 5
-"""Maximum number of failing traces whose reports are printed in full."""
+"""Maximum number of full reports on failing traces, apart from those on a job's broken rules."""
+ALONE = "Validate a trace alone to see more."
 MAX_WARNINGS = 10
 MAX_NAMES = 12
 """Maximum number of names in one line of the summary."""
@@ -43,17 +48,20 @@ class _Breach(NamedTuple):
 
 @dataclass(slots=True)
 class Summary:
-    """Prints judgements as they arrive. With `is_quiet`, nothing goes to standard output.
+    """Prints judgements. With `is_quiet`, nothing goes to standard output.
 
     A judgement is the result for one trace (`conformance/judgement.py`), and its `data` is the JSON report. `add`
-    prints it and updates the totals, which `finish` prints.
+    updates the totals, which `finish` prints.
     """
 
     total: int
     """The number of traces to be validated."""
     is_quiet: bool = False
     shows_account: bool = False
-    """True to print the table of `_account`, as `--strict` does."""
+    """True to print the table of `_account` if something is unaccounted for, as `--strict` does."""
+    is_following: bool = False
+    required: tuple[str, ...] = ()
+    """The names that `--require` gives."""
     exercised: Exercised = field(default_factory=Exercised)
     _account: dict[str, Counter[str]] = field(default_factory=dict)
     """Kind of item → how many were used, excluded and unaccounted for, in all runs that conform."""
@@ -75,43 +83,54 @@ class Summary:
     """The number of runs that conform, but whose timestamps are too coarse to order their events."""
     _untimed: int = 0
     """The number of runs that conform, but whose logs have no timestamps."""
+    _failures: int = 0
+    """The number of failing traces that `_report_failure` has had."""
+    _rule_reports: list[str] = field(default_factory=list)
+    """The short report on the first trace of a job that breaks each rule."""
+    _waiting: list[tuple[str, bool]] = field(default_factory=list)
+    """The other texts that follow a job's summary, each with True if it is for standard error."""
+    _has_printed_verdicts: bool = False
     _announced: str = ""
     """The start of the next report, which is already printed."""
 
     def announce(self, text: str) -> None:
         """Print the verdict on a refused trace while its diagnosis is still being computed."""
-        if self._failed < MAX_REPORTS:
+        if not self._is_job:
             self._print(text)
             self._announced = f"{text}\n"
 
     @property
-    def _failed(self) -> int:
-        return self._verdicts.total() - self._verdicts[Verdict.CONFORMS]
+    def _is_job(self) -> bool:
+        """Return True if the reports wait for the summary."""
+        return self.total > 1 and not self.is_following
 
     def add(self, judgement: Judgement) -> None:
-        """Count one judgement, and print as much of its report as the output limits allow."""
+        """Count one judgement, and report as much of it as the output limits allow."""
+        has_new_rule = not self._broken.keys() >= set(judgement.rules)
         self._add_to_totals(judgement)
-        if judgement.verdict is not Verdict.CONFORMS:
-            self._print_failure(judgement)
-        else:
-            self._print_success(judgement)
+        if judgement.verdict is Verdict.CONFORMS:
+            self._report_success(judgement)
+        elif not (self._is_job and judgement.rules):
+            self._report_failure(judgement)
+        elif has_new_rule:
+            self._rule_reports.append(judgement.brief_text)
         self._announced = ""
 
-    def _print_success(self, judgement: Judgement) -> None:
+    def _report_success(self, judgement: Judgement) -> None:
         has_coarse_times = bool(judgement.data.get("coarse_times"))
         has_no_times = bool(judgement.data.get("no_times"))
         self._coarse += has_coarse_times
         self._untimed += has_no_times
         if judgement.data.get("time_order"):
             self._reordered += 1
-            self._print(judgement.title)
-            self._print(judgement.remark if self._reordered <= MAX_REPORTS else judgement.remark_title)
+            self._report(judgement.title)
+            self._report(judgement.remark if self._reordered <= MAX_REPORTS else judgement.remark_title)
         elif (has_coarse_times and self._coarse == 1) or (has_no_times and self._untimed == 1):
             # The other runs have the same logger, so the total is enough.
-            self._print(judgement.title)
-            self._print(judgement.remark)
+            self._report(judgement.title)
+            self._report(judgement.remark)
         elif self.total <= MAX_LINES:
-            self._print(judgement.title)
+            self._report(judgement.title)
 
     def _add_to_totals(self, judgement: Judgement) -> None:
         verdict = judgement.verdict
@@ -134,18 +153,30 @@ class Summary:
         for text in judgement.warnings:
             self._warnings.setdefault(NUMBER.sub("#", text), []).append((judgement.name, text))
 
-    def _print_failure(self, judgement: Judgement) -> None:
-        if self._failed == MAX_REPORTS + 1:
-            self._print(
-                f"After {MAX_REPORTS} reports, only their first lines follow. Validate a trace alone to see more."
-            )
-        text = judgement.text if self._failed <= MAX_REPORTS else judgement.title
+    def _report_failure(self, judgement: Judgement) -> None:
+        self._failures += 1
+        if self._failures == MAX_REPORTS + 1:
+            self._report(f"After {MAX_REPORTS} reports, only their first lines follow. {ALONE}")
+        text = judgement.text if self._failures <= MAX_REPORTS else judgement.title
         if judgement.verdict in ERRORS:
-            sys.stdout.flush()
-            click.echo(text, err=True)
+            self._report(text, is_error=True)
         elif f"{text}\n" != self._announced:
             # Print only the part that `announce` has not printed.
-            self._print(text.removeprefix(self._announced))
+            self._report(text.removeprefix(self._announced))
+
+    def _report(self, text: str, *, is_error: bool = False) -> None:
+        self._waiting.append((text, is_error))
+        if not self._is_job:
+            self._print_waiting()
+
+    def _print_waiting(self) -> None:
+        for text, is_error in self._waiting:
+            if is_error:
+                sys.stdout.flush()
+                click.echo(text, err=True)
+            else:
+                self._print(text)
+        self._waiting.clear()
 
     def _add_scope(self, data: dict[str, Any]) -> None:
         self._ignored.update(data["ignored_names"])
@@ -161,11 +192,11 @@ class Summary:
                 self._warnings.setdefault(text, []).append((data["trace"], text))
 
     def _scope_lines(self) -> Iterator[str]:
-        if self._account:
+        if any(counts["unaccounted"] for counts in self._account.values()):
             yield f"{'account':12}" + "".join(f"{column:>13}" for column in COLUMNS)
-        for kind, counts in self._account.items():
-            if counts.total():
-                yield f"  {kind:10}" + "".join(f"{counts[column]:13,}" for column in COLUMNS)
+            for kind, counts in self._account.items():
+                if counts.total():
+                    yield f"  {kind:10}" + "".join(f"{counts[column]:13,}" for column in COLUMNS)
         yield from self._checks
         if self._ignored:
             yield f"ignored lines: {_join_names([f'{count} × {name}' for name, count in self._ignored.most_common()])}"
@@ -186,23 +217,36 @@ class Summary:
             yield f"    {_join_names([breach.place for breach in breaches])}"
 
     def finish(self, coverage: dict[str, Any]) -> None:
-        """Print the warnings, what was checked and ignored, the mutation score, the coverage and the totals."""
+        """Print the totals and the waiting reports, then the warnings and what the runs have checked and exercised."""
+        self.print_verdicts()
         sys.stdout.flush()
         self._print_warnings()
         lines = [
             *self._scope_lines(),
             *score_lines(self._scores),
             *coverage_lines(coverage),
-            *self.exercised.lines(),
-            *self._rule_lines(),
+            *self.exercised.lines(self.required, self._broken),
         ]
         for line in lines:
             self._print(printable(line))
+
+    def print_verdicts(self) -> None:
+        """Print the number of traces with each verdict, the broken rules, and the reports that have waited."""
+        if self._has_printed_verdicts:
+            return
+        self._has_printed_verdicts = True
         if self.total > 1:
             parts = [self._describe_count(verdict) for verdict in Verdict if self._verdicts[verdict]]
             if missing := self.total - self._verdicts.total():
                 parts.append(f"{missing} not finished")
             self._print(f"{self.total} traces: {', '.join(parts)}")
+        for line in self._rule_lines():
+            self._print(printable(line))
+        for text in self._rule_reports:
+            self._print(f"\n{text}")
+        if self._rule_reports:
+            self._print(f"\nEach rule has one short report. {ALONE}")
+        self._print_waiting()
 
     def _print_warnings(self) -> None:
         groups = sorted(self._warnings.values(), key=len, reverse=True)

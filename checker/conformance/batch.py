@@ -42,7 +42,7 @@ from .replay.coverage import with_exercised
 from .replay.search import Search
 from .replay.segments import Run
 from .reports.json_data import broken_objects, result_object
-from .reports.text import STATE_HEADING, continued_report, provisional_report, text_report, time_remarks
+from .reports.text import STATE_HEADING, brief_report, continued_report, provisional_report, text_report, time_remarks
 from .result import EXIT_CODES, Result, Verdict
 from .spec_lookup import SPECS, find_module, general_target, names_protocol
 from .trace import Event, NoTrace
@@ -288,7 +288,7 @@ class Judge:
             result = validator.validate(run)
             broken += broken_objects(result)
             texts.append(continued_report(result, name))
-        return replace(judgement, text="\n\n".join(texts))
+        return replace(judgement, text="\n\n".join(texts), brief="\n\n".join([judgement.brief_text, *texts[1:]]))
 
     def _validate_live(self, path: Path) -> Judgement:
         log = self.log()
@@ -337,6 +337,7 @@ class Judge:
             unread=result.trace.warnings,
             has_derived_events=bool(log and log.states) and STATE in result.account.used("lines"),
             remarks=time_remarks(result),
+            brief=brief_report(result),
         )
 
     def _validator(self, spec: str) -> Validator:

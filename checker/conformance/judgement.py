@@ -42,6 +42,12 @@ class Judgement:
     has_derived_events: bool = False
     remarks: tuple[Remark, ...] = ()
     """The doubts that the timestamps raise about a run that conforms."""
+    brief: str = ""
+    """A shorter report, if a named rule explains the failure."""
+
+    @property
+    def brief_text(self) -> str:
+        return self.brief or self.text
 
     @property
     def rules(self) -> list[str]:

@@ -36,7 +36,7 @@ from ...model.warning_kinds import Notice, old_warning
 from ..results.exercised import ALL
 from .conditions import Selections, references
 from .logs.table import Log, read_log
-from .mapping_base import SUFFIX, bundled_mappings, merge_mappings
+from .mapping_base import SUFFIX, bundled_mappings, is_bundled, merge_mappings
 
 # As the source of an argument, NODE means the node that logged the event, and OPEN means any value.
 NODE = "$node"
@@ -54,6 +54,9 @@ PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "constants_from", "at_end", "unwaivable")
 """Top-level keys that are unlikely to be meant as an entry of a table."""
 SITUATION_NAME = re.compile(r"\w[\w-]*")
+SITUATION_KEYS = ["action", "when", "means", "hint", "needs_order", "optional", "tests", "needs_log"]
+LOG_FORMS = ("events", "states")
+"""A program logs either its events, or the states from which Comitia derives them."""
 FREE_TABLES = ("values", "log.defaults")
 """The tables whose keys the user chooses, so that a misplaced setting is not noticed as an unknown key."""
 DERIVED_SETTINGS = ("source", "overrides", "written_keys", "waiver_conditions", "excuses")
@@ -155,6 +158,12 @@ class Situation:
     """True if a mere choice among the possible orders of events could bring the situation about."""
     is_optional: bool = False
     """True if it is required only by its name, and not by `all`."""
+    tests: tuple[str, ...] = ()
+    """The rules that would have refused a likely wrong choice in such a step."""
+    needs_log: str | None = None
+    """One of `LOG_FORMS`, if the wrong choice would not show in the other form."""
+    is_bundled: bool = False
+    """True if it comes from a mapping that is part of Comitia."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -323,6 +332,8 @@ class _Reader:
         self.source = source
         self.base: Source | None = None
         self.log: Log | None = None
+        self._own_situations: set[str] = set()
+        """The situations that the user has written, and not inherited."""
         self._entry: str | None = None
         """The key of the entry that is being read, such as an event. Errors are located from there on."""
 
@@ -332,6 +343,8 @@ class _Reader:
         self._check_keys([key for key in data if key != "overrides"], keys, "the mapping")
         written_keys = frozenset([*data, *(f"log.{key}" for key in self._table(data, "log"))])
         self._check_placement(data)
+        if not is_bundled(self.source):
+            self._own_situations = set(self._table(data, "situations"))
         if "extends" in data:
             self.base = self._read_base(self._text(data["extends"], "extends"))
             data = merge_mappings(parse_toml(self.base, MappingError), data)
@@ -414,15 +427,18 @@ class _Reader:
             raise self._error(name, f"{title} needs another name", f"letters, digits, `_` and `-`, but not `{ALL}`")
         if not isinstance(form, dict):
             raise self._error(name, f"{title} is not a table", '{ action = "…", when = "…" }')
-        self._check_keys(form, ["action", "when", "means", "hint", "needs_order", "optional"], title)
+        self._check_keys(form, SITUATION_KEYS, title)
         actions = form.get("action", [])
         if not actions and "when" not in form:
             raise self._error(name, f"{title} does not say when it occurs", "`action`, `when`, or both")
         for key in ("needs_order", "optional"):
             if not isinstance(form.get(key, False), bool):
                 raise self._error(name, f"{title} is malformed", f"{key} = true")
+        if form.get("needs_log") not in (None, *LOG_FORMS):
+            raise self._error(name, f"{title} is malformed", 'needs_log = "events" or "states"')
 
         actions = self._texts(actions if isinstance(actions, list) else [actions], name)
+        rules = form.get("tests", [])
         when = self._text(form.get("when", "TRUE"), name)
         return Situation(
             name,
@@ -432,6 +448,9 @@ class _Reader:
             hint=self._prose(form, "hint", name),
             needs_order=form.get("needs_order", False),
             is_optional=form.get("optional", False),
+            tests=tuple(self._texts(rules if isinstance(rules, list) else [rules], name)),
+            needs_log=form.get("needs_log"),
+            is_bundled=name not in self._own_situations,
         )
 
     def _prose(self, table: dict[str, Any], key: str, name: str) -> str:

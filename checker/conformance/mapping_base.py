@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from ...model.source import Source
 from ..targets.catalog import specs_folder
 
 SUFFIX = ".trace.toml"
@@ -18,6 +19,10 @@ def bundled_mappings() -> dict[str, Path]:
     """Return the files of the bundled mappings, by names such as `raft/RaftGeneral`."""
     paths = sorted(specs_folder().glob(f"*/*{SUFFIX}"))
     return {f"{path.parent.name}/{path.name.removesuffix(SUFFIX)}": path for path in paths}
+
+
+def is_bundled(mapping: Source) -> bool:
+    return Path(mapping.name).absolute().parent.parent == specs_folder().absolute()
 
 
 def merge_mappings(base: dict[str, Any], own: dict[str, Any]) -> dict[str, Any]:

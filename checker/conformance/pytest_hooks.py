@@ -244,7 +244,8 @@ class _Totals:
         if shortfall := sum(self._totals.values(), Exercised()).shortfall(required):
             return shortfall
         for title, total in self._totals.items():
-            if shortfall := total.shortfall(name for name in total.situations if name in required or ALL in required):
+            own = [name for name in required if total.knows(name) or (name == ALL and total.situations)]
+            if shortfall := total.shortfall(own):
                 return f"{title}: {shortfall}"
         return None
 

@@ -54,6 +54,8 @@ from .trace import Trace, check_beginning
 
 MAX_UNROLLED_EVENTS = 2_000
 """A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
+MAX_SUBJECTS = 4
+"""A job often mixes a few sizes of clusters, so the code for this many sets of constants is kept."""
 HINT_SECONDS = 2.0
 """Default CPU time for diagnosing a refused trace."""
 TIME_ORDER_STEPS = 20_000
@@ -85,7 +87,7 @@ class _BehaviourStatistics:
 
 
 class Validator:
-    """Replays traces against one specification. Consecutive traces with the same constants reuse the compiled code.
+    """Replays traces against one specification. Traces with the same constants reuse the compiled code.
 
     With `warn`, a stale entry of a rule file is passed to it, and is no error; see `Subject`.
     """
@@ -104,12 +106,11 @@ class Validator:
         self.max_steps = max_steps
         self.hint_seconds = hint_seconds
         self._warn = warn
-        self._subject: Subject | None = None
+        self._subjects: dict[str, Subject] = {}
+        """The header's data, as JSON text → the specification compiled for it. The latest used comes last."""
         self._invariants: Invariants | None = None
         self._recorder: Recorder | None = None
-        self._situations: Situations | None = None
-        self._constants = ""
-        """The header's data for which `_subject` was compiled, as JSON text."""
+        self._situations: dict[Subject, Situations] = {}
 
     def waiving(self, waivers: dict[str, str]) -> Validator:
         """Return a validator whose mapping has further waivers."""
@@ -311,9 +312,9 @@ class Validator:
 
     def situation_counter(self, subject: Subject) -> SituationCounter:
         """Return a counter for a new run. Raises MappingError."""
-        if self._situations is None or self._situations.subject is not subject:
-            self._situations = Situations(subject)
-        return SituationCounter(self._situations)
+        if subject not in self._situations:
+            self._situations[subject] = Situations(subject)
+        return SituationCounter(self._situations[subject])
 
     def _recorder_of(self, subject: Subject) -> Recorder:
         if self._recorder is None or self._recorder.subject is not subject:
@@ -322,18 +323,22 @@ class Validator:
         return self._recorder
 
     def subject_for(self, trace: Trace) -> Subject:
-        """Return the specification compiled with the trace's constants, reusing the previous compilation if possible.
+        """Return the specification compiled with the trace's constants, reusing a recent compilation if possible.
 
         Its order of strings becomes the current one, so that the caller can report the values of a result.
         """
         is_legacy = self.mapping.legacy_for(trace.header.observed) is not None
         constants = json.dumps([trace.header.spec, trace.header.constants, is_legacy], sort_keys=True)
-        if self._subject is None or constants != self._constants:
+        subject = self._subjects.pop(constants, None)
+        if subject is None:
             with ORDER_LOCK, prepared_interpreter():
-                self._subject = Subject(self.module, self.mapping, trace, self._warn)
-            self._constants = constants
-        self._subject.order.select()
-        return self._subject
+                subject = Subject(self.module, self.mapping, trace, self._warn)
+        self._subjects[constants] = subject
+        if len(self._subjects) > MAX_SUBJECTS:
+            oldest = self._subjects.pop(next(iter(self._subjects)))
+            self._situations.pop(oldest, None)
+        subject.order.select()
+        return subject
 
 
 def _lacks_silent_steps(search: Search) -> bool:

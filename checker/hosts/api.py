@@ -263,7 +263,7 @@ class Hosts:
             yield from _refused_read_lines(runs)
         if self.require and (shortfall := exercised.shortfall(sorted(self.require))):
             yield shortfall
-            yield from exercised.lines()
+            yield from exercised.lines(self.require)
 
     def _success_report(self, runs: Sequence[Run]) -> str:
         struck = Counter[str]()

@@ -128,7 +128,7 @@ class Processes:
             exercised = sum((result.exercised for result in results), Exercised())
             if shortfall := exercised.shortfall(sorted(self.require)):
                 title = f"the test has checked too little in {quantity(len(results), 'run')}"
-                raise RunFailed("\n".join([title, shortfall, *exercised.lines()]), TOO_LITTLE, seeds[-1])
+                raise RunFailed("\n".join([title, shortfall, *exercised.lines(self.require)]), TOO_LITTLE, seeds[-1])
             folder_lines = warned_runs.keep() if any(warning_lines(self, results)) else []
         give_warnings(self, results, folder_lines)
         return "\n".join(success_lines(self, results, exercised, folder_lines))

@@ -3,12 +3,16 @@
 A trace mapping names both. A *situation* is something that a good test should bring about, such as a change of leader.
 A *waiver* allows the implementation to break one rule of the specification.
 
+A situation *tests* a rule if the rule would have refused a likely wrong choice there. A rule may have several such
+situations, one for each wrong choice, and it counts as tested only if the runs have reached all of them.
+
 Every report takes its figures and its wording from this record, for one run or for the sum of many.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import textwrap
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, TypeVar
 
@@ -19,6 +23,7 @@ ALL = "all"
 """Stands for every situation that is not optional, in a list of required ones."""
 NOT_COVERED = "The specification's proofs and model checks do not cover a run that breaks a waived rule."
 WIDTH = 116
+ONE_FILE = "log to one file, since the order of events is partly unknown"
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,11 +39,30 @@ class SituationCount:
     """The number of traces that could not show the situation, because the order of their events is partly unknown."""
     optional: bool = False
     """True if it is required only by its name. A situation that a release adds must not fail existing tests."""
+    tests: tuple[str, ...] = ()
+    """The rules that the situation tests."""
+    obstacle: str = ""
+    """The change to the logging or the mapping without which a run cannot show the situation."""
 
     def __add__(self, other: SituationCount) -> SituationCount:
         count = self.count + other.count
         traces = self.traces + other.traces
-        return replace(self, count=count, traces=traces, unordered=self.unordered + other.unordered)
+        return replace(
+            self,
+            count=count,
+            traces=traces,
+            unordered=self.unordered + other.unordered,
+            tests=self.tests or other.tests,  # The coverage file of an earlier release has none.
+            obstacle=self.obstacle or other.obstacle,
+        )
+
+    def data(self) -> dict[str, Any]:
+        return {name: getattr(self, name) for name in self.__match_args__} | {"tests": list(self.tests)}
+
+    @staticmethod
+    def from_data(data: dict[str, Any]) -> SituationCount:
+        fields: dict[str, Any] = data | {"tests": tuple(data.get("tests", ()))}
+        return SituationCount(**fields)
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,30 +116,52 @@ class Exercised:
     def _unreached(self) -> list[str]:
         return [name for name, count in self.counts.items() if not count]
 
+    @property
+    def untested(self) -> list[str]:
+        """Return the rules that have a situation which no run has reached."""
+        return sorted({rule for name in self._unreached for rule in self.situations[name].tests})
+
+    @property
+    def _rules(self) -> set[str]:
+        return {rule for situation in self.situations.values() for rule in situation.tests}
+
+    def knows(self, name: str) -> bool:
+        """Return True for the name of a situation, or of a rule that one tests."""
+        return name in self.situations or name in self._rules
+
     def shortfall(self, required: Iterable[str]) -> str | None:
-        """Say which of the required situations are missing or unknown. Return None if all have occurred."""
+        """Say which of the required situations and rules are missing or unknown. Return None if all have occurred."""
         required = [required] if isinstance(required, str) else list(required)
         if required and not self.situations:
             reason = "the mapping names none" if self.traces else "no run conforms"
             return f"situations are required, but {reason}"
         for name in required:
-            if name != ALL and name not in self.situations:
-                advice = did_you_mean(name, self.situations) or f"it has {', '.join(self.situations)}"
+            if name != ALL and not self.knows(name):
+                advice = did_you_mean(name, [*self.situations, *self._rules]) or f"it has {', '.join(self.situations)}"
                 if "," in name:
                     advice = "give each name separately, by repeating the option"
                 return printable(f"the mapping has no situation `{name}`; {advice}")
-        if ALL in required:
-            required += self.never
-        missing = [name for name in self._unreached if name in required]
-        return printable(f"required, but never reached: {', '.join(missing)}") if missing else None
+        untested = [rule for rule in self.untested if rule in required and rule not in self.situations]
+        missing = {"never reached": self._missing(required), "not tested": untested}
+        parts = [f"required, but {state}: {', '.join(names)}" for state, names in missing.items() if names]
+        return printable("; ".join(parts)) or None
+
+    def _missing(self, required: Collection[str]) -> list[str]:
+        never = self.never if ALL in required else []
+        return [name for name in self._unreached if name in required or name in never]
 
     def qualified(self, verdict: str) -> str:
         """Return the wording of a verdict, which mentions any use of a waiver."""
         return f"{verdict} with waivers" if self.used_waiver_lines() else verdict
 
-    def lines(self) -> list[str]:
-        """Return the report. It is empty if the mapping has neither situations nor waivers."""
-        situations = map(printable, (*self._reached_lines(), *self._unreached_lines()))
+    def lines(self, required: Collection[str] = (), broken: Collection[str] = ()) -> list[str]:
+        """Return the report. It is empty if the mapping has neither situations nor waivers.
+
+        The `required` situations are explained if they are missing. `broken` has the rules that other runs have broken.
+        """
+        situations = map(
+            printable, (*self._reached_lines(), *self._unreached_lines(required), *self._rule_lines(broken))
+        )
         waivers = map(self._waiver_line, self.waivers.values())
         lines = [*situations, *waivers]
         if self.used_waiver_lines():
@@ -126,7 +172,9 @@ class Exercised:
         return [self._waiver_line(waiver) for waiver in self.waivers.values() if waiver.uses]
 
     def _reached_lines(self) -> Iterator[str]:
-        counts = [f"{count:,} × {name}" for name, count in self.counts.items() if count]
+        # The optional situations of rules are many, and `_rule_lines` sums them up.
+        listed = [situation for situation in self.situations.values() if not (situation.optional and situation.tests)]
+        counts = [f"{situation.count:,} × {situation.name}" for situation in listed if situation.count]
         if not counts:
             return
         line = f"situations reached in {self.traces} traces:" if self.traces > 1 else "situations reached:"
@@ -137,17 +185,38 @@ class Exercised:
             line += f" {count},"
         yield line.removesuffix(",")
 
-    def _unreached_lines(self) -> Iterator[str]:
-        if self._unreached:
+    def _unreached_lines(self, required: Collection[str]) -> Iterator[str]:
+        """List the situations that no run has reached. If the rules give the advice, explain only required ones."""
+        explained = self._missing(required) if self._rules else self._unreached
+        others = [name for name in self._unreached if name not in explained and not self.situations[name].tests]
+        if explained or others:
             yield "situations never reached, so a bug there would go unnoticed:"
-        for name in self._unreached:
+        yield from _wrapped(", ".join(others), "  ")
+        for name in explained:
             situation = self.situations[name]
             yield f"  {name}: {situation.means}" if situation.means else f"  {name}"
             if situation.unordered:
                 runs = quantity(situation.unordered, "trace")
                 yield f"    {runs} could not have shown it, as the order of events is partly unknown: log to one file"
-            if situation.hint:
-                yield f"    to reach it: {situation.hint}"
+            if advice := situation.obstacle or situation.hint:
+                yield f"    to reach it: {advice}"
+
+    def _rule_lines(self, broken: Collection[str]) -> Iterator[str]:
+        """List the rules that are not tested, grouped by the advice on how to test them."""
+        rules_by_advice: dict[str, dict[str, None]] = {}
+        for name in self._unreached:
+            situation = self.situations[name]
+            advice = situation.obstacle or (ONE_FILE if situation.unordered == self.traces else situation.hint)
+            for rule in situation.tests:
+                if rule not in broken:
+                    rules_by_advice.setdefault(advice or f"reach the situation {name}", {})[rule] = None
+        if rules_by_advice:
+            count = len(set(self.untested).difference(broken))
+            yield f"rules not tested ({count} of {len(self._rules)}), and how to test them:"
+        elif self._rules and not broken:
+            yield f"rules tested: {len(self._rules.difference(self.waivers))} of {len(self._rules)}"
+        for advice, rules in rules_by_advice.items():
+            yield from _wrapped(f"{', '.join(rules)}: {advice}", "    ")
 
     def _waiver_line(self, waiver: WaiverCount) -> str:
         title = f"waived {waiver.rule} ({waiver.reason})" if waiver.reason else f"waived {waiver.rule}"
@@ -162,8 +231,9 @@ class Exercised:
         """Return the record as JSON data."""
         return {
             "traces": self.traces,
-            "situations": list(map(asdict, self.situations.values())),
+            "situations": [situation.data() for situation in self.situations.values()],
             "never": self.never,
+            "untested": self.untested,
             "waivers": list(map(asdict, self.waivers.values())),
         }
 
@@ -172,9 +242,13 @@ class Exercised:
         """Read the result of `data`. None stands for the empty record."""
         if data is None:
             return Exercised()
-        situations = {entry["name"]: SituationCount(**entry) for entry in data["situations"]}
+        situations = {entry["name"]: SituationCount.from_data(entry) for entry in data["situations"]}
         waivers = {entry["rule"]: WaiverCount(**entry) for entry in data["waivers"]}
         return Exercised(data["traces"], situations, waivers)
+
+
+def _wrapped(text: str, later_indent: str) -> list[str]:
+    return textwrap.wrap(text, WIDTH, initial_indent="  ", subsequent_indent=later_indent, break_on_hyphens=False)
 
 
 def _added(first: dict[str, Count], second: dict[str, Count]) -> dict[str, Count]:

@@ -170,6 +170,25 @@ def test_a_situation_is_counted_once(judge, name):
     assert judge(SITUATIONS[name]).exercised.counts[name] == 1
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(("quorum", "count"), [("abc", 1), ("bcd", 0)])
+def test_rivals_test_the_rule_only_if_the_primary_had_a_choice(judge, quorum, count):
+    counts = judge(
+        log(f"{LONE_COMMIT}, v bcd 1 -, pp b 1 y, p cd 1 y, c b 1 y, v {quorum} 2 -, pp c 2 y")
+    ).exercised.counts
+    assert (counts["RivalsPrepared"], counts["RivalsDecided"]) == (1, count)
+
+
+@pytest.mark.pinned
+def test_an_edited_copy_passes_although_a_later_situation_does_not_fit_it(tmp_path):
+    module = tmp_path / "PBFTGeneral.tla"
+    module.write_text((SPECS / f"{SPEC}.tla").read_text().replace("Arrived", "Present"))
+    (tmp_path / "PBFTGeneral.trace.toml").write_text(f'extends = "{SPEC}"')
+    result = Judge(str(module), is_strict=True)(written(tmp_path / "run.ndjson", log(FIRST)))
+    assert (result.exit_code, result.warnings) == (0, ()), result.text
+    assert "`Arrived`" in result.exercised.situations["NewViewOneShort"].obstacle
+
+
 @pytest.mark.parametrize(
     "lines", [log(FIRST) + log(FIRST, seq=2)[1:], [fields | {"digest": ""} for fields in log(FIRST)]]
 )

@@ -2,7 +2,6 @@
 
 import json
 import shutil
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -246,6 +245,18 @@ def test_a_guessed_order_shows_no_stale_candidate(judge, tmp_path):
     assert Judge("raft/RaftGeneral", mapping)(path).exercised.situations["StaleCandidate"].unordered == 1
 
 
+def test_a_rule_that_states_cannot_break_is_listed_as_not_tested(judge, tmp_path):
+    exercised = judge(
+        record_states([*COMMITTED, ("c", {"term": 2, "vote": "c", "role": "candidate"})], tmp_path / "run.ndjson")
+    ).exercised
+    assert "NameTrueLastEntry" in exercised.untested
+    assert exercised.situations["CampaignedWithOlderEntry"].obstacle.startswith("log events")
+    assert (
+        "NameTrueLastEntry"
+        not in events.play(judge, events.COMMITTED + "3 campaigned 2 0 0", tmp_path).exercised.untested
+    )
+
+
 CHANGING = events.COMMITTED + "1 configured 1 2 1 [1,2]; 2 campaigned 2 1 1; 3 voted 2 2; 2 elected 2;"
 LONG_RIVAL = events.RIVAL + '1 appended 1 2 1 "z";'
 SITUATIONS = {
@@ -277,7 +288,7 @@ SITUATIONS = {
 }
 
 
-@pytest.mark.parametrize("name", tomllib.loads(MAPPING)["situations"])
+@pytest.mark.parametrize("name", SITUATIONS)
 def test_a_situation_is_reached_by_the_last_event_only(name, lenient_judge, tmp_path):
     script = SITUATIONS[name].rstrip(";")
     results = [events.play(lenient_judge, part, tmp_path) for part in (script.rpartition(";")[0], script)]

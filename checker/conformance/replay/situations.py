@@ -8,18 +8,25 @@ A guess of the search is no evidence: a situation counts only if every way to ma
 
 A situation is something that a good test should reach, such as a leader that steps down. The mapping describes it by
 actions and a condition `when` (see `mapping.Situation`).
+
+A release may add optional situations that test a rule to a bundled mapping. These are *advisory*: they cause no error
+and no warning, since those would fail jobs that passed before. A problem with one is reported beside its rule. They are
+many, so each is compiled only as far as a run needs it, and counts only once in a run.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
-from functools import partial
+from functools import cache, lru_cache, partial
 
 from ....model.diagnostics import SpecError, did_you_mean
 from ....model.semantics import ir
 from ....model.source import Source
+from ....model.structs import replace as replace_node
+from ....model.syntax import tree
 from ....model.syntax.parser import parse_expression
 from ....model.values import Value
 from ....model.warning_kinds import Notice, old_warning
@@ -32,11 +39,20 @@ from ..binding.selection import Given
 from ..binding.subject import Subject
 from ..conditions import references
 from ..mapping import STUTTER, MappingError, Situation
-from ..trace import Event
+from ..trace import DERIVED, Event
 from .candidates import Taken, steps_of
 
 StepTest = Callable[..., bool]
 """Takes the states before and after a step, and then the arguments that its event gives."""
+
+
+def is_advisory(situation: Situation) -> bool:
+    return situation.is_bundled and situation.is_optional and bool(situation.tests)
+
+
+@lru_cache(maxsize=256)
+def _parsed(text: str) -> tree.Expr:
+    return parse_expression(Source(text, text))
 
 
 class Situations:
@@ -47,32 +63,70 @@ class Situations:
         self.subject = subject
         self.of_states: dict[str, Callable[[State], bool]] = {}
         """The tests of the situations that are about one state, and may thus hold initially."""
-        self._of_any_step: list[tuple[str, StepTest]] = []
+        self.unfit: dict[str, str] = {}
+        """Each advisory situation that does not fit an edited specification → the error's message."""
+        self._of_any_step: list[tuple[Situation, StepTest]] = []
         self._of_actions: list[tuple[Situation, ir.Definition]] = []
-        self._tests: dict[tuple[ir.Definition | None, Given], list[tuple[str, StepTest]]] = {}
+        self._tests: dict[tuple[ir.Definition | None, Given, str], list[tuple[str, StepTest]]] = {}
         self._calls = CallGraph(subject.problem)
         self._logged = {member.action for rule in subject.mapping.events.values() for member in rule.members}
 
         for situation in subject.mapping.situations:
-            for name in situation.actions:
-                action = self._action(situation, name)
-                try:
-                    self._condition(situation, action.params)
-                except MappingError as error:
-                    parameters = ", ".join(parameter.name for parameter in action.params) or "none"
-                    error.expected = error.expected or f"a formula for the action {name} (parameters: {parameters})"
-                    raise
-                self._of_actions.append((situation, action))
-            if not situation.actions:
-                self._of_any_step.append((situation.name, self._test_without_action(situation)))
+            with self._noting_misfit(situation):
+                self._add(situation)
 
-    def tests_of(self, step: Step) -> list[tuple[str, StepTest]]:
-        """Return the situations that a step may be, each with its test."""
-        key = (step.action, step.given)
+    @contextmanager
+    def _noting_misfit(self, situation: Situation) -> Generator[None]:
+        try:
+            yield
+        except MappingError as error:
+            if not is_advisory(situation):
+                raise
+            self.unfit.setdefault(situation.name, error.message)
+
+    def _add(self, situation: Situation) -> None:
+        if not situation.is_bundled:
+            self._check_rules(situation)
+        for name in situation.actions:
+            action = self._action(situation, name)
+            if not is_advisory(situation):  # Those are many, so each is parsed only when its action occurs.
+                self._check_condition(situation, action)
+            self._of_actions.append((situation, action))
+        if not situation.actions:
+            self._of_any_step.append((situation, self._test_without_action(situation)))
+
+    def _check_rules(self, situation: Situation) -> None:
+        names = {*self.subject.module.definitions, *(label.name for label in self.subject.labels.values())}
+        for rule in situation.tests:
+            if rule not in names:
+                message = f"the situation `{situation.name}` tests `{rule}`, which is no rule of the specification"
+                raise MappingError(message, self.subject.mapping.place(situation.name), hint=did_you_mean(rule, names))
+
+    def _check_condition(self, situation: Situation, action: ir.Definition) -> None:
+        try:
+            self._condition(situation, action.params)
+        except MappingError as error:
+            parameters = ", ".join(parameter.name for parameter in action.params) or "none"
+            error.expected = error.expected or f"a formula for the action {action.name} (parameters: {parameters})"
+            raise
+
+    def tests_of(self, step: Step, log_form: str) -> list[tuple[str, StepTest]]:
+        """Return the situations that a step may be, each with its test. `log_form` is one of `mapping.LOG_FORMS`."""
+        key = (step.action, step.given, log_form)
         if key not in self._tests:
             is_stutter = step.action is not None and step.action.name == STUTTER
-            self._tests[key] = [] if is_stutter else [*self._of_any_step, *self._action_tests(step)]
+            self._tests[key] = [] if is_stutter else list(self._compile_tests(step, log_form))
         return self._tests[key]
+
+    def _compile_tests(self, step: Step, log_form: str) -> Iterator[tuple[str, StepTest]]:
+        for situation, test in self._of_any_step:
+            if situation.needs_log in (None, log_form):
+                yield situation.name, test
+        for situation, action in self._of_actions:
+            if situation.needs_log in (None, log_form):
+                with self._noting_misfit(situation):
+                    if test := self._action_test(step, situation, action):
+                        yield situation.name, test
 
     def _action(self, situation: Situation, name: str) -> ir.Definition:
         action = self.subject.action(name)
@@ -91,7 +145,7 @@ class Situations:
         title = f"`when` of the situation `{situation.name}`"
         locate = partial(self.subject.mapping.place, situation.name)
         try:
-            formula = parse_expression(Source(text, text))
+            formula = _parsed(text)
             definition = module.define("situation", formula, {parameter.name: parameter for parameter in parameters})
         except SpecError as error:
             raise MappingError(f"{title} is invalid: {error.message}", locate(), got=text, hint=error.hint) from error
@@ -109,14 +163,15 @@ class Situations:
         holds = self.of_states[situation.name] = program.compile_test(condition)
         return lambda before, after, *_: holds(after) and not holds(before)
 
-    def _action_tests(self, step: Step) -> Iterator[tuple[str, StepTest]]:
-        for situation, action in self._of_actions:
-            if step.action is not None and step.action.name == action.name:
-                yield situation.name, self._own_test(situation, step.action, len(action.params), step.given)
-            elif step.action is None or (action.name not in self._logged and self._overlap(step.action, action)):
-                # The step may also be one of the situation's action: its event names no action, or names a caller or
-                # a part of that action, which has no event of its own.
-                yield situation.name, self._replaying_test(situation, action, ())
+    def _action_test(self, step: Step, situation: Situation, action: ir.Definition) -> StepTest | None:
+        """Return the test for one of a situation's actions, or None if the step cannot be one of that action."""
+        if step.action is not None and step.action.name == action.name:
+            return self._own_test(situation, step.action, len(action.params), step.given)
+        if step.action is None or (action.name not in self._logged and self._overlap(step.action, action)):
+            # The step may also be one of the situation's action: its event names no action, or names a caller or
+            # a part of that action, which has no event of its own.
+            return self._replaying_test(situation, action, ())
+        return None
 
     def _overlap(self, first: ir.Definition, second: ir.Definition) -> bool:
         """Return True if either action calls the other."""
@@ -126,10 +181,12 @@ class Situations:
         """Test a step of the situation's own action. Parameters beyond `arity` are fields that `where` reads."""
         parameters = action.params[:arity]
         logged = [action.params[position] for position in given]
-        names = references(situation.when)
-        if any(parameter.name in names and parameter not in logged for parameter in parameters):
+        unlogged = {parameter.name for parameter in parameters if parameter not in logged}
+        if unlogged and not unlogged.isdisjoint(references(situation.when)):
             return self._replaying_test(situation, action, given)
-        return self.subject.program.compile_test(self._condition(situation, parameters), action=True, parameters=logged)
+        compile_test = partial(self.subject.program.compile_test, action=True, parameters=logged)
+        condition = self._condition(situation, parameters)
+        return _staged(condition, compile_test) if is_advisory(situation) else compile_test(condition)
 
     def _replaying_test(self, situation: Situation, action: ir.Definition, given: Given) -> StepTest:
         """Test that the step fits some arguments that satisfy the condition, and none that do not."""
@@ -145,6 +202,15 @@ class Situations:
         return test
 
 
+def _staged(condition: ir.Expr, compile_test: Callable[[ir.Expr], StepTest]) -> StepTest:
+    """Compile the first conjunct of a condition now, and the others when it first holds."""
+    if not (isinstance(condition, ir.Junction) and condition.is_and and len(condition.items) > 1):
+        return compile_test(condition)
+    first = compile_test(condition.items[0])
+    rest = cache(lambda: compile_test(replace_node(condition, items=condition.items[1:])))
+    return lambda *arguments: first(*arguments) and rest()(*arguments)
+
+
 class SituationCounter:
     """Counts the situations of one run."""
 
@@ -156,6 +222,12 @@ class SituationCounter:
         self._guesses: dict[str, str] = {}
         """Each situation that has occurred in a guessed step → the first such place."""
         self._is_ordered = True
+        self._log_forms: set[str] = set()
+        self._advisory = {
+            situation.name for situation in situations.subject.mapping.situations if is_advisory(situation)
+        }
+        self._open_tests: dict[tuple[ir.Definition | None, Given, str], list[tuple[str, StepTest]]] = {}
+        """The tests of each kind of step, without those of the advisory situations that have counted."""
         self._state: State = ()
 
     def observe(self, event: Event | None, steps: list[Taken], state: State) -> None:
@@ -163,6 +235,8 @@ class SituationCounter:
         names = self.at_start(state) if event is None else self.in_steps(event, self._state, steps)
         for name in names:
             self.counts[name] += 1
+            if name in self._advisory:
+                self._open_tests.clear()
         self._state = state
 
     def at_start(self, state: State) -> Iterator[str]:
@@ -193,8 +267,10 @@ class SituationCounter:
 
     def _in_logged_steps(self, event: Event, before: State, steps: list[Taken]) -> list[str]:
         names: list[str] = []
+        log_form = "states" if DERIVED in event.fields else "events"
         for taken in steps:
-            for name, test in self._situations.tests_of(taken.step):
+            tests = self._open_tests.get((taken.step.action, taken.step.given, log_form))
+            for name, test in self._find_open_tests(taken.step, log_form) if tests is None else tests:
                 try:
                     if name in names or not test(before, taken.state, *taken.step.values):
                         continue
@@ -207,6 +283,13 @@ class SituationCounter:
             before = taken.state
         return names
 
+    def _find_open_tests(self, step: Step, log_form: str) -> list[tuple[str, StepTest]]:
+        self._log_forms.add(log_form)
+        done = self._advisory.intersection(self.counts)
+        tests = [(name, test) for name, test in self._situations.tests_of(step, log_form) if name not in done]
+        self._open_tests[step.action, step.given, log_form] = tests
+        return tests
+
     def totals(self) -> dict[str, SituationCount]:
         totals: dict[str, SituationCount] = {}
         for situation in self._situations.subject.mapping.situations:
@@ -214,15 +297,35 @@ class SituationCounter:
             is_hidden = situation.needs_order and not self._is_ordered
             count = 0 if is_hidden else self.counts[name]
             totals[name] = SituationCount(
-                name, situation.means, situation.hint, count, min(count, 1), int(is_hidden), situation.is_optional
+                name,
+                situation.means,
+                situation.hint,
+                min(count, 1) if name in self._advisory else count,
+                traces=min(count, 1),
+                unordered=int(is_hidden),
+                optional=situation.is_optional,
+                tests=situation.tests,
+                obstacle=self._obstacle(situation),
             )
         return totals
 
+    def _obstacle(self, situation: Situation) -> str:
+        """Say what must change before this run can show the situation, apart from the order of its events."""
+        name = situation.name
+        if situation.needs_log is not None and situation.needs_log not in self._log_forms:
+            return f"log {situation.needs_log}, since only those show the wrong choice"
+        if name in self._situations.unfit:
+            return f"redefine the situation in your mapping: {self._situations.unfit[name]}"
+        if is_advisory(situation) and name in self._failures:
+            return f"redefine the situation `{name}` in your mapping: it cannot be evaluated {self._failures[name]}"
+        return ""
+
     def warnings(self) -> Iterator[Notice]:
         for name, place in self._failures.items():
-            yield old_warning(f"the situation `{name}` cannot be evaluated {place}, so its count may be too low")
+            if name not in self._advisory:
+                yield old_warning(f"the situation `{name}` cannot be evaluated {place}, so its count may be too low")
         for name, place in self._guesses.items():
-            if not self.counts[name]:
+            if not self.counts[name] and name not in self._advisory:
                 yield old_warning(
                     f"the situation `{name}` does not count at {place}, because the log leaves that step open"
                 )

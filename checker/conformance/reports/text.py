@@ -50,6 +50,15 @@ def text_report(result: Result) -> str:
     return "\n".join(map(printable, _lines(result)))
 
 
+def brief_report(result: Result) -> str:
+    """Return the verdict, the rule and the hints of a refused event. Return "" unless a named rule refuses it."""
+    event = result.refused
+    if result.verdict is not Verdict.DOES_NOT_CONFORM or result.violation or not result.rule or event is None:
+        return ""
+    lines = (_refusal_title(event), *_rule_lines(result), *_hint_lines(result), *_waiver_lines(result))
+    return "\n".join(map(printable, filter(None, lines)))
+
+
 def provisional_report(result: Result) -> str:
     """Return the report on a dead end, while the search goes on."""
     event = result.refused
@@ -263,12 +272,16 @@ def _silent_step_lines(result: Result) -> Iterator[str]:
         yield f"{INDENT * 2}and {result.silent - MAX_SILENT_STEPS} more{listed}"
 
 
+def _refusal_title(event: Event) -> str:
+    return f"{event.where}:1: does not conform: event {event.seq}, {event.title}"
+
+
 def _refusal_lines(result: Result) -> Iterator[str]:
     event = result.refused
     assert event is not None
     total = result.events
     explained = result.explained + result.earlier
-    yield f"{event.where}:1: does not conform: event {event.seq}, {event.title}"
+    yield _refusal_title(event)
     yield from _rule_lines(result)
     prefixes = f", in {result.prefixes} different states" if result.prefixes > 1 else ""
     yield f"{INDENT}{explained} of {total} events match{prefixes}; this one does not."
@@ -362,10 +375,7 @@ def _cause_lines(result: Result) -> Iterator[str]:
     if len(refusals) > MAX_SHOWN:
         yield ""
         yield f"{INDENT}And {len(refusals) - MAX_SHOWN} more interpretations that match less closely."
-    if result.causes.hints:
-        yield ""
-        yield f"{INDENT}If the log is at fault, and not the system:"
-        yield from (f"{INDENT}Hint: {hint.text}{_effect_of_hint(result, hint)}." for hint in result.causes.hints)
+    yield from _hint_lines(result)
     if result.causes.is_partial:
         yield ""
         yield f"{INDENT}The search for hints ran out of time; `--hint-seconds` gives it more."
@@ -375,6 +385,13 @@ def _cause_lines(result: Result) -> Iterator[str]:
     yield from _suggested_waiver_lines(result)
     if refusals:
         yield from _indented(_state_lines(result, refusals[0]))
+
+
+def _hint_lines(result: Result) -> Iterator[str]:
+    if result.causes.hints:
+        yield ""
+        yield f"{INDENT}If the log is at fault, and not the system:"
+        yield from (f"{INDENT}Hint: {hint.text}{_effect_of_hint(result, hint)}." for hint in result.causes.hints)
 
 
 def _indented(lines: Iterable[str]) -> Iterator[str]:

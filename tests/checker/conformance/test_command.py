@@ -144,7 +144,7 @@ def test_an_error_in_one_trace_does_not_stop_the_others(folder: Path) -> None:
     assert traces[0]["event"] == {"file": "zero.ndjson", "line": 3, "seq": 2, "title": "Half"}
     assert "zero.ndjson:3:1: error: event 2, Half" in result.stderr and "division by zero" in result.stderr
     assert result.exit_code == 1
-    assert result.stdout.endswith("5 traces: 1 does not conform, 2 malformed, 2 error\n")
+    assert result.stdout.startswith("5 traces: 1 does not conform, 2 malformed, 2 error\n")
     assert run(*names[:4], "--spec", "Half.tla").exit_code == 2
     assert run(*names[:2], "--spec", "Half.tla").exit_code == 255
 
@@ -186,9 +186,8 @@ def test_a_warning_of_many_traces_is_printed_once(folder: Path, workers: str) ->
     assert result.exit_code == 1
     assert "run0.ndjson: warning: no event observes `door` (and 11 more traces)" in result.stderr
     assert len(result.stderr.splitlines()) == 3
-    first, *_, last = result.stdout.splitlines()
-    assert first.startswith("bad.ndjson:2:1: does not conform")
-    assert last == "13 traces: 12 conform, 1 does not conform"
+    assert result.stdout.startswith("13 traces: 12 conform, 1 does not conform\n")
+    assert "\nbad.ndjson:2:1: does not conform" in result.stdout and "run0.ndjson" not in result.stdout
 
 
 @pytest.mark.parametrize(

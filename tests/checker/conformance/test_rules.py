@@ -91,7 +91,7 @@ def test_continue_lists_every_rule_and_a_folder_is_grouped_by_rule():
     for number in range(1, 7):
         write_run(OVERDRAWN, name=f"runs/{number}.ndjson")
     result = CliRunner().invoke(command, ["runs", "--spec", "Bank.tla", "--continue", "--workers", "1"])
-    assert result.exit_code == 1 and "only their first lines follow" in result.output
+    assert result.exit_code == 1 and result.output.count("Without NoOverdraft") == 1
     summary = result.output.partition("broken rules:\n")[2].split("\n")
     assert summary[0] == "  NoOverdraft, in 7 traces: Nobody takes more than the balance."
     assert [line.strip() for line in summary[2:6]] == [

@@ -145,6 +145,8 @@ def test_a_condition_without_a_truth_value_gives_a_warning(condition, reason):
         ('S = { action = ["Pay", "Close"], when = "amount > 1" }', "for the action Close"),
         ('S.when = "open ="', "is invalid"),
         ('S.when = "<>InBusiness"', "temporal"),
+        ('S = { action = "Close", tests = "NoOverdraf" }', "did you mean `NoOverdraft`"),
+        ('S = { action = "Close", needs_log = "text" }', '"events" or "states"'),
         ('all.action = "Close"', "another name"),
     ],
 )
@@ -207,3 +209,85 @@ def test_pytest_shows_and_requires_situations(pytester, name, workers, code):
     assert len(ElementTree.parse("out.xml").findall(".//failure")) == result.parseoutcomes().get("failed", 0) == code
     assert result.ret == code and TOTAL in result.stdout.str()
     assert ElementTree.parse("out.xml").find(".//property").get("value") == TOTAL
+
+
+RULE_SITUATIONS = """[situations]
+Emptied = { action = "Take", when = "amount = balance[c]", tests = "NoOverdraft", optional = true }
+Poor = { action = "Take", when = "balance[c] = 1", tests = "NoOverdraft", hint = "pay 1", optional = true }
+Closed = { action = "Close", tests = ["HasAccount"], optional = true }
+Rich = { action = "Pay", when = "amount > 99", means = "much was paid" }
+"""
+
+
+def test_a_rule_is_tested_only_if_all_its_situations_are_reached():
+    write_run(SCRIPT, RULE_SITUATIONS, name="runs/2.ndjson")
+    result = run("runs --json out.json")
+    assert result.exit_code == 0 and result.stdout.endswith(
+        "situations never reached, so a bug there would go unnoticed:\n  Rich\n"
+        "rules not tested (2 of 2), and how to test them:\n"
+        "  NoOverdraft: pay 1\n  HasAccount: reach the situation Closed\n"
+    )
+    assert json.loads(Path("out.json").read_text())["exercised"]["untested"] == ["HasAccount", "NoOverdraft"]
+    write_run("ann open; ann pay 1; ann take 1; ann close", RULE_SITUATIONS, name="runs/2.ndjson")
+    assert run("runs").stdout.endswith("rules tested: 2 of 2\n")
+
+
+@pytest.mark.parametrize(
+    ("name", "message"),
+    [
+        ("Emptied", ""),
+        ("NoOverdraft", "required, but not tested: NoOverdraft"),
+        ("all", "Rich: much was paid"),
+        ("NoOverdraf", "did you mean `NoOverdraft`"),
+    ],
+)
+def test_a_rule_can_be_required(name, message):
+    write_run(SCRIPT, RULE_SITUATIONS, name="runs/2.ndjson")
+    result = run(f"runs --require {name}")
+    assert result.exit_code == (2 if message else 0) and message in result.output, result.output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("name", "code"), [("all", 0), ("NoOverdraft", 1)])
+def test_pytest_requires_an_optional_situation_only_by_its_name_or_rule(pytester, name, code):
+    write_run("ann open; ann pay 100", RULE_SITUATIONS, name="runs/2.ndjson")
+    options = f"--comitia-traces=runs --comitia-spec=Bank.tla --comitia-require={name}"
+    assert pytester.runpytest_subprocess(*options.split()).ret == code
+
+
+def test_a_coverage_file_without_rules_is_merged():
+    write_run(SCRIPT, RULE_SITUATIONS, name="runs/2.ndjson")
+    run("runs --coverage-out new.json")
+    data = json.loads(Path("new.json").read_text())
+    for module in data["modules"].values():
+        del module["exercised"]["untested"]
+        for situation in module["exercised"]["situations"]:
+            del situation["tests"], situation["obstacle"]
+    Path("old.json").write_text(json.dumps(data))
+    assert "NoOverdraft: pay 1" in CliRunner().invoke(coverage, ["old.json", "new.json"]).stdout
+
+
+def test_a_job_begins_with_its_summary_and_has_one_short_report_for_each_rule():
+    for number, script in enumerate([OVERDRAWN] * 7 + ["bob pay 1"], 2):
+        write_run(script, RULE_SITUATIONS, name=f"runs/{number}.ndjson")
+    output = run("runs --strict").stdout
+    assert output.startswith("9 traces: 1 conforms, 8 do not conform\nbroken rules:\n  NoOverdraft, in 7 traces")
+    titles = [line.partition(":")[0] for line in output.splitlines() if ": does not conform: " in line]
+    assert titles == ["runs/2.ndjson", "runs/9.ndjson"]
+    assert "The state before" not in output and "The state before" in run("runs/2.ndjson").stdout
+    assert "not tested" not in output and "rules tested" not in output
+
+
+def test_the_account_appears_only_if_something_is_unaccounted_for():
+    assert "unaccounted" not in run("runs --strict").stdout
+    write_run("ann open; ann close", name="runs/3.ndjson")
+    assert "unaccounted" in run("runs --strict").stdout
+
+
+def test_a_job_that_fails_early_still_reports_its_verdicts(monkeypatch):
+    def failing_judgements(judge, paths, *_):
+        yield judge(write_run("bob pay 1"))
+        raise OSError("the disk has gone")
+
+    monkeypatch.setattr("comitia.checker.commands.validate.judgements", failing_judgements)
+    assert run("runs").stdout.startswith("2 traces: 1 does not conform, 1 not finished\nbroken rules:\n  HasAccount")

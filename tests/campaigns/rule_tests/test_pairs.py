@@ -1,0 +1,50 @@
+"""Tests that each rule has a situation and a seeded bug, and that one seed shows both."""
+
+import re
+
+import pytest
+from comitia.checker.conformance.mapping import mapping_beside, read_mapping
+
+from ...tools.runner import ROOT
+from .measurement import PROTOCOLS, broken_rule, reached, run_of
+
+PAIRS = {
+    f"{name} {pair.rule}: {pair.bug}": (name, pair) for name, protocol in PROTOCOLS.items() for pair in protocol.pairs
+}
+UNREACHABLE = ["OldMessageIgnored"]
+RULE_TABLES = {
+    "raft": ("specs/raft/README.md", "### Which rules the proof needs"),
+    "pbft": ("docs/reference/pbft-logs.md", "## Rules"),
+}
+
+
+def documented_rules(protocol):
+    page, heading = RULE_TABLES[protocol]
+    section = (ROOT / page).read_text(encoding="utf-8").partition(heading)[2].partition("\n#")[0]
+    return {rule for cell in re.findall(r"(?m)^\| (`.*?) \|", section) for rule in re.findall(r"\w+", cell)}
+
+
+@pytest.mark.parametrize("name", PROTOCOLS)
+def test_each_rule_and_each_of_its_situations_has_a_bug(name):
+    protocol = PROTOCOLS[name]
+    situations = read_mapping(mapping_beside(protocol.module)).situations
+    claims = {(rule, situation.name) for situation in situations for rule in situation.tests}
+    assert claims == {(pair.rule, pair.situation) for pair in protocol.pairs}
+    assert {rule for rule, _ in claims} == documented_rules(name)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("name", "count"), [("raft", 23), ("pbft", 9)])
+def test_requiring_all_demands_no_more_situations_than_in_earlier_releases(name, count):
+    situations = read_mapping(mapping_beside(PROTOCOLS[name].module)).situations
+    assert sum(not situation.is_optional for situation in situations) == count
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("title", PAIRS)
+def test_a_seed_reaches_the_situation_and_its_bug_breaks_the_rule(title):
+    name, pair = PAIRS[title]
+    run = run_of(name, pair, pair.seed)
+    is_reachable = pair.situation not in UNREACHABLE
+    assert (pair.situation in reached(run)) == is_reachable
+    assert broken_rule(run, pair.bug) == pair.rule
