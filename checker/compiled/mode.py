@@ -82,7 +82,7 @@ RULES: tuple[Rule, ...] = (
     (Feature.SKIPPING, (*ORDERED, Cause.COVERAGE), "effects or coverage counts would show it"),
     (Feature.SHORTCUTS, (Cause.COVERAGE,), "they change how often an expression is evaluated"),
     (Feature.PACKING, (*ORDERED, Cause.COVERAGE), "the code for packed values evaluates other expressions"),
-    (Feature.PACKING, (Cause.SYMMETRY,), "only unpacked values can be permuted"),
+    (Feature.PACKING, (Cause.SYMMETRY | Cause.VIEW,), "the VIEW gets a permuted state, which may not fit the layouts"),
     (Feature.FAIRNESS_LABELS, IMPURE, "a fair action may have another result in the temporal check"),
     (Feature.FAIRNESS_LABELS, (Cause.CHECKPOINTS, Cause.SIMULATION), "each action must have exactly one number"),
     (Feature.RECOMPUTING, IMPURE, "Next may have other successors later"),

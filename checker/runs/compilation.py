@@ -247,12 +247,18 @@ class Compilation:
         program = self._run.program
         if not (self.plan.packs and program.optimisations.packed_states) or self._follows_a_log():
             return None
-        from ..compiled.optimise.layouts import model_layouts
+        is_symmetric = bool(self._run.symmetry_group())
+        # Without this optimisation, the runtime treats all variables as a VIEW. Formats 2 and 3 of checkpoints do not
+        # record that their symmetric states are unpacked.
+        if is_symmetric and (not program.optimisations.symmetry_without_permuting or self.plan.is_old_checkpoint):
+            return None
+        from ..compiled.optimise.layouts import MAX_BIT_SET_WORDS, model_layouts
 
         # A search with checkpoints is long, and an old checkpoint needs the layouts that it was written with.
         is_limited = program.optimisations.inference_budget and self._run.checkpointing is None
         step_budget = INFERENCE_STEPS if is_limited else float("inf")
-        inferred = model_layouts(program, program.optimisations.bit_sets, step_budget)
+        most_words = 1 if is_symmetric else MAX_BIT_SET_WORDS  # the runtime permutes each word on its own
+        inferred = model_layouts(program, program.optimisations.bit_sets, step_budget, most_words)
         if self.checkpoints is not None:
             self.checkpoints.adopt_layouts(inferred)
         return inferred

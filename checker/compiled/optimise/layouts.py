@@ -285,13 +285,13 @@ class Layouts(Struct, frozen=False):
     _enumerations: dict[tuple[Value, ...], Enumeration] = field(default_factory=dict)
     _bit_sets: dict[int, BitSet] = field(default_factory=dict)
 
-    def add_variable(self, index: int, type_: Type) -> None:
-        """Give a variable the layout of its type if it fits in one word, or in a few words for a bit set."""
+    def add_variable(self, index: int, type_: Type, set_words: int = MAX_BIT_SET_WORDS) -> None:
+        """Give a variable the layout of its type if it fits in one word, or in `set_words` words for a bit set."""
         for bits in UNBOUNDED_WIDTHS:
             kept_count = len(self.all)
             self._unbounded_width = bits
             layout = self._layout_of(type_)
-            most_words = MAX_BIT_SET_WORDS if isinstance(layout, BitSet) else 1
+            most_words = set_words if isinstance(layout, BitSet) else 1
             if layout is not None and layout.words <= most_words:
                 self.variables[index] = layout
                 return
@@ -514,7 +514,9 @@ def describe(layout: Layout) -> Description:
             return ["booleans"]
 
 
-def model_layouts(program: AnalysedProblem, has_bit_sets: bool, steps: float) -> Layouts:
+def model_layouts(
+    program: AnalysedProblem, has_bit_sets: bool, steps: float, set_words: int = MAX_BIT_SET_WORDS
+) -> Layouts:
     """Give a layout to each variable whose type is small enough, unless inferring the types takes too many steps."""
     try:
         types = infer_types(
@@ -524,5 +526,5 @@ def model_layouts(program: AnalysedProblem, has_bit_sets: bool, steps: float) ->
         return Layouts(has_bit_sets=has_bit_sets)
     layouts = Layouts(types=types, has_bit_sets=has_bit_sets)
     for variable, type_ in types.variables.items():
-        layouts.add_variable(variable.index, type_)
+        layouts.add_variable(variable.index, type_, set_words)
     return layouts

@@ -163,6 +163,7 @@ void start_constants(const char* text) {
     PermanentScope permanent_scope;
     for (u64 i = 0; i < SPECIFICATION.constant_count; i++) SPECIFICATION.constant_values[i] = read_value(text);
     SPECIFICATION.start();
+    start_terms();
 }
 
 // Run the search as worker 0. That is not the main thread, whose stack is too small for recursive definitions.

@@ -7,6 +7,7 @@ from itertools import combinations
 from pathlib import Path
 
 import pytest
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.toolchain import compilers
 from comitia.checker.control.interface import Limits, Options
 from comitia.checker.results.check_result import Verdict
@@ -240,7 +241,6 @@ EDGES = r"""---- MODULE Edges ----
 EXTENDS Integers, FiniteSets, TLC
 CONSTANT P
 VARIABLES edges, degree
-Swaps == Permutations(P)
 Node == 1..6
 Pairs == Node \X Node
 Init == edges \in {{e \in Pairs : (e[1] * k + e[2]) % 3 # 0} : k \in 1..3} /\ degree = 0
@@ -256,13 +256,13 @@ Incomparable == Absent /\ \A e \in Strings : e \notin edges
 
 
 @pytest.mark.parametrize(("invariant", "verdict"), [("Absent", Verdict.PASS), ("Incomparable", Verdict.ERROR)])
-def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, invariant, verdict):
+def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, monkeypatch, invariant, verdict):
     r"""A set with a lookup index gives the same answers and errors for `\in` as the interpreter does.
 
-    The engine indexes only sets that it stores as arrays. The model has a SYMMETRY just to rule out storage as bit
-    sets.
+    The engine indexes only sets that it stores as arrays. So packing is switched off.
     """
-    model = problem(tmp_path, f"{CONFIG}SYMMETRY Swaps INVARIANT {invariant}", EDGES)
+    monkeypatch.setenv(DISABLE_VARIABLE, "packed_states")
+    model = problem(tmp_path, f"{CONFIG}INVARIANT {invariant}", EDGES)
     found, expected = (engine.check(model) for engine in (CompiledEngine(2), InterpretedEngine()))
     assert found.verdict is expected.verdict is verdict
     assert (found.stats.distinct, str(found.error)) == (expected.stats.distinct, str(expected.error))

@@ -3,6 +3,7 @@
 from math import comb
 
 import pytest
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.runs.compiled import CompiledEngine
 
 from .support import assert_engines_agree, make_model
@@ -17,7 +18,8 @@ Keeps == [][\A m \in DOMAIN bag : bag'[m] = bag[m]]_bag"""
 
 
 @pytest.mark.parametrize("view", ["", "VIEW View"])
-def test_values_with_and_without_stored_hashes_have_the_same_fingerprints(tmp_path, view):
+def test_values_with_and_without_stored_hashes_have_the_same_fingerprints(tmp_path, monkeypatch, view):
+    monkeypatch.setenv(DISABLE_VARIABLE, "packed_states")  # a packed value stores no hashes
     body = r"""CONSTANT Node
 VARIABLES bag, set, sequence
 Init == bag = [m \in Node \X (1..8) |-> 0] /\ set = {} /\ sequence = [i \in 1..8 |-> {}]

@@ -127,7 +127,7 @@ SKIPPING = "field_prefilter early_guards choice_pruning packed_states refinement
         (Cause.IMPURE_VIEW, "COMPILED_SAMPLING", ""),
         (Cause.IMPURE_TEMPORAL, "EARLY_CHECKS", ""),
         (Cause.IMPURE_CHECKS, "COMPILING DROPPING", ""),
-        (Cause.SYMMETRY, "PACKING", ""),
+        (Cause.SYMMETRY | Cause.VIEW, "PACKING", ""),
         (Cause.GRAPH, "DISK", ""),
         (
             Cause.COVERAGE,
@@ -142,7 +142,7 @@ SKIPPING = "field_prefilter early_guards choice_pruning packed_states refinement
     ],
 )
 def test_what_a_cause_switches_off(cause, features, switches):
-    mode = Mode.of({Cause.VIEW: False, cause: True})
+    mode = Mode.of({Cause.WIDE: False, cause: True})
     assert {feature.name for feature in Feature if not mode.allows(feature)} == set(features.split())
     left = mode.restricted(Optimisations())
     assert {switch for switch in SWITCHES if not getattr(left, switch)} == set(switches.split())

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.control.interface import Options
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import translation
@@ -268,8 +269,8 @@ Positive == \A m \in msgs : m.type = "a" /\ m.n # 2 => m.n > 0
         ('[type |-> <<"b">>, n |-> 1, more |-> 1]', Verdict.ERROR),
     ],
 )
-def test_a_loop_skips_only_elements_whose_field_plainly_differs(tmp_path, more, verdict):
-    config = "CONSTANT Node = {a, b}\nSYMMETRY Symmetry\nINVARIANT Shape Positive"
-    model = make_model(tmp_path, f"CONSTANT Node\nSymmetry == Permutations(Node){MESSAGES % more}", config)
+def test_a_loop_skips_only_elements_whose_field_plainly_differs(tmp_path, monkeypatch, more, verdict):
+    monkeypatch.setenv(DISABLE_VARIABLE, "packed_states")  # a loop over a bit set has no prefilter
+    model = make_model(tmp_path, MESSAGES % more, "INVARIANT Shape Positive")
     assert translation(model, Options()).count(".filter(") == 4
     assert assert_engines_agree(model).verdict is verdict

@@ -18,6 +18,9 @@ TABLES = (
 static __thread unsigned turn;
 #define GIVE_WAY \\
     if (++turn % 4 == 0) sched_yield()
+#ifndef EXTRA_WORDS
+#define EXTRA_WORDS 0
+#endif
 #include "search/states.cpp"
 #include "values/outgrown.cpp"
 
@@ -31,7 +34,7 @@ constexpr u64 WORKERS = 4;
     + """static u64 counts[4], superseded_ranks;
 static bool is_memory_short;
 void reject_checkpoint() { std::abort(); }
-u32 extra_words() { return 0; }
+u32 extra_words() { return EXTRA_WORDS; }
 void supersede_state(u64) { __atomic_fetch_add(&superseded_ranks, 1, __ATOMIC_RELAXED); }
 void* zeroed(u64 bytes) {
     if (is_memory_short) throw Fault{FaultKind::MEMORY, "out of memory"};
@@ -43,7 +46,7 @@ bool are_extra_words_values() { return false; }
 void canonicalise_extra_words(u64*) {}
 void start_frontier(u32) {}
 void log_state(const Origin&, const V*) {}
-void run_on(u32, void (*)(u32)) {}
+void run_on(u32, void (*body)(u32)) { body(0); }
 void Saver::put(u64) {}
 void Saver::put_bytes(const void*, u64) {}
 void Saver::put_values(const V*, u64) {}
@@ -149,3 +152,78 @@ int main() {
 def test_a_failed_allocation_does_not_block_later_insertions(tmp_path: Path) -> None:
     """Regression test: the lock of a table that failed to grow was never released."""
     assert output_of(TABLES + MEMORY_IS_SHORT, tmp_path) == ["out", "of", "memory", "1", "1"]
+
+
+# A C++ program that merges levels into the sorted tables, and compares all lookups with a `std::map`. A quarter of the
+# fingerprints crowd at the end of a partition, where they overflow, and a quarter at its start. With an extra word,
+# several states share a fingerprint. The program prints the number of errors, and whether spare slots were added.
+MERGED = """
+#include <map>
+
+static std::map<std::pair<u64, u64>, StateId> known;
+static u64 wrong;
+
+static StateKey key_of(u64 state, u64& word) {
+    word = state * EXTRA_WORDS;
+    const u64 hash = mix(state / (1 + 2 * EXTRA_WORDS) + SET_SALT), part = hash << 58;
+    const u64 kinds[] = {hash, hash >> 2, part | (~u64(0) >> 6) - (hash >> 20), part | hash >> 20};
+    return StateKey{kinds[hash >> 10 & 3], EXTRA_WORDS ? &word : nullptr};
+}
+
+static void compare_lookups(u64 states) {
+    std::vector<u64> fingerprints;
+    std::vector<u32> indices, unknown;
+    std::vector<StateId> ids(states), expected;
+    for (u64 state = 0, word; state < states; state++) {
+        const StateKey key = key_of(state, word);
+        const auto entry = known.find({key.fingerprint, word});
+        expected.push_back(entry == known.end() ? NO_ID : entry->second);
+        wrong += of_earlier_level(key) != expected.back();
+        fingerprints.push_back(key.fingerprint);
+        indices.push_back(u32(state));
+        if (entry == known.end()) unknown.push_back(u32(state));
+    }
+    if (EXTRA_WORDS) return;
+    indices.resize(drop_of_earlier_levels(fingerprints.data(), indices.data(), states, ids.data()));
+    wrong += indices != unknown || ids != expected;
+}
+
+static void compare_contents() {
+    std::vector<u64> listed, expected;
+    for_earlier_states([&](const u64* key, StateId) { listed.push_back(key[0]); });
+    u64 least = ~u64(0);
+    for (const auto& [key, id] : known) {
+        if (!expected.empty()) least = std::min(least, key.first - expected.back());
+        expected.push_back(key.first);
+    }
+    wrong += listed != expected || least_distance(1) != least;
+}
+
+int main() {
+    start_states(1, HAS_IDS);
+    for (u64 first = 0, size = 1; first < 20000; first += size, size *= 2) {
+        const u64 last_rank = first + size * 3 / 4;  // the later states are not merged
+        for (u64 state = first, word; state < first + size; state++) {
+            const StateKey key = key_of(state, word);
+            Origin origin{state, 0, NO_ID};
+            wrong += add_state(key, origin, nullptr) != Novelty::NEW;
+            if (state <= last_rank) known[{key.fingerprint, word}] = origin.id;
+        }
+        begin_merging_level(last_rank);
+        merge_level();
+        std::vector<u64> left;
+        collect_ranks(left);
+        wrong += !left.empty();
+        compare_lookups(2 * (first + size));
+        compare_contents();
+    }
+    std::printf("%d %d", int(wrong), seen[1].length - seen[1].capacity > 2 * SortedTable::WINDOW);
+}
+"""
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("has_ids", "extra_words"), [(0, 0), (1, 0), (1, 1)])
+def test_the_earlier_levels_hold_exactly_the_merged_states(tmp_path: Path, has_ids: int, extra_words: int) -> None:
+    settings = f"#define HAS_IDS {has_ids}\n#define EXTRA_WORDS {extra_words}\n"
+    assert output_of(settings + TABLES + MERGED, tmp_path) == ["0", "1"]

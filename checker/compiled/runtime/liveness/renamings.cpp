@@ -34,6 +34,7 @@ public:
         recorded_states.load(edges.targets[edge], target.data());
         if (successor == target) return 0;
 
+        reset(arena);
         if (!find_permutation(successor.data(), target.data(), renamed_places.data()))
             throw Fault{FaultKind::CONTRADICTION, "two states that are not symmetric have the same fingerprint"};
         u8* renaming = reinterpret_cast<u8*>(key.data());

@@ -16,6 +16,7 @@
 #include <algorithm>
 
 #include "../values/interning.hpp"
+#include "permuted_hashes.hpp"
 
 namespace canonical {
 
@@ -278,7 +279,7 @@ u64 coloured_hash(V v, Colouring colouring) {
 
 Labelling canonical_labelling(const V* state) {
     if (UNLIKELY(canonical::tables == nullptr)) canonical::make_tables();
-    return canonical::Labeller(state).run();
+    return canonical::Labeller(unpacked_state(state)).run();
 }
 
 // Symmetric states have the same canonical form. So map `state` to that form, and from there back to `image`.

@@ -73,9 +73,9 @@ static u64 second_hash(V v) {
 
 static void write_extra_words(const V* state, u64* words) {
     if (has_canonical_states()) {
-        write_canonical_words(state, words);
+        write_canonical_words(unpacked_state(state), words);
     } else if (SPECIFICATION.permutation_count > 1) {
-        write_least_words(state, words);
+        write_least_words(unpacked_state(state), words);
     } else if (identity == Identity::EXACT) {
         std::memcpy(words, state, SPECIFICATION.words * sizeof(V));
     } else {

@@ -3,11 +3,13 @@
 // A state's hash is a sum with one term for each word. So a successor's hash follows from its parent's, by exchanging
 // the terms of the words that the step assigns. The method depends on the model:
 //
-//   no SYMMETRY            There is one sum. Successors are hashed in batches.
+//   no SYMMETRY            There is one sum. A successor is hashed as it is generated.
 //   SYMMETRY, small group  There is one sum for each permutation, and the fingerprint combines them all. An irregular
 //                          group is treated alike.
 //   SYMMETRY, large group  canonical.cpp finds one canonical permutation, and hashes the state under it.
 //   VIEW                   See views.cpp.
+//
+// Without SYMMETRY, a packed word is hashed as it is. Under SYMMETRY, it has the hashes of its unpacked value.
 //
 // Released checkpoints hold fingerprints, so the results of these functions must not change.
 #include "fingerprints.hpp"
@@ -37,19 +39,6 @@ static __thread Sums sums;
 static __thread u64* recent_rows;
 constexpr u64 RECENT_ROWS = 1 << 12;
 
-// One assignment of a step to a word of the state. Assignments are collected for a batch of successors and hashed in
-// one loop, which hides the long latency of hashing.
-struct Change {
-    u64 seed;  // the hash of the value being assigned, before the final bit-mixing step
-    u32 word, successor;
-};
-
-constexpr u32 MAX_CHANGES = 1024;
-// Assignments to state words that wait to be hashed in one batch. The array has room for MAX_CHANGES assignments plus
-// those of one more step.
-static __thread Change* changes;
-static __thread u32 change_count;
-
 static void allocate_hash_buffers() {
     u64 count = SPECIFICATION.permutation_count;
     u64 words = SPECIFICATION.words;
@@ -57,7 +46,6 @@ static void allocate_hash_buffers() {
     sums.terms = new_hash_array(count * words);
     sums.of_successor = new_hash_array(count);
     sums.state_words = new_hash_array(words);
-    changes = static_cast<Change*>(zeroed((MAX_CHANGES + words) * sizeof(Change)));
     if (count == 1) return;
     recent_rows = new_hash_array(RECENT_ROWS * (words + 1));
     start_term_cache();
@@ -65,13 +53,25 @@ static void allocate_hash_buffers() {
 
 // --- a whole state ---------------------------------------------------------------------------------------------------
 
-// Return true if the VIEW omits a word of the state.
-INLINED static bool is_hidden(u32 word) { return SPECIFICATION.viewed != nullptr && !SPECIFICATION.viewed[word]; }
+const u64** listed_terms;
+
+void start_terms() {
+    constexpr u64 MOST_LISTED_BITS = 14;
+    listed_terms = static_cast<const u64**>(zeroed((SPECIFICATION.words + 1) * sizeof(u64*)));
+    for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
+        const Layout* layout = SPECIFICATION.layouts[variable];
+        if (layout == nullptr || layout->bits > MOST_LISTED_BITS) continue;
+        const u32 word = SPECIFICATION.starts[variable];
+        u64* terms = new_hash_array(u64(1) << layout->bits);
+        for (u64 code = 0; code >> layout->bits == 0; code++) terms[code] = term_of_packed(word, packed(code));
+        listed_terms[word] = terms;
+    }
+}
 
 static void compute_plain_sum(const V* state) {
     u64 sum = 0;
     for (u32 word = 0; word < SPECIFICATION.words; word++) {
-        const u64 term = is_hidden(word) ? 0 : variable_term(word, hash_of(state[word]));
+        const u64 term = term_of_word(word, state[word]);
         sums.terms[word] = term;
         sum += term;
     }
@@ -111,10 +111,10 @@ static void compute_sums(const V* state) {
 // Combine a state's sums under all permutations, in a way that ignores their order. So all permutations of the state
 // get the same fingerprint. Taking the least sum would achieve that too, but minima cluster at the front of a hash
 // table and have fewer effective bits.
-static u64 combine_sums(const u64* of_state) {
-    u32 count = SPECIFICATION.permutation_count;
+INLINED static u64 combine_sums(const u64* of_state, u32 count = SPECIFICATION.permutation_count) {
     if (count == 1) return fingerprint_from_sum(of_state[0]);
     u64 sum = 0;
+#pragma GCC unroll 2
     for (u32 i = 0; i < count; i++) sum += mix(of_state[i]);
     return fingerprint_from_sum(sum);
 }
@@ -144,34 +144,9 @@ bool find_permutation(const V* state, const V* image, u32* renamed_places) {
 
 // --- successors without SYMMETRY -------------------------------------------------------------------------------------
 
-// Add the terms of the waiting assignments to the sums of their successors. Until `finish_fingerprints`, those sums are
-// kept in `successors.fingerprints`.
-NOINLINE static void add_changes() {
-    u64* totals = successors.fingerprints;
-    for (const Change *change = changes, *end = changes + change_count; change != end; change++)
-        totals[change->successor] += variable_term(change->word, mix(change->seed));
-    change_count = 0;
-}
-
-void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count) {
-    // Subtract the old terms now. The new ones are added later, by `add_changes`.
-    u64 total = sums.of_state[0];
-    const u64* terms = sums.terms;
-    if (UNLIKELY(change_count >= MAX_CHANGES)) add_changes();
-    Change* added = changes + change_count;
-    for (u32 i = 0; i < count; i++) {
-        if (is_hidden(words[i])) continue;
-        V value = values[i];
-        total -= terms[words[i]];
-        u64 seed = is_pointer(value) ? sum_of(object_of(value)) + salt_of(object_of(value)->kind) : u64(value);
-        *added++ = Change{seed, words[i], u32(index)};
-    }
-    change_count = u32(added - changes);
-    successors.fingerprints[index] = total;
-}
+WordTerms terms_of_last_state() { return WordTerms{sums.of_state[0], sums.terms}; }
 
 void finish_fingerprints() {
-    add_changes();
     for (u64 *sum = successors.fingerprints, *end = sum + successors.size; sum != end; sum++)
         *sum = fingerprint_from_sum(*sum);
 }
@@ -220,4 +195,39 @@ u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     std::memcpy(cached_state, successor, SPECIFICATION.words * sizeof(V));
     cached_fingerprint = has_canonical_states() ? fingerprint(successor) : fingerprint_from_parent(state, successor);
     return cached_fingerprint;
+}
+
+// Hash each successor from scratch. With few permutations and packed words, that is faster than finding its changes.
+template <u32 COUNT>
+static void hash_whole_successors() {
+    constexpr u64 AT_ONCE = 64;
+    const u64 words = SPECIFICATION.words;
+    for (u64 first = 0; first < successors.size; first += AT_ONCE) {
+        // Taking one variable of many successors at a time lets the processor overlap the lookups.
+        const u64 size = std::min(AT_ONCE, successors.size - first);
+        u64 totals[AT_ONCE][COUNT] = {};
+        for (u32 variable = 0; variable < words; variable++) {
+            const TermTable table = term_tables[variable];
+            const V* word = successors.states + first * words + variable;
+            for (u64 row = 0; row < size; row++, word += words) {
+                u64 terms[COUNT];  // a copy, so that the compiler may add vectors
+                std::memcpy(terms, table.terms_of(variable, *word, COUNT), sizeof terms);
+#pragma GCC unroll 6
+                for (u32 i = 0; i < COUNT; i++) totals[row][i] += terms[i];
+            }
+        }
+        u64* fingerprints = successors.fingerprints + first;
+        for (u64 row = 0; row < size; row++) fingerprints[row] = combine_sums(totals[row], COUNT);
+    }
+}
+
+bool hash_packed_successors() {
+    if (has_canonical_states()) return false;
+    start_term_cache();
+    switch (SPECIFICATION.permutation_count) {
+        case 2: hash_whole_successors<2>(); return true;
+        case 4: hash_whole_successors<4>(); return true;
+        case 6: hash_whole_successors<6>(); return true;
+        default: return false;
+    }
 }

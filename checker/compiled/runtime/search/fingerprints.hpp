@@ -3,6 +3,7 @@
 #pragma once
 
 #include "search.hpp"
+#include "state_hash.hpp"
 
 // The key that identifies a state in the seen set. `fingerprint` is never 0. For 128-bit or exact comparison, `words`
 // points to further identifying words in scratch memory. Otherwise it is null. The VIEW is evaluated only once to
@@ -23,16 +24,38 @@ bool sums_viewed_words();
 // produce unrelated fingerprints.
 extern bool hashes_orbits;
 
-// Start computing the fingerprint of successor number `index` incrementally, from its parent's fingerprint. The parent
-// must be the state last passed to `fingerprint`. The step assigns `values` to the state words whose indices are in
-// `words`, and changes nothing else. Do not use this function under SYMMETRY.
-void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count);
-void finish_fingerprints();  // Complete the fingerprints of all `successors`.
+// For each word, the term of each of its packed values, or null if those are too many. Computing a term takes four
+// multiplications in a row, and a table is several times faster. `start_terms` fills the tables.
+extern const u64** listed_terms;
+void start_terms();
+
+// Return the term that a packed word adds to a state's hash without SYMMETRY.
+INLINED u64 term_of_packed(u32 word, V value) {
+    const u64* listed = listed_terms[word];
+    return listed != nullptr ? listed[code_of(value)] : variable_term(word, mix(u64(value)));
+}
+
+// Do the same for any word. One that the VIEW omits adds nothing.
+INLINED u64 term_of_word(u32 word, V value) {
+    if (SPECIFICATION.viewed != nullptr && !SPECIFICATION.viewed[word]) return 0;
+    return is_pointer(value) ? variable_term(word, hash_of(value)) : term_of_packed(word, value);
+}
+
+// The terms of a state's words, and their sum. A successor's sum follows by exchanging the terms of the changed words.
+struct WordTerms {
+    u64 sum;
+    const u64* terms;
+};
+WordTerms terms_of_last_state();  // Return those of the state last passed to `fingerprint`, if there is no SYMMETRY.
+void finish_fingerprints();       // Turn the sums that `found` has left in `successors` into fingerprints.
 
 // Return a successor's fingerprint under SYMMETRY. The hashes of the parent `state` are cached by its address. Call
 // `expect_successors` to drop that cache whenever a different state is stored at the same address.
 u64 fingerprint_of_symmetric_successor(const V* state, const V* successor);
 void expect_successors();
+// Fill in the fingerprints of all `successors`, whose words must be packed, if the SYMMETRY has very few permutations.
+// Otherwise return false.
+bool hash_packed_successors();
 
 // Find a permutation of the symmetry group that maps `state` to `image`, and return false if there is none. For each
 // symmetric model value, `renamed_places` receives the index of its image.

@@ -194,7 +194,7 @@ static void put_away(Log& log, Block& block, u64 bytes) {
 // --- writing ---------------------------------------------------------------------------------------------------------
 
 // Blocks start small, because many levels have only a few states.
-static void add_block(Log& log) {
+NOINLINE static void add_block(Log& log) {
     u64 most = std::max(FIRST_BLOCK, BLOCK_BYTES / (row_bytes() + sizeof(Origin)));
     u64 capacity = log.blocks.empty() ? FIRST_BLOCK : std::min(log.blocks.back().capacity * 4, most);
     u64 bytes = __atomic_load_n(&bytes_in_memory, __ATOMIC_RELAXED);
@@ -205,11 +205,15 @@ static void add_block(Log& log) {
 
 void begin_segment() { filling_logs[worker_index]->is_at_start = true; }
 
+NOINLINE static void add_start(Log& log, u64 rank) {
+    log.starts.push_back(Start{log.size, rank});
+    log.is_at_start = false;
+}
+
 void log_state(const Origin& origin, const V* state) {
     Log& log = *filling_logs[worker_index];
     if (log.blocks.empty() || log.blocks.back().size == log.blocks.back().capacity) add_block(log);
-    if (log.is_at_start) log.starts.push_back(Start{log.size, origin.rank});
-    log.is_at_start = false;
+    if (UNLIKELY(log.is_at_start)) add_start(log, origin.rank);
     Block& block = log.blocks.back();
     block.origins[block.size] = origin;
     copy_values(block.states + block.size * SPECIFICATION.words, state, SPECIFICATION.words);
@@ -217,7 +221,7 @@ void log_state(const Origin& origin, const V* state) {
     log.size++;
 }
 
-void supersede_state(u64 rank) { filling_logs[worker_index]->superseded.push_back(rank); }
+NOINLINE void supersede_state(u64 rank) { filling_logs[worker_index]->superseded.push_back(rank); }
 
 void end_logging() {
     std::sort(filling_logs[worker_index]->superseded.begin(), filling_logs[worker_index]->superseded.end());

@@ -29,26 +29,27 @@ static u64 chunk_size;  // the number of consecutive states in a chunk
 static void expand_chunk(u64 start) {
     TableUser user;
     u64 end = std::min(start + chunk_size, level_count);
-    // A batch would go on evaluating after a violation, and exact coverage would show that.
-    u64 max_parents = SPECIFICATION.counts_all ? 1 : BATCH;
     // For each action label, the number of successors generated from the current chunk of states.
     static __thread u32* labels;
     if (labels == nullptr) labels = static_cast<u32*>(new_rows(nullptr, SPECIFICATION.labels, sizeof(u32)));
+    successors.size = 0;  // the buffer must hold nothing but the batch
     u64 generated = 0;
     u64 expanded = 0;
+    auto check_batch = [&] {
+        const u32* successor_labels = successors.labels;
+        for (u64 i = 0, size = successors.size; i < size; i++) labels[successor_labels[i]]++;
+        generated += successors.size;
+        check_pending();
+    };
     for (u64 position = start; position < end; position++) {
         if (position > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted()) break;
         if (generated_from[position] != NOT_EXPANDED) continue;  // an earlier pass has expanded it
         if (is_ordered()) current_position = position;
-        u64 before = successors.size;
         generated_from[position] = expand(position, state_at(position));
-        generated += successors.size - before;
         expanded++;
-        for (u64 i = before; i < successors.size; i++) labels[successors.labels[i]]++;
-        // Check the batch when it has enough parents, or enough successors.
-        if (pending_count() == max_parents || successors.size >= 2 * BATCH) check_pending();
+        if (is_batch_full()) check_batch();
     }
-    check_pending();
+    check_batch();
     if (is_ordered()) in_order.generated += composed;
     u32* chunk_counts = &chunk_labels[start / chunk_size * SPECIFICATION.labels];
     for (u32 label = 0; label < SPECIFICATION.labels; label++) {
@@ -154,7 +155,7 @@ static void fill_rows(Rows<u32>& rows, u32 value) {
 static u64 chunk_count() { return level_count / chunk_size + 1; }
 
 static void begin_exploring() {
-    constexpr u64 MIN_CHUNKS_PER_WORKER = 16, MAX_CHUNK_SIZE = 32;
+    constexpr u64 MIN_CHUNKS_PER_WORKER = 16, MAX_CHUNK_SIZE = BATCH;
     const u64 share = level_count / (u64(options.workers) * MIN_CHUNKS_PER_WORKER);
     chunk_size = is_ordered() ? 1 : std::clamp<u64>(share, 1, MAX_CHUNK_SIZE);
     generated_from.resize(level_count);

@@ -128,8 +128,8 @@ static u64 item_key(const Object* object, u32 item) {
     return 0;
 }
 
-// Hash an interned value under all permutations without storing the result, which is valid until the next call. Such
-// values are many, but consist of few different items. So a small cache of the items' terms leaves only additions.
+// Hash an object with interned items under all permutations. The result is valid until the next call. Such objects are
+// many, but consist of few different items. So a small cache of the items' terms leaves only additions.
 static const u64* transient_hashes(const Object* object) {
     // The columns of a row. The last is followed by further terms, one for each permutation.
     enum { KEY, VALUE, COMMON_TERM, TERMS };
@@ -162,23 +162,31 @@ static const u64* transient_hashes(const Object* object) {
 
 // --- the terms of a variable -----------------------------------------------------------------------------------------
 
-// Caches the results of `permuted_terms`, because a few values recur in many states.
-struct TermCache {
-    enum Column { VARIABLE, VALUE, TERMS };  // TERMS is the first of one column for each permutation
-    u64* rows;
-    u64 row_count;
-    u64* new_value_counts;  // for each variable, how often it had a value without stored hashes
-};
+__thread TermTable* term_tables;
 
-static __thread TermCache term_cache;
+static TermTable new_term_table(const Layout* layout) {
+    constexpr u64 TABLE_WORDS = 1 << 17, FEWEST_ROWS = 4, MOST_ROWS_OF_OBJECTS = 1024;
+    const u64 width = TermTable::TERMS + SPECIFICATION.permutation_count;
+    u64 most_rows = TABLE_WORDS / width;
+    if (layout == nullptr) most_rows = std::min(most_rows / SPECIFICATION.words, MOST_ROWS_OF_OBJECTS);
+    const u64 bits = u64(63 - __builtin_clzll(std::max(most_rows, FEWEST_ROWS)));
+    // If there is room, each packed value has its own row.
+    if (layout != nullptr && layout->bits <= bits) return {new_hash_array(width << layout->bits), 1, TAG_BITS, 0};
+    return {new_hash_array(width << bits), SET_SALT, 64 - bits, 0};
+}
 
 void start_term_cache() {
-    constexpr u64 CACHED_TERMS = 1 << 17;
-    if (term_cache.rows != nullptr) return;
-    const u64 count = SPECIFICATION.permutation_count;
-    term_cache.new_value_counts = new_hash_array(SPECIFICATION.words);
-    term_cache.row_count = std::clamp<u64>(CACHED_TERMS / count, 16, 1024);
-    term_cache.rows = new_hash_array(term_cache.row_count * (TermCache::TERMS + count));
+    if (term_tables != nullptr) return;
+    auto* tables = static_cast<TermTable*>(zeroed((SPECIFICATION.words + 1) * sizeof(TermTable)));
+    for (u32 i = 0; i < SPECIFICATION.words; i++) tables[i] = new_term_table(SPECIFICATION.layouts[i]);
+    term_tables = tables;
+}
+
+const V* unpacked_state(const V* state) {
+    V* values = scratch_array<V>(SPECIFICATION.words);
+    for (u32 i = 0; i < SPECIFICATION.words; i++)
+        values[i] = tag_of(state[i]) == PACKED ? unpacked(*SPECIFICATION.layouts[i], code_of(state[i])) : state[i];
+    return values;
 }
 
 static bool lacks_hashes(V v) {
@@ -190,31 +198,19 @@ static bool lacks_hashes(V v) {
 static const u64* hashes_of_variable(u32 variable, V v) {
     constexpr u64 MAX_STORED_VALUES = 20000;
     if (lacks_hashes(v)) {
-        const u64 new_values = ++term_cache.new_value_counts[variable];
+        const u64 new_values = ++term_tables[variable].new_values;
         if (new_values > MAX_STORED_VALUES) return transient_hashes(object_of(v));
     }
     return hashes_of(v);
 }
 
-// Write what a variable with the value `v` contributes to the state's hash sum under each permutation.
-static void write_terms(u32 variable, V v, u64* terms) {
-    u32 count = SPECIFICATION.permutation_count;
-    const u64* hashes = hashes_of_variable(variable, v);
-    if (hashes != UNMOVED)
-        for (u32 i = 0; i < count; i++) terms[i] = variable_term(variable, hashes[i]);
-    else
-        std::fill(terms, terms + count, variable_term(variable, hash_of(v)));
-}
-
-const u64* permuted_terms(u32 variable, V v) {
-    const u32 width = TermCache::TERMS + SPECIFICATION.permutation_count;
-    u64* row = term_cache.rows + cache_row_of(u64(v) + variable * VARIABLE_FACTOR, term_cache.row_count) * width;
-    if (row[TermCache::VARIABLE] != variable || row[TermCache::VALUE] != u64(v)) {
-        write_terms(variable, v, row + TermCache::TERMS);
-        row[TermCache::VARIABLE] = variable;
-        row[TermCache::VALUE] = u64(v);
-    }
-    return row + TermCache::TERMS;
+NOINLINE void fill_term_row(u32 variable, V word, u64* row) {
+    const bool is_packed = tag_of(word) == PACKED;
+    const V value = is_packed ? unpacked_in_scratch(*SPECIFICATION.layouts[variable], code_of(word)) : word;
+    const u64* hashes = is_canonical(value) ? hashes_of_variable(variable, value) : transient_hashes(object_of(value));
+    for (u32 i = 0; i < SPECIFICATION.permutation_count; i++)
+        row[TermTable::TERMS + i] = variable_term(variable, hashes == UNMOVED ? hash_of(value) : hashes[i]);
+    row[TermTable::WORD] = u64(word);
 }
 
 bool is_variable_moved(u32 variable, V v) {

@@ -4,6 +4,8 @@
 // already found earlier in that order. That does not hold across rounds, so each round starts with an empty cache.
 #pragma once
 
+#include <utility>
+
 #include "states.hpp"
 
 // The low bits of a fingerprint select its slot, so the entry need not repeat them. It holds the round's `tag` there
@@ -30,4 +32,10 @@ struct RecentFingerprints {
     u64 entry_of(u64 fingerprint) const { return fingerprint / SIZE * SIZE + tag; }
     bool has(u64 fingerprint) const { return entries[slot_of(fingerprint)] == entry_of(fingerprint); }
     void add(u64 fingerprint) { entries[slot_of(fingerprint)] = entry_of(fingerprint); }
+
+    // Add a fingerprint, and return true if it was missing.
+    INLINED bool add_if_new(u64 fingerprint) {
+        const u64 entry = entry_of(fingerprint);
+        return std::exchange(entries[slot_of(fingerprint)], entry) != entry;
+    }
 };

@@ -17,7 +17,7 @@ struct Successors {
     V* states;
     u32* labels;
     u32* wrapped_hits;  // the value of `wrapped_hit` when each state was generated
-    // Each state's fingerprint; filled in only if `hashes_steps`.
+    // Each state's fingerprint; successor_checks.cpp completes it.
     u64* fingerprints;
     u64 size;
     u64 capacity;
@@ -30,7 +30,7 @@ extern __thread u32 composed;
 // Add a successor to the buffer `successors`. It is a copy of `state` (null in Init) in which n words are replaced by
 // `values`. `step` describes the action as the array [action label, coverage counter number, n, index of word 1, ...,
 // index of word n]. The coverage counter is set if the step changes the state.
-void found(const V* state, const u32* step, V* values);
+void found(const V* state, const u32* step, const V* values);
 // If set, `found` calls this, so that a state is checked before the next one is generated.
 extern __thread void (*on_found)();
 // The TRUE counter of the action being evaluated, if it has no label of its own (analysis/wrapped_actions.py).

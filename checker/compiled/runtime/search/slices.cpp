@@ -205,7 +205,7 @@ static void expand_block(u64 number) {
             input.generated += expand(position, parent_at(position));
             for (u64 i = before; i < successors.size; i++) input.generated_by[successors.labels[i]]++;
         }
-        if (SPECIFICATION.counts_all || pending_count() == BATCH || successors.size >= 2 * BATCH) check_pending();
+        if (is_batch_full()) check_pending();
     }
     check_pending();
 }

@@ -1,7 +1,8 @@
 // The set of seen states. It has one hash table for earlier breadth-first levels, and one for the level being filled.
 //
 // Two tables let the large one be simple: it changes only between levels, so it needs neither synchronisation nor
-// ranks. Only the small one is written by several workers at once. Both use linear probing, in slots of 64-bit words:
+// ranks. Its slots are sorted (sorted_table.hpp). Only the small one is written by several workers at once. Both use
+// linear probing, in slots of 64-bit words:
 //
 //   earlier levels      fingerprint, [extra words], [id]
 //   level being filled  fingerprint, [extra words], [id], rank + 1
@@ -12,7 +13,7 @@
 // Concurrency. The search alternates between three phases. The caller waits for all workers between two phases, which
 // makes every write of one phase visible in the next. So plain reads suffice for data that a phase does not write.
 //
-//   1. Filling   Any workers call `add_state`, `found_before`, `of_earlier_level` and the prefetches. They only read
+//   1. Filling   Any workers call `add_state`, the lookups and the prefetches. They only read
 //                the earlier levels. For the level being filled, they keep the rules at `LevelTable`.
 //   2. Reading   Nobody writes. Only now may `is_found_at`, `rank_found`, `collect_ranks` and `sorted_level_keys` run.
 //   3. Merging   One thread calls `begin_merging_level`, and then any workers call `merge_level`. Each partition of
@@ -29,9 +30,10 @@
 #include "../values/locks.hpp"
 #include "../values/outgrown.hpp"
 #include "fingerprints.hpp"
+#include "sorted_table.hpp"
 
 // The seen set's two hash tables are each split into partitions by the top bits of the fingerprint. Within a partition,
-// slots are in fingerprint order except for collisions, so merging one table into the other accesses memory
+// slots are at least nearly in fingerprint order, so merging one table into the other accesses memory
 // sequentially.
 //
 // There are more partitions than workers, to balance the load, but few enough that each can use huge pages.
@@ -51,12 +53,9 @@ static u32 extra_key_words;
 // exact comparison, plus one word for the state's id if states have ids.
 static u32 payload_words;
 
-// The offsets of a slot's words. The two counts above, and `part_bits`, are constant after `start_states`.
-constexpr u32 FINGERPRINT_AT = 0, EXTRA_WORDS_AT = 1;
-INLINED static u32 id_at() { return payload_words; }  // only if `has_ids`
-constexpr u64 NO_FINGERPRINT = 0;
+// The two counts above, and `part_bits`, are constant after `start_states`.
+INLINED static u32 id_at() { return payload_words; }  // the offset of the id in a slot, if `has_ids`
 
-INLINED static bool is_occupied(const u64* slot) { return slot[FINGERPRINT_AT] != NO_FINGERPRINT; }
 // Read the fingerprint while workers insert. If there is one, the slot's extra words and id are visible too.
 INLINED static u64 published_fingerprint(const u64* slot) {
     return __atomic_load_n(slot + FINGERPRINT_AT, __ATOMIC_ACQUIRE);
@@ -89,12 +88,6 @@ static StateId spare_id() {
     return StateId(own_ids.next);
 }
 
-static bool is_equal(const u64* a, const u64* b, u32 words) {
-    for (u32 i = 0; i < words; i++)
-        if (a[i] != b[i]) return false;
-    return true;
-}
-
 // The next piece of work for `for_parts` or `merge_level`. Worker 0 resets it before it starts the workers.
 static u64 next_part;
 
@@ -110,28 +103,6 @@ static void for_parts(F body) {
 }
 
 u64 part_of(u64 fingerprint) { return fingerprint >> (64 - part_bits); }
-
-// Return the slot at which probing starts. Scaling the fingerprint to the capacity, instead of taking a remainder,
-// keeps the slots in the order of their fingerprints.
-static u64 slot_in(u64 capacity, u64 fingerprint) {
-    return u64((unsigned __int128)(fingerprint << part_bits) * capacity >> 64);
-}
-
-// Return the slot of a state, or the empty slot where it belongs, and set `is_known` if the state was found. A slot has
-// `width` words. Do not read the slot again to learn the outcome: another worker may fill an empty slot with a
-// different state at any time.
-INLINED static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerprint, const u64* words, bool& is_known) {
-    u64* slot = slots + slot_in(capacity, fingerprint) * width;
-    u64* end = slots + capacity * width;
-    for (;; slot = slots) {  // wrap around; a table is never full, so this ends
-        for (; LIKELY(slot != end); slot += width) {
-            u64 found = published_fingerprint(slot);
-            is_known = found != NO_FINGERPRINT;
-            if (!is_known || (found == fingerprint && is_equal(slot + EXTRA_WORDS_AT, words, extra_key_words)))
-                return slot;
-        }
-    }
-}
 
 // A table counts as full at a load of three quarters.
 static bool is_full(u64 size, u64 capacity) { return size * 4 >= capacity * 3; }
@@ -161,65 +132,59 @@ static void insert_sorted(std::vector<RankedKey>& keys, const RankedKey& key) {
 
 // --- earlier levels --------------------------------------------------------------------------------------------------
 
-// One partition of the table of earlier levels. `size` of its `capacity` slots are in use.
-struct Seen {
-    u64* slots;
-    u64 size;
-    u64 capacity;
-};
+static SortedTable seen[MAX_PARTS];
 
-static Seen seen[MAX_PARTS];
+INLINED static TableShape seen_shape() { return TableShape{1 + payload_words, extra_key_words, part_bits}; }
 
-static u64 seen_width() { return 1 + payload_words; }
-
-INLINED static u64* find_seen(const StateKey& key) {
-    const Seen& part = seen[part_of(key.fingerprint)];
-    if (part.capacity == 0) return nullptr;
-    bool is_known;
-    u64* slot = find_slot(part.slots, part.capacity, seen_width(), key.fingerprint, key.words, is_known);
-    return is_known ? slot : nullptr;
+// Return the id of a state of an earlier level, or NO_ID. No branch depends on the answer, which is unpredictable.
+INLINED static StateId find_earlier(TableShape shape, u64 fingerprint, const u64* words) {
+    const SortedTable& part = seen[fingerprint >> (64 - shape.part_bits)];
+    if (UNLIKELY(part.slots == nullptr)) return NO_ID;
+    const u64* slot = part.find(shape, fingerprint, words);
+    const bool has_id = shape.width > 1 + shape.key_words;
+    const StateId id = has_id ? StateId(slot[shape.width - 1]) : RESERVED_ID;
+    static_assert(NO_ID == 0);
+    return id * StateId(slot[FINGERPRINT_AT] == fingerprint);
 }
 
-StateId of_earlier_level(const StateKey& key) {
-    const u64* slot = find_seen(key);
-    return slot == nullptr ? NO_ID : id_in(slot);
+StateId of_earlier_level(const StateKey& key) { return find_earlier(seen_shape(), key.fingerprint, key.words); }
+
+void prefetch_in_earlier_levels(u64 fingerprint) { seen[part_of(fingerprint)].prefetch(seen_shape(), fingerprint); }
+
+INLINED static u64 drop_earlier(TableShape shape, const u64* fingerprints, u32* indices, u64 count, StateId* ids) {
+    for (u64 i = 0; i < count; i++) {
+        const u64 fingerprint = fingerprints[indices[i]];
+        seen[fingerprint >> (64 - shape.part_bits)].prefetch(shape, fingerprint);
+    }
+    u64 kept = 0;
+    for (u64 i = 0; i < count; i++) {
+        const u32 index = indices[i];
+        const StateId id = find_earlier(shape, fingerprints[index], nullptr);
+        ids[index] = id;
+        indices[kept] = index;
+        kept += id == NO_ID;
+    }
+    return kept;
+}
+
+u64 drop_of_earlier_levels(const u64* fingerprints, u32* indices, u64 count, StateId* ids) {
+    // A constant width saves multiplications and branches.
+    if (has_ids()) return drop_earlier(TableShape{2, 0, part_bits}, fingerprints, indices, count, ids);
+    return drop_earlier(TableShape{1, 0, part_bits}, fingerprints, indices, count, ids);
 }
 
 StateId give_id(const StateKey& key) {
-    u64* slot = find_seen(key);
-    if (slot == nullptr) throw Fault{FaultKind::CONTRADICTION, "a state of the graph is missing from the seen set"};
+    if (of_earlier_level(key) == NO_ID)
+        throw Fault{FaultKind::CONTRADICTION, "a state of the graph is missing from the seen set"};
+    u64* slot = seen[part_of(key.fingerprint)].find(seen_shape(), key.fingerprint, key.words);
     slot[id_at()] = spare_id();
     own_ids.next++;
     return id_in(slot);
 }
 
-// Copy a slot. The common cases, with no word or one word after the fingerprint, need no memcpy.
-INLINED static void copy_slot(u64* to, const u64* from) {
-    to[FINGERPRINT_AT] = from[FINGERPRINT_AT];
-    const u32 last_word = payload_words;  // the fingerprint again, if nothing follows it
-    to[last_word] = from[last_word];
-    if (payload_words > 1) std::memcpy(to + EXTRA_WORDS_AT, from + EXTRA_WORDS_AT, (payload_words - 1) * sizeof(u64));
-}
-
-// Copy a slot into a partition. The caller must have made room, and must update the partition's `size`.
-static void insert_seen(Seen& part, const u64* key) {
-    bool is_known;
-    u64* slot = find_slot(part.slots, part.capacity, seen_width(), key[FINGERPRINT_AT], key + EXTRA_WORDS_AT, is_known);
-    copy_slot(slot, key);
-}
-
-static void prefetch_seen(const Seen& part, u64 fingerprint) {
-    prefetch_line(part.slots + slot_in(part.capacity, fingerprint) * seen_width());
-}
-
-static void make_room(Seen& part, u64 more) {
-    u64 capacity = capacity_for(part.size + more, part.capacity);
-    if (capacity == part.capacity) return;
-    Seen larger{static_cast<u64*>(zeroed(capacity * seen_width() * sizeof(u64))), part.size, capacity};
-    for (u64* slot = part.slots; slot != part.slots + part.capacity * seen_width(); slot += seen_width())
-        if (is_occupied(slot)) insert_seen(larger, slot);
-    std::free(part.slots);
-    part = larger;
+NOINLINE static void make_room(SortedTable& part, u64 more) {
+    const u64 capacity = capacity_for(part.size + more, part.capacity);
+    if (capacity != part.capacity) part.grow(seen_shape(), capacity);
 }
 
 void save_key(Saver& saver, const u64* key) {
@@ -241,9 +206,7 @@ void load_key(Loader& loader, u64* key) {
 
 template <class F>
 static void for_seen(F body) {
-    for (const Seen& part : seen)
-        for (u64* slot = part.slots; slot != part.slots + part.capacity * seen_width(); slot += seen_width())
-            if (is_occupied(slot)) body(slot);
+    for (const SortedTable& part : seen) part.for_each(seen_shape(), body);
 }
 
 void for_earlier_states(const std::function<void(const u64* key, StateId id)>& take) {
@@ -251,12 +214,13 @@ void for_earlier_states(const std::function<void(const u64* key, StateId id)>& t
 }
 
 std::vector<RankedKey> sorted_earlier_keys(u64 number) {
-    const Seen& part = seen[number];
+    const SortedTable& part = seen[number];
     std::vector<RankedKey> keys;
     note_allocation(part.size * sizeof(RankedKey));
     keys.reserve(part.size);
-    for (u64* slot = part.slots; slot != part.slots + part.capacity * seen_width(); slot += seen_width())
-        if (is_occupied(slot)) insert_sorted(keys, RankedKey{slot[FINGERPRINT_AT], second_word_in(slot), 0});
+    part.for_each(seen_shape(), [&](const u64* slot) {
+        insert_sorted(keys, RankedKey{slot[FINGERPRINT_AT], second_word_in(slot), 0});
+    });
     return keys;
 }
 
@@ -275,18 +239,20 @@ void save_seen(Saver& saver) {
 // they would pile up at one end of a small table.
 void restore_seen(Loader& loader) {
     // Every state gets a placeholder id here; `give_id` assigns the real ids later.
-    std::vector<u64> counts, key(seen_width(), RESERVED_ID);
+    std::vector<u64> counts, key(seen_shape().width, RESERVED_ID), sizes(part_count());
     loader.get_items(counts);
     if (counts.size() != MAX_PARTS) reject_checkpoint();
     u64 total = 0;
-    for (u64 i = 0; i < MAX_PARTS; i++) seen[i >> (MAX_PART_BITS - part_bits)].size += counts[i];
+    for (u64 i = 0; i < MAX_PARTS; i++) sizes[i >> (MAX_PART_BITS - part_bits)] += counts[i];
     for (u64 part = 0; part < part_count(); part++) {
-        if (seen[part].size > 0) make_room(seen[part], 0);
-        total += seen[part].size;
+        if (sizes[part] > 0) make_room(seen[part], sizes[part]);
+        total += sizes[part];
     }
     for (; total > 0; total--) {
         load_key(loader, key.data());
-        insert_seen(seen[part_of(key[FINGERPRINT_AT])], key.data());
+        const u64 part = part_of(key[FINGERPRINT_AT]);
+        if (seen[part].size == sizes[part]) reject_checkpoint();
+        seen[part].insert(seen_shape(), key.data());
     }
 }
 
@@ -303,34 +269,18 @@ struct Distances {
     }
 };
 
-static Distances distances_of(const Seen& part) {
-    Distances found{0, 0, ~u64(0)};
-    std::vector<u64> run;  // the sorted fingerprints of the current run of occupied slots
-    auto flush = [&] {
-        for (u64 fingerprint : run) found.add(fingerprint);
-        run.clear();
-    };
-    auto add = [&](u64 fingerprint) {  // an insertion sort; the new fingerprint is usually the greatest
-        u64 at = run.size();
-        run.push_back(fingerprint);
-        for (; at > 0 && run[at - 1] > fingerprint; at--) run[at] = run[at - 1];
-        run[at] = fingerprint;
-    };
-    // Slots are in fingerprint order except for collisions, so it is enough to sort each run of occupied slots. The
-    // exception is entries whose probing wrapped around to the front of the table.
-    // Such an entry belongs more than half a table further on. Count those at the front, and visit them last.
-    u64 wrapped = 0;
-    while (wrapped < part.capacity && is_occupied(part.slots + wrapped * seen_width()) &&
-           slot_in(part.capacity, part.slots[wrapped * seen_width()]) > wrapped + part.capacity / 2)
-        wrapped++;
-    for (u64 i = wrapped; i < wrapped + part.capacity; i++) {
-        u64 fingerprint = part.slots[(i < part.capacity ? i : i - part.capacity) * seen_width()];
-        if (fingerprint == NO_FINGERPRINT)
-            flush();
-        else
-            add(fingerprint);
+static Distances distances_of(const SortedTable& part) {
+    if (part.size == 0) return Distances{0, 0, ~u64(0)};
+    const u64 width = seen_shape().width;
+    const u64* slot = part.slots;
+    while (!is_occupied(slot)) slot += width;
+    Distances found{slot[FINGERPRINT_AT], slot[FINGERPRINT_AT], ~u64(0)};
+    for (const u64* end = part.slots + part.length * width; (slot += width) != end;) {
+        const u64 fingerprint = slot[FINGERPRINT_AT];
+        const u64 ones_if_empty = -u64(fingerprint == NO_FINGERPRINT);  // a branch would be unpredictable
+        found.least = std::min(found.least, (fingerprint - found.last) | ones_if_empty);
+        found.last = std::max(found.last, fingerprint);
     }
-    flush();
     return found;
 }
 
@@ -351,7 +301,7 @@ u64 least_distance(u32 workers) {
 
 u64 table_bytes() {
     u64 bytes = 0;
-    for (const Seen& part : seen) bytes += part.capacity * seen_width() * sizeof(u64);
+    for (const SortedTable& part : seen) bytes += part.capacity * seen_shape().width * sizeof(u64);
     return bytes;
 }
 
@@ -441,8 +391,24 @@ static LevelTable* new_level_table(u64 capacity) {
     return new_table;
 }
 
-static u64* find_level_slot(LevelTable* table, u64 fingerprint, const u64* words, bool& is_known) {
-    return find_slot(table->slots, table->capacity, level_slot_width(), fingerprint, words, is_known);
+INLINED static u64* level_home(LevelTable* table, u64 fingerprint) {
+    return table->slots + home_of(fingerprint, part_bits, table->capacity) * level_slot_width();
+}
+
+// Return the slot of a state, or the empty slot where it belongs, and set `is_known` if the state was found. Do not
+// read the slot again to learn the outcome: another worker may fill an empty slot with a different state at any time.
+INLINED static u64* find_level_slot(LevelTable* table, u64 fingerprint, const u64* words, bool& is_known) {
+    const u64 width = level_slot_width();
+    u64* const end = table->slots + table->capacity * width;
+    // Wrap around at the end. A table is never full, so this stops.
+    for (u64* slot = level_home(table, fingerprint);; slot = table->slots) {
+        for (; LIKELY(slot != end); slot += width) {
+            const u64 found = published_fingerprint(slot);
+            is_known = found != NO_FINGERPRINT;
+            if (!is_known || (found == fingerprint && are_words_equal(slot + EXTRA_WORDS_AT, words, extra_key_words)))
+                return slot;
+        }
+    }
 }
 
 // Mark a slot as moved and copy it to a larger table. Wait if a worker is still writing it. Return false if it is
@@ -453,7 +419,8 @@ static bool move_slot(u64* slot, LevelTable* larger) {
     wait_until_published(slot);
     bool is_known;
     u64* moved = find_level_slot(larger, slot[FINGERPRINT_AT], slot + EXTRA_WORDS_AT, is_known);
-    copy_slot(moved, slot);
+    moved[FINGERPRINT_AT] = slot[FINGERPRINT_AT];
+    for (u32 word = 1; word <= payload_words; word++) moved[word] = slot[word];
     *rank_in(moved) = rank_word;
     return true;
 }
@@ -491,7 +458,7 @@ static bool grow_another(u64 busy_part) {
 }
 
 // Grow a full table, or wait until another worker has replaced it.
-static void wait_for_larger_table(u64 part, LevelTable* full) {
+NOINLINE static void wait_for_larger_table(u64 part, LevelTable* full) {
     for (Backoff backoff; __atomic_load_n(&level_tables[part], __ATOMIC_ACQUIRE) == full;) {
         if (grow_level_table(part, full)) return;
         // Looking through all partitions is slow, so do it only at every 64th spin.
@@ -501,20 +468,13 @@ static void wait_for_larger_table(u64 part, LevelTable* full) {
 }
 
 // Prefetch a slot and the next cache line, because probing often continues there.
-static void prefetch_run(const u64* slot) {
+void prefetch_in_level(u64 fingerprint) {
     constexpr u64 WORDS_PER_LINE = 8;
+    LevelTable* table = __atomic_load_n(&level_tables[part_of(fingerprint)], __ATOMIC_ACQUIRE);
+    if (table == nullptr) return;
+    const u64* slot = level_home(table, fingerprint);
     prefetch_line(slot);
     prefetch_line(slot + WORDS_PER_LINE - 1);
-}
-
-void prefetch_in_earlier_levels(u64 fingerprint) {
-    const Seen& part = seen[part_of(fingerprint)];
-    if (part.capacity != 0) prefetch_run(part.slots + slot_in(part.capacity, fingerprint) * seen_width());
-}
-
-void prefetch_in_level(u64 fingerprint) {
-    LevelTable* table = __atomic_load_n(&level_tables[part_of(fingerprint)], __ATOMIC_ACQUIRE);
-    if (table != nullptr) prefetch_run(table->slots + slot_in(table->capacity, fingerprint) * level_slot_width());
 }
 
 StateId found_before(const StateKey& key, u64 rank) {
@@ -617,7 +577,7 @@ static Novelty insert_in_partition(u64 part, const StateKey& key, Origin& origin
     }
 }
 
-Novelty add_state(const StateKey& key, Origin& origin, const V* state) {
+FLATTENED Novelty add_state(const StateKey& key, Origin& origin, const V* state) {
     Novelty novelty = insert_in_partition(part_of(key.fingerprint), key, origin);
     if (novelty != Novelty::LATER) log_state(origin, state);
     return novelty;
@@ -636,7 +596,7 @@ bool is_found_at(u64 fingerprint, u64 rank) {
     LevelTable* table = level_tables[part_of(fingerprint)];
     if (table == nullptr) return false;
     // With extra words, several states can have this fingerprint. The rank tells them apart.
-    for (u64 at = slot_in(table->capacity, fingerprint);; at = (at + 1) % table->capacity) {
+    for (u64 at = home_of(fingerprint, part_bits, table->capacity);; at = (at + 1) % table->capacity) {
         u64* slot = table->slots + at * level_slot_width();
         if (!is_occupied(slot)) return false;
         if (slot[FINGERPRINT_AT] == fingerprint && rank_of(slot) == rank) return true;
@@ -650,19 +610,27 @@ u64 rank_found(u64 fingerprint, const u64* words) {
     return rank_of(slot);
 }
 
-// Call `body` on each occupied slot of a partition. Also pass each fingerprint to `prefetch` a few slots in advance, so
+// Call `body` on each occupied slot of a partition. Also pass each fingerprint to `prefetch` some slots in advance, so
 // that the caller can prefetch memory.
 template <class E, class F>
-static void for_level_slots(u64 part, E prefetch, F body) {
-    constexpr u64 AHEAD = 16;
+INLINED static void for_level_slots(u64 part, E prefetch, F body) {
+    constexpr u64 SLOTS_AT_ONCE = 128;
     LevelTable* table = level_tables[part];
     if (table == nullptr || table->reserved == 0) return;
-    u64 width = level_slot_width();
-    u64* end = table->slots + table->capacity * width;
-    for (u64* slot = table->slots; slot != end; slot += width) {
-        if (slot + AHEAD * width < end && is_occupied(slot + AHEAD * width))
-            prefetch(slot[AHEAD * width + FINGERPRINT_AT]);
-        if (is_occupied(slot)) body(slot);
+    const u64 width = level_slot_width();
+    u64* slot = table->slots;
+    for (u64 left = table->capacity; left > 0;) {
+        // List the occupied slots first, because a branch on each slot would be unpredictable.
+        u64* occupied[SLOTS_AT_ONCE];
+        u64 count = 0;
+        const u64 scanned = std::min(left, SLOTS_AT_ONCE);
+        for (u64 i = 0; i < scanned; i++, slot += width) {
+            occupied[count] = slot;
+            count += is_occupied(slot);
+        }
+        left -= scanned;
+        for (u64 i = 0; i < count; i++) prefetch(occupied[i][FINGERPRINT_AT]);
+        for (u64 i = 0; i < count; i++) body(occupied[i]);
     }
 }
 
@@ -691,7 +659,7 @@ constexpr u64 MUCH_LARGER = 8;
 
 // Prepare one partition of the hash table for the next level. Reuse the emptied table, unless it was far too large for
 // the `size` states that it held.
-static void renew_level_table(u64 part, u64 size) {
+NOINLINE static void renew_level_table(u64 part, u64 size) {
     LevelTable* table = level_tables[part];
     if (table->capacity > FIRST_SLOTS && size * MUCH_LARGER < table->capacity) {
         level_tables[part] = new_level_table(std::max(FIRST_SLOTS, size * 2));
@@ -702,23 +670,28 @@ static void renew_level_table(u64 part, u64 size) {
     }
 }
 
-// Move one partition of the new level into the table of earlier levels. No other worker touches either partition.
-static void merge_part(u64 part) {
+// Move the states of one partition of the new level into the table of earlier levels, and return their number.
+INLINED static u64 move_level_slots(u64 part, TableShape shape) {
+    SortedTable& earlier = seen[part];
+    const u64 last_rank = last_merged_rank;
     u64 size = 0;
-    u64 count = 0;
-    make_room(seen[part], level_tables[part]->reserved);
-    auto prefetch = [&](u64 fingerprint) { prefetch_seen(seen[part], fingerprint); };
+    auto prefetch = [&](u64 fingerprint) { prefetch_line(earlier.home(shape, fingerprint)); };
     for_level_slots(part, prefetch, [&](u64* slot) {
-        size++;
-        if (rank_of(slot) <= last_merged_rank) {
-            insert_seen(seen[part], slot);
-            count++;
-        }
-        *rank_in(slot) = UNCLAIMED;
+        u64& rank_word = slot[shape.width];
+        if (decode_rank(rank_word) <= last_rank) earlier.insert(shape, slot);
         slot[FINGERPRINT_AT] = NO_FINGERPRINT;
-        if (extra_key_words != 0) std::memset(slot + EXTRA_WORDS_AT, 0, extra_key_words * sizeof(u64));
+        rank_word = UNCLAIMED;
+        size++;
     });
-    seen[part].size += count;
+    return size;
+}
+
+// Merge one partition. No other worker touches it in either table.
+FLATTENED static void merge_part(u64 part) {
+    make_room(seen[part], level_tables[part]->reserved);
+    // A constant width saves multiplications and branches.
+    const TableShape narrow{1, 0, part_bits};
+    const u64 size = payload_words == 0 ? move_level_slots(part, narrow) : move_level_slots(part, seen_shape());
     renew_level_table(part, size);
     // Visit a large table after the next level too, so that it can shrink even if it then stays empty.
     if (level_tables[part]->capacity > FIRST_SLOTS) note_used(part);
@@ -745,7 +718,7 @@ void merge_level() {
 
 void release_states() {
     for (u64 part = 0; part < part_count(); part++) {
-        std::free(std::exchange(seen[part], Seen{}).slots);
+        std::free(std::exchange(seen[part], SortedTable{}).slots);
         std::free(std::exchange(level_tables[part], nullptr));
     }
 }

@@ -29,6 +29,9 @@ void prefetch_in_level(u64 fingerprint);
 // `rank` in the search order. Otherwise return NO_ID.
 StateId found_before(const StateKey& known, u64 rank);
 void prefetch_in_earlier_levels(u64 fingerprint);
+// Look up `fingerprints[index]` in the earlier levels for each of `count` indices, and set `ids[index]` to the state's
+// id or NO_ID. Keep only the indices of the unknown states, and return their number. Keys must have no extra words.
+u64 drop_of_earlier_levels(const u64* fingerprints, u32* indices, u64 count, StateId* ids);
 // Add a state to the level being filled, and store the state's id in `origin.id`. The state must not be in an earlier
 // level.
 Novelty add_state(const StateKey& known, Origin& origin, const V* state);

@@ -5,11 +5,12 @@
 //
 //   identify    Test the constraints, compute the fingerprint, and drop what is in this worker's small cache of recent
 //               fingerprints. Action properties are checked here, because they also apply to a step into a known state.
-//   drop_known  Drop what is in the seen set. The slots for the whole batch are prefetched first.
-//   admit       Add what is left to the seen set and the queue, and check the invariants.
+//   drop        Drop what belongs to an earlier level. The slots for the whole batch are prefetched first.
+//   admit       Add what is left to the level being filled, unless it is there. Check the invariants of a new state.
 //
-// Where no evaluation can tell the difference, work is put off until a state has proved to be new: testing its
-// constraints, and interning its values. `start_successor_checks` decides that.
+// Where no evaluation can tell the difference, work is put off until a state has passed the first two filters: testing
+// its constraints, and interning its values. `start_successor_checks` decides that. Those filters then read only
+// fingerprints (`filter_by_fingerprints`).
 //
 // A search is "ordered" if evaluation has side effects. It uses the same filters on one successor at a time, and checks
 // action properties last, as the interpreter does. A state is "inside" if it satisfies the constraints.
@@ -32,25 +33,29 @@
 
 // True if duplicates can be dropped first, and the constraints tested only on new states.
 static bool defers_constraints;
-bool interns_new_states_only, hashes_steps, delays_state_checks;
+bool are_all_packed, interns_new_states_only, hashes_steps, delays_state_checks;
 static bool may_test_constraints_first;
 __thread bool tests_constraints_first;
 
 void start_successor_checks() {
     bool is_sum = (SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1) || sums_viewed_words();
     hashes_steps = is_sum && !is_ordered();
+    const Layout* const* layouts = SPECIFICATION.layouts;
+    are_all_packed = std::count(layouts, layouts + SPECIFICATION.variables, nullptr) == 0;
     // Duplicates must be tested against the constraints too if the result depends on the step, or if a skipped test
     // would show: in coverage, in printed lines, or because the search continues after a violation.
     bool tests_each_step = has_predicates(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_predicates(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     // Equal views could differ in a state constraint, but generate/unit.py allows `sums_viewed_words` only without one.
-    defers_constraints = hashes_steps && identity == Identity::WORD && !tests_each_step;
+    // Symmetric states could differ too, if the SYMMETRY is trusted wrongly.
+    const bool is_only_symmetric = SPECIFICATION.view == nullptr && !has_predicates(CONSTRAINTS) && !is_ordered();
+    defers_constraints = (hashes_steps || is_only_symmetric) && identity == Identity::WORD && !tests_each_step;
     // An action property reads every successor, and generated code expects the values of a state to be interned. The
-    // graph of a VIEW stores every successor.
-    interns_new_states_only = defers_constraints && !has_predicates(STEPS) && !keeps_images;
+    // graph of a VIEW stores every successor. Only interned values can be hashed under SYMMETRY.
+    const bool may_defer_interning = !are_all_packed && !has_predicates(STEPS) && !keeps_images;
+    interns_new_states_only = may_defer_interning && defers_constraints && hashes_steps;
     // Testing the constraints first leaves values uninterned too, so it has the same conditions.
-    may_test_constraints_first =
-        !tests_each_step && !has_predicates(STEPS) && !keeps_images && (defers_constraints || !hashes_steps);
+    may_test_constraints_first = may_defer_interning && !tests_each_step && defers_constraints == hashes_steps;
 }
 
 // --- rounds: the workers' passes over a level ------------------------------------------------------------------------
@@ -84,7 +89,9 @@ struct Pending {
     Expanded states[BATCH];
     u32 checked_steps[1 << CHECKED_STEP_BITS];  // see `repeats_step`
     u64 capacity;
-    // `candidates`, `ids` and `recent_slots` each have room for all successors of the batch.
+    // The following arrays each have room for all successors of the batch.
+    u8* parents;        // for each successor, the index of its parent in `states`
+    u32* unknown;       // the indices of the successors that no filter has dropped yet
     Candidate* candidates;
     StateId* ids;       // for the graph: the id of each successor, or NO_ID if it violates a constraint
     u32* recent_slots;  // for the graph: each successor's slot in `recent`, or NO_SLOT
@@ -98,15 +105,24 @@ static void grow_column(u32*& column) {
     std::free(std::exchange(column, longer));
 }
 
-// Give the arrays of the batch as much room as the buffer `successors` has.
-static void reserve_pending() {
+constexpr u64 PARENTS_AT_ONCE = 32;  // `note_parents` may write so many entries beyond the last successor
+static_assert(BATCH <= 256, "`Pending::parents` has one byte for a parent");
+
+NOINLINE static void grow_pending() {
     if (pending.parent_states == nullptr)
         pending.parent_states = static_cast<V*>(new_rows(nullptr, BATCH, SPECIFICATION.words * sizeof(V) + 1));
-    if (pending.capacity >= successors.capacity) return;
-    pending.candidates = static_cast<Candidate*>(new_rows(pending.candidates, successors.capacity, sizeof(Candidate)));
+    const u64 rows = successors.capacity + PARENTS_AT_ONCE;
+    pending.parents = static_cast<u8*>(new_rows(pending.parents, rows, sizeof(u8)));
+    pending.unknown = static_cast<u32*>(new_rows(pending.unknown, rows, sizeof(u32)));
+    pending.candidates = static_cast<Candidate*>(new_rows(pending.candidates, rows, sizeof(Candidate)));
     grow_column(pending.ids);
     grow_column(pending.recent_slots);
     pending.capacity = successors.capacity;
+}
+
+// Give the arrays of the batch as much room as the buffer `successors` has.
+INLINED static void reserve_pending() {
+    if (UNLIKELY(pending.parent_states == nullptr || pending.capacity < successors.capacity)) grow_pending();
 }
 
 V* room_for_pending() {
@@ -115,7 +131,14 @@ V* room_for_pending() {
 }
 
 void add_pending(const Expanded& expanded) { pending.states[pending.size++] = expanded; }
-u64 pending_count() { return pending.size; }
+
+// A larger batch hides more of the latency of memory, but it must fit into the processor's cache. Unpacked values take
+// room of their own.
+bool is_batch_full() {
+    // A batch would go on evaluating after a violation, and exact coverage would show that.
+    if (SPECIFICATION.counts_all) return true;
+    return pending.size == BATCH || successors.size >= (are_all_packed ? 4 * BATCH : BATCH);
+}
 
 INLINED static Candidate candidate_at(const Expanded& parent, u64 i) {
     u64 rank = rank_of_state(parent.position, parent.ordinal + i - parent.first);
@@ -132,7 +155,7 @@ constexpr StateId AS_RECENT = ~StateId(0);
 // Give each successor in the batch a provisional id, and note its slot in `recent`.
 static void assign_provisional_ids() {
     const u64 count = successors.size;
-    if (defers_constraints) {  // every successor will pass through `filter_recent`
+    if (defers_constraints) {  // every successor will pass through `drop_recent`
         std::fill_n(pending.ids, count, AS_RECENT);
         std::transform(successors.fingerprints, successors.fingerprints + count, pending.recent_slots,
                        RecentFingerprints::slot_of);
@@ -255,28 +278,6 @@ INLINED static bool identify_one(const Expanded& parent, u64 i, Candidate& candi
     return true;
 }
 
-// Append each successor that is not in the cache of recent fingerprints to the list of possibly new states. This fast
-// path applies if all fingerprints are already computed. To avoid branch mispredictions, no branch depends on a
-// fingerprint.
-static Candidate* filter_recent(const Expanded& parent, Candidate* end) {
-    const Successors all = successors;
-    u64 rank = rank_of_state(parent.position, parent.ordinal);
-    u64 words = SPECIFICATION.words;
-    for (u64 i = parent.first; i < parent.end; i++, rank++) {
-        u64 fingerprint = all.fingerprints[i];
-        *end = Candidate{.before = parent.before,
-                         .state = all.states + i * words,
-                         .rank = rank,
-                         .label = all.labels[i],
-                         .is_inside = true,
-                         .fingerprint = fingerprint,
-                         .index = i};
-        end += recent.has(fingerprint) ? 0 : 1;  // the next successor overwrites a duplicate
-        recent.add(fingerprint);
-    }
-    return end;
-}
-
 // Return true if an identical step was just checked, so that its action properties need no second check. An action
 // often produces the same successor for several choices of its bound variables.
 static bool repeats_step(const Candidate& candidate) {
@@ -299,16 +300,6 @@ INLINED static void check_step_once(const Candidate& candidate) {
 // Check the action properties on the steps from one state. Append each successor that may be new to an array, starting
 // at `end`, and return the array's new end. Stop at the first evaluation error.
 static Candidate* identify(const Expanded parent, Candidate* end) {
-    // The fast path leaves the constraints to `admit`. Only what concerns every step, even one into a known state, is
-    // done here.
-    if (defers_constraints && parent.before != nullptr) {
-        if (has_predicates(STEPS))
-            for (u64 i = parent.first; i < parent.end; i++) check_step_once(candidate_at(parent, i));
-        if (SPECIFICATION.inside_hits != nullptr)
-            for (u64 i = parent.first; i < parent.end; i++)
-                if (UNLIKELY(lacks_inside_step(i))) note_if_inside(candidate_at(parent, i));
-        return filter_recent(parent, end);
-    }
     expect_successors();
     for (u64 i = parent.first; i < parent.end; i++) {
         if (!identify_one(parent, i, *end)) break;
@@ -318,39 +309,102 @@ static Candidate* identify(const Expanded parent, Candidate* end) {
     return end;
 }
 
+// --- the first two filters, if the constraints are left to `admit` ---------------------------------------------------
+
+static void hash_symmetric_successors() {
+    if (are_all_packed && hash_packed_successors()) return;
+    expect_successors();
+    for (const Expanded *parent = pending.states, *end = parent + pending.size; parent != end; parent++) {
+        for (u64 i = parent->first; i < parent->end; i++) {
+            const V* state = successors.states + i * SPECIFICATION.words;
+            successors.fingerprints[i] = fingerprint_of_symmetric_successor(parent->before, state);
+        }
+    }
+}
+
+// Do what concerns every step, even one into a known state.
+static void check_all_steps(const Expanded parent) {
+    if (has_predicates(STEPS))
+        for (u64 i = parent.first; i < parent.end; i++) check_step_once(candidate_at(parent, i));
+    if (SPECIFICATION.inside_hits != nullptr)
+        for (u64 i = parent.first; i < parent.end; i++)
+            if (UNLIKELY(lacks_inside_step(i))) note_if_inside(candidate_at(parent, i));
+}
+
+// List the successors that are not in `recent`, and return their number. No branch depends on a fingerprint, because it
+// would be unpredictable.
+static u64 drop_recent(u32* unknown) {
+    const u64* fingerprints = successors.fingerprints;
+    u64 count = 0;
+    for (u64 i = 0, end = successors.size; i < end; i++) {
+        unknown[count] = u32(i);
+        count += recent.add_if_new(fingerprints[i]);  // the next successor overwrites a duplicate
+    }
+    return count;
+}
+
+// Fill `pending.parents`. A fixed length is faster than an unpredictable one. The next parent overwrites the excess.
+static void note_parents() {
+    for (u64 number = 0; number < pending.size; number++) {
+        const Expanded& parent = pending.states[number];
+        u64 i = parent.first;
+        do {
+            std::memset(pending.parents + i, int(number), PARENTS_AT_ONCE);
+        } while (UNLIKELY((i += PARENTS_AT_ONCE) < parent.end));
+    }
+}
+
+// Make a candidate of each successor that is neither recent nor of an earlier level. Most successors are dropped before
+// anything but their fingerprint has been read. Return the end of `pending.candidates`.
+static Candidate* filter_by_fingerprints() {
+    if (has_predicates(STEPS) || SPECIFICATION.inside_hits != nullptr)
+        for (u64 i = 0; i < pending.size; i++) check_all_steps(pending.states[i]);
+    u32* unknown = pending.unknown;
+    const u64 count = drop_of_earlier_levels(successors.fingerprints, unknown, drop_recent(unknown), pending.ids);
+    note_parents();
+    Candidate* candidate = pending.candidates;
+    for (u64 i = 0; i < count; i++, candidate++) {
+        const u32 index = unknown[i];
+        const u64 fingerprint = successors.fingerprints[index];
+        prefetch_in_level(fingerprint);
+        *candidate = candidate_at(pending.states[pending.parents[index]], index);
+        candidate->is_inside = true;
+        candidate->fingerprint = fingerprint;
+    }
+    return candidate;
+}
+
 // --- the second filter: drop known states ----------------------------------------------------------------------------
 
 // Use `find` to look up each successor from `first` to `end` in a table of seen states. Remove the successors that are
 // found, and return the new end of the range.
-template <class Prefetch, class Find>
-INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
-    for (Candidate* candidate = first; candidate != end; candidate++)
-        if (candidate->is_inside) prefetch(candidate->fingerprint);
+template <class Find>
+INLINED static Candidate* look_up(Candidate* first, Candidate* end, Find find) {
     Candidate* kept = first;
     for (Candidate* candidate = first; candidate != end; candidate++) {
         StateId id = NO_ID;
         if (candidate->is_inside) id = find(StateKey{candidate->fingerprint, candidate->words}, candidate->rank);
         pending.ids[candidate->index] = id;
-        if (id == NO_ID) *kept++ = *candidate;
+        *kept = *candidate;
+        kept += id == NO_ID;
     }
     return kept;
 }
 
-// Drop the successors that were seen before. Each lookup pass prefetches the table slots of all successors before it
-// reads any. The table of the current level is searched first, because it holds most duplicates.
-FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
-    end = look_up(
-        first, end, [](u64 hash) { prefetch_in_level(hash); },
-        [](const StateKey& key, u64 rank) { return found_before(key, rank); });
-    return look_up(
-        first, end, [](u64 hash) { prefetch_in_earlier_levels(hash); },
-        [](const StateKey& key, u64) { return of_earlier_level(key); });
+// Drop the successors that belong to earlier levels, and prefetch the slots of the others in the level being filled.
+FLATTENED static Candidate* drop_earlier_candidates(Candidate* first, Candidate* end) {
+    for (Candidate* candidate = first; candidate != end; candidate++)
+        if (candidate->is_inside) prefetch_in_earlier_levels(candidate->fingerprint);
+    end = look_up(first, end, [](const StateKey& key, u64) { return of_earlier_level(key); });
+    for (Candidate* candidate = first; candidate != end; candidate++)
+        if (candidate->is_inside) prefetch_in_level(candidate->fingerprint);
+    return end;
 }
 
 // --- the third filter: admit -----------------------------------------------------------------------------------------
 
 // Add a successor to the seen set and the queue. One outside the constraints is never stored, so it is always new.
-static Novelty store(const Candidate& candidate) {
+INLINED static Novelty store(const Candidate& candidate) {
     if (!candidate.is_inside) return Novelty::NEW;
     Origin origin{candidate.rank, candidate.label, NO_ID};
     Novelty novelty = add_state(StateKey{candidate.fingerprint, candidate.words}, origin, candidate.state);
@@ -360,7 +414,8 @@ static Novelty store(const Candidate& candidate) {
 
 // Test the constraints and intern the values, which were both put off. Return false after an evaluation error.
 INLINED static bool do_deferred_work(Candidate& candidate) {
-    if (!tests_constraints_first) intern_deferred(candidate.state);
+    if (interns_new_states_only && !tests_constraints_first) intern_deferred(candidate.state);
+    if (!has_predicates(CONSTRAINTS)) return true;
     candidate.is_inside = false;  // if evaluating the constraints fails, the state counts as outside the model
     auto test = [&] { candidate.is_inside = satisfies_state_constraints(candidate); };
     if (!try_check(candidate, Phase::STATE, test)) return false;
@@ -368,8 +423,8 @@ INLINED static bool do_deferred_work(Candidate& candidate) {
     return true;
 }
 
-// Finish checking a successor that was in no table when it was looked up.
-static void admit(Candidate& candidate) {
+// Finish checking a successor that belongs to no earlier level.
+INLINED static void admit(Candidate& candidate) {
     if (defers_constraints && !do_deferred_work(candidate)) return;
     Novelty novelty = store(candidate);
     if (delays_state_checks && candidate.is_inside) return;
@@ -381,12 +436,20 @@ static void admit(Candidate& candidate) {
 
 // --- running the filters ---------------------------------------------------------------------------------------------
 
-static void check_candidates(Candidate* first, Candidate* end) {
-    end = drop_known(first, end);
-    if (interns_new_states_only && !tests_constraints_first)
-        for (Candidate* candidate = first; candidate != end; candidate++)
-            for_deferred(candidate->state, prefetch_interned);
+// Admit successors that belong to no earlier level.
+static void admit_all(Candidate* first, Candidate* end) {
+    // `store` would recognise the states of the level being filled too, but only after their values are interned.
+    if (interns_new_states_only) {
+        end = look_up(first, end, found_before);
+        if (!tests_constraints_first)
+            for (Candidate* candidate = first; candidate != end; candidate++)
+                for_deferred(candidate->state, prefetch_interned);
+    }
     for (Candidate* candidate = first; candidate != end; candidate++) admit(*candidate);
+}
+
+static void check_candidates(Candidate* first, Candidate* end) {
+    admit_all(first, drop_earlier_candidates(first, end));
 }
 
 InOrder in_order;
@@ -421,11 +484,14 @@ void check_pending() {
     reserve_pending();
     bool are_steps = pending.size != 0 && pending.states[0].before != nullptr;
     if (hashes_steps && are_steps) finish_fingerprints();
+    if (defers_constraints && !hashes_steps && are_steps) hash_symmetric_successors();
     if (is_recorded && are_steps && !is_ordered()) assign_provisional_ids();
     is_checking_successor = true;
     if (is_ordered()) {
         // Steps have been checked already, and initial states come one at a time.
         if (pending.size != 0 && !are_steps) check_in_order(pending.states[0], 0);
+    } else if (defers_constraints && are_steps) {
+        admit_all(pending.candidates, filter_by_fingerprints());
     } else {
         Candidate* end = pending.candidates;
         for (u64 i = 0; i < pending.size; i++) end = identify(pending.states[i], end);

@@ -29,6 +29,7 @@ struct Finding {
 
 constexpr Finding NOTHING_FOUND{};
 
+extern bool are_all_packed;          // true if all variables are packed, so that states have nothing to intern
 extern bool interns_new_states_only;  // true if no predicate reads a duplicate state, so duplicates need no interning
 
 // True while this worker interns only the states that satisfy the constraints.
@@ -77,15 +78,16 @@ struct Expanded {
     u64 first, end;  // the index range of this group of states in the buffer `successors`
 };
 
-constexpr u64 BATCH = 64;  // the maximum number of expanded states in a batch
+constexpr u64 BATCH = 128;  // the maximum number of expanded states in a batch
 
+// The batch is the whole buffer `successors`, without gaps.
 // To expand a state, a worker copies it to `room_for_pending`, lets Next append to `successors`, and describes that
-// range with `add_pending`. It must call `check_pending` after at most BATCH states. See `expand` in successors.cpp.
+// range with `add_pending`. It must call `check_pending` once `is_batch_full`. See `expand` in successors.cpp.
 //
 void note_expanded(u64 position, u64 fingerprint);  // Record the fingerprint of the state that is about to be expanded.
 V* room_for_pending();  // Return space for a copy of the state that is about to be expanded.
 void add_pending(const Expanded& expanded);
-u64 pending_count();
+bool is_batch_full();
 void check_pending();  // Check all pending successors in order, and empty the batch.
 // In an ordered search, check the newest successor of the one pending state. Return false after a finding.
 bool check_newest();

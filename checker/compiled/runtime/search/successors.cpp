@@ -17,7 +17,9 @@ __thread u32 wrapped_hit = NO_HIT;
 __thread void (*on_found)();
 __thread u64 rank_of_buffer;
 __thread bool places_output;
-static __thread bool is_hashing;  // true if successors are hashed as they are generated
+// The hash terms of the state being expanded. They are null unless successors are hashed as they are generated.
+static __thread WordTerms parent_terms;
+static __thread bool expands_packed_state;  // true while the search runs Next, if `found` may assume IS_PACKED
 
 // --- the buffer ------------------------------------------------------------------------------------------------------
 
@@ -36,34 +38,59 @@ COLD static void grow_successors() {
     epoch++;  // memo tables may point into the old buffer
 }
 
-FLATTENED void found(const V* state, const u32* step, V* values) {
-    if (UNLIKELY(successors.size == successors.capacity)) grow_successors();
-    const u32 label = step[0];
-    const u32 hit = step[1];
-    const u32 count = step[2];
-    const u32* words = step + 3;
-    u64 index = successors.size;
-    V* successor = successors.states + index * SPECIFICATION.words;
-    if (state != nullptr) copy_values(successor, state, SPECIFICATION.words);
-    for (u32 i = 0; i < count; i++) {
-        const V value = intern_or_defer(values[i]);
-        values[i] = value;
-        successor[words[i]] = value;
-    }
+constexpr u32 MOST_INLINED_WORDS = 8;  // `copy_values` needs no call for so many
+enum StepColumn { LABEL_AT, HIT_AT, COUNT_AT, WORDS_AT };  // the entries of the array that describes a step
 
+INLINED static bool is_never_counted(u32 hit) { return hit != NO_HIT && hits[hit] == 0; }
+
+// Do the parts of `found` that only few successors need.
+NOINLINE static void finish_successor(const V* state, const u32* step) {
+    const u64 index = successors.size - 1;
+    const V* successor = successors.states + index * SPECIFICATION.words;
     // `hits` are the coverage counters. The vacuity warnings ask only whether an action ever changes the state, so
     // compare only until it has.
-    if (hit != NO_HIT && UNLIKELY(hits[hit] == 0))
-        for (u32 i = 0; i < count; i++) hits[hit] |= !equal_values(successor[words[i]], state[words[i]]);
-    if (UNLIKELY(wrapped_hit != NO_HIT && hits[wrapped_hit] == 0 && state != nullptr))
+    if (const u32 hit = step[HIT_AT]; is_never_counted(hit))
+        for (const u32 *word = step + WORDS_AT, *end = word + step[COUNT_AT]; word != end; word++)
+            hits[hit] |= !equal_values(successor[*word], state[*word]);
+    if (is_never_counted(wrapped_hit) && state != nullptr)
         hits[wrapped_hit] = !std::equal(successor, successor + SPECIFICATION.words, state, equal_values);
+    if (holds_output && places_output) place_output(rank_of_buffer + index, Stage::ENUMERATION, 0);
+    if (on_found != nullptr) on_found();
+}
 
+// Do the work of `found`, for which the buffer must have room. IS_PACKED promises that there is a parent, whose words
+// are few, packed, and not hidden by a VIEW. That leaves no call but the last.
+template <bool IS_PACKED>
+INLINED static void append_successor(const V* state, const u32* step, const V* values) {
+    const u64 index = successors.size;
+    V* successor = successors.states + index * SPECIFICATION.words;
+    if (IS_PACKED && SPECIFICATION.words > MOST_INLINED_WORDS) __builtin_unreachable();
+    if (IS_PACKED || state != nullptr) copy_values(successor, state, SPECIFICATION.words);
+    auto [sum, terms] = parent_terms;
+    for (u64 i = 0, count = step[COUNT_AT]; i < count; i++) {
+        const u32 word = step[WORDS_AT + i];
+        const V value = IS_PACKED ? values[i] : intern_or_defer(values[i]);
+        successor[word] = value;
+        if (terms == nullptr) continue;
+        sum += (IS_PACKED ? term_of_packed(word, value) : term_of_word(word, value)) - terms[word];
+    }
+    successors.fingerprints[index] = sum;
+    successors.labels[index] = step[LABEL_AT];
     successors.wrapped_hits[index] = wrapped_hit;
-    if (is_hashing) begin_fingerprint(index, values, words, count);
-    successors.labels[index] = label;
     successors.size = index + 1;
-    if (UNLIKELY(holds_output) && places_output) place_output(rank_of_buffer + index, Stage::ENUMERATION, 0);
-    if (UNLIKELY(on_found != nullptr)) on_found();
+    if (UNLIKELY(is_never_counted(step[HIT_AT]) || is_never_counted(wrapped_hit) || holds_output || on_found))
+        finish_successor(state, step);
+}
+
+NOINLINE static void append_any_successor(const V* state, const u32* step, const V* values) {
+    if (UNLIKELY(successors.size == successors.capacity)) grow_successors();
+    append_successor<false>(state, step, values);
+}
+
+void found(const V* state, const u32* step, const V* values) {
+    if (!expands_packed_state || UNLIKELY(successors.size == successors.capacity))
+        return append_any_successor(state, step, values);
+    append_successor<true>(state, step, values);
 }
 
 // --- running Init and Next -------------------------------------------------------------------------------------------
@@ -111,7 +138,7 @@ Fault enumerate_checking(const V* state, bool (*check)()) {
 // --- expanding a state -----------------------------------------------------------------------------------------------
 
 // With side effects, each successor must be checked before Next generates another, as in the interpreter.
-static Fault expand_in_order(u64 position, const V* state) {
+NOINLINE static Fault expand_in_order(u64 position, const V* state) {
     add_pending(Expanded{state, position, 0, 0, 0});
     return enumerate_checking(state, check_newest);
 }
@@ -121,8 +148,11 @@ INLINED static Fault expand_into_batch(u64 position, const V* state) {
     u64 first = successors.size;
     Fault error = NO_FAULT;
     defers_interning = interns_new_states_only || tests_constraints_first;
-    is_hashing = hashes_steps;
-    if (is_hashing) note_expanded(position, fingerprint(state));
+    expands_packed_state = are_all_packed && !SPECIFICATION.viewed && SPECIFICATION.words <= MOST_INLINED_WORDS;
+    if (hashes_steps) {
+        note_expanded(position, fingerprint(state));
+        parent_terms = terms_of_last_state();
+    }
     // The buffer already holds `first` successors of other states. Subtract them, so that adding an index gives a rank.
     rank_of_buffer = rank_of_state(position, 0) - first;
     places_output = true;
@@ -131,13 +161,14 @@ INLINED static Fault expand_into_batch(u64 position, const V* state) {
     } catch (const Fault& fault) {
         error = fault;
     }
-    defers_interning = is_hashing = places_output = false;
+    defers_interning = expands_packed_state = places_output = false;
+    parent_terms.terms = nullptr;
     note_output(rank_of_buffer + successors.size, Stage::ENUMERATION);
     add_pending(Expanded{state, position, 0, first, successors.size});
     return error;
 }
 
-u32 expand(u64 position, const V* queued) {
+FLATTENED u32 expand(u64 position, const V* queued) {
     // The state is needed until its successors are checked, but `queued` is valid only until the next `state_at`.
     V* state = room_for_pending();
     copy_values(state, queued, SPECIFICATION.words);

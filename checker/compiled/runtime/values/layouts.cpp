@@ -98,20 +98,23 @@ static void add_elements(Collector& elements, const Layout& layout, u64 mask, u6
     for (; mask != 0; mask &= mask - 1) elements.add(unpacked(*layout.element, first + u64(__builtin_ctzll(mask))));
 }
 
-NOINLINE static V decode(const Layout& layout, u64 code) {
+V unpacked_in_scratch(const Layout& layout, u64 code) {
     if (layout.form == Form::BIT_SET) {
         Collector elements;
         add_elements(elements, layout, code, 0);
-        return intern(elements.set());
+        return elements.set();
     }
+    if (layout.form != Form::ARRAY) return unpacked(layout, code);
     FunctionBuilder built(layout.keys);
     for (u32 i = 0; i < layout.size; i++) {
         const Layout& part = *layout.parts[i];
         built.object->items()[i] = unpacked(part, code & ((u64(1) << part.bits) - 1));
         code >>= part.bits;
     }
-    return intern(value_of(built.object));
+    return value_of(built.object);
 }
+
+NOINLINE static V decode(const Layout& layout, u64 code) { return intern(unpacked_in_scratch(layout, code)); }
 
 V unpacked(const Layout& layout, u64 code) {
     if (layout.form == Form::BOOLEAN) return boolean(code);

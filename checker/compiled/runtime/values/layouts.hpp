@@ -63,6 +63,8 @@ inline u64 code_of_given(V component) { return code_of(given(component)); }
 V unpacked(const Layout& layout, u64 code);  // Convert a packed value to an ordinary one.
 i64 code_in(const Layout& layout, V v);      // Pack a value. Return -1 if it does not fit.
 u64 encode(const Layout& layout, V v);       // Pack a value. Call `encoding_overflow` if it does not fit.
+// Do the same as `unpacked`, but intern only the items of a set or function, and cache nothing.
+V unpacked_in_scratch(const Layout& layout, u64 code);
 
 INLINED u64 encode_number(i64 number, i64 low, u64 count) {
     u64 code = u64(number) - u64(low);
