@@ -134,7 +134,15 @@ class Elements(NamedTuple):
     source: Expr
 
 
-LoopDomain = Range | Elements | Bits
+class Listed(NamedTuple):
+    """A loop domain that is a constant table of `size` values, each packed in `layout`."""
+
+    layout: Layout
+    table: Expr
+    size: int
+
+
+LoopDomain = Range | Elements | Bits | Listed
 
 
 def equality(left: Cpp, right: Cpp) -> Expr:

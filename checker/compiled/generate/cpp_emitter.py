@@ -45,6 +45,7 @@ from .cpp import (
     Cpp,
     Integer,
     Kind,
+    Listed,
     LoopDomain,
     Range,
     atom,
@@ -651,6 +652,11 @@ class CppEmitter(BaseEmitter[Cpp]):
         if isinstance(domain, Bits):
             with bit_loop(self, domain, hint) as element:
                 yield element
+        elif isinstance(domain, Listed):
+            index = self.name("i", "u64")
+            with self.writer.count(index, domain.size):
+                word = self.writer.let(self.name(hint, "u64"), prim("{}[{}]", domain.table, index))
+                yield Cpp(word, domain.layout, simple=True)
         elif isinstance(domain, Range):
             low, high = domain
             if isinstance(low, Integer) and isinstance(high, Integer):

@@ -1,8 +1,9 @@
 r"""Emits the domain of a loop as a range, a bit set or a boxed set, without building a set that is not needed.
 
-`\E i \in 1..n` becomes a counting loop (`Range`), and a loop over a packed set visits its bits (`Bits`). Any other set
-is traversed by the runtime's iterator (`Elements`). All three must yield the elements in TLC's order. A `prefilter`
-skips records by one field; see `optimise/field_prefilter.py`.
+`\E i \in 1..n` becomes a counting loop (`Range`), and a loop over a packed set visits its bits (`Bits`). The subsets of
+a small constant set come from a table of bit sets (`Listed`). Any other set is traversed by the runtime's iterator
+(`Elements`). All must yield the elements in TLC's order. A `prefilter` skips records by one field; see
+`optimise/field_prefilter.py`.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from typing import TYPE_CHECKING
 from ....model.semantics import ir
 from ....model.structs import replace
 from ....model.values.base import Value
-from ....model.values.sets import Interval
+from ....model.values.sets import Interval, Subset
 from ...codegen.context import Context, Evaluated
 from ...codegen.tree import Const, Expr, Statement, call, prim
 from ..notation import INTEGER_LIMIT
@@ -24,7 +25,7 @@ from ..optimise.layouts import BitSet, Layout
 from ..optimise.quantifiers import has_elements
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_words
-from .cpp import Bits, Cpp, Elements, Integer, LoopDomain, Range, method
+from .cpp import Bits, Cpp, Elements, Integer, Listed, LoopDomain, Range, method
 from .loop_nest import is_pure
 from .membership import is_interval
 from .memo import memoised_elements, memoised_search
@@ -76,9 +77,14 @@ def _whole_domain(emitter: CppEmitter, node: ir.Expr, context: Context, *, may_m
     bits = _bits_of(emitter, node, context)
     if bits is not None:
         return bits
-    bounds = interval_bounds(known_value(emitter, node, context))
+    value = known_value(emitter, node, context)
+    bounds = interval_bounds(value)
     if bounds is not None:
         return Range(*map(Integer, bounds))
+    subsets = emitter.unit.layouts.subsets(value) if isinstance(value, Subset) and not emitter.is_init else None
+    if subsets is not None:
+        layout, bit_sets = subsets
+        return Listed(layout, emitter.unit.table("u64", bit_sets), len(bit_sets))
 
     constant = emitter.unit.constant(node)
     if constant is not None:

@@ -32,7 +32,7 @@ from ....model.values import core
 from ....model.values.base import FALSE, TRUE, Bool, ModelValue, Value, expanded
 from ....model.values.core import Domain, as_frozenset
 from ....model.values.order import ordered
-from ....model.values.sets import LazySet
+from ....model.values.sets import LazySet, Subset
 from ...analysis.problem import AnalysedProblem
 from ...interpreted.interning import InternTable
 from ...interpreted.runtime import EVALUATION_FAILURES
@@ -49,6 +49,7 @@ UNBOUNDED_WIDTHS = (16, 12, 8, 6)
 """The field widths to try for integers without a known bound. The widest one that fits is used."""
 MAX_ENUMERATED = 256
 """The maximum number of values in an enumeration."""
+MAX_LISTED_SUBSETS = 1024
 
 
 def is_untyped(value: Value) -> bool:
@@ -333,6 +334,19 @@ class Layouts(Struct, frozen=False):
             return None
         layout = min(candidates, key=lambda candidate: candidate.count)
         return None if layout.count > WORD_BITS else (layout, layout.bit_set(values))
+
+    def subsets(self, power_set: Subset) -> tuple[BitSet, list[int]] | None:
+        """Pack each element of a small `SUBSET S`, in the order of a loop, in the smallest existing layout that can."""
+        try:
+            if not power_set.is_finite() or power_set.size() > MAX_LISTED_SUBSETS:
+                return None
+        except EVALUATION_FAILURES:
+            return None  # the loop reports that, if it is ever reached
+        bit_sets = (layout for layout in self.all if isinstance(layout, BitSet) and layout.words == 1)
+        for layout in sorted(bit_sets, key=lambda layout: layout.bits):
+            if layout.encode(power_set.base) is not None:
+                return layout, [layout.element.bit_set(subset) for subset in power_set.loop_elements()]
+        return None
 
     def of_set(self, values: Value) -> Enumeration | None:
         """Return the enumeration of exactly the elements of a set, in TLC's order, and create it if necessary.

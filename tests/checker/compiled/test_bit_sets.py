@@ -16,7 +16,7 @@ from comitia.model.problem import Problem
 from comitia.model.values.base import Value
 
 from ..interpreted.models import problem
-from .support import simulation_summary, verdict_trace_and_counts
+from .support import assert_engines_agree, make_model, simulation_summary, verdict_trace_and_counts
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
@@ -262,3 +262,25 @@ def test_prefilters_do_not_distort_vacuity_warnings(tmp_path: Path) -> None:
     expected = InterpretedEngine().check(model)
     assert "Never" in str(expected.warnings) and "Ever" not in str(expected.warnings)
     assert CompiledEngine().check(model).warnings == expected.warnings
+
+
+SUBSETS = r"""CONSTANTS a, b, c
+VARIABLES sent, got, n
+All == {a, b, c} \X {"ping"}
+Init == sent = {} /\ got = {} /\ n = {}
+Send == \E m \in All : sent' = sent \cup {m} /\ UNCHANGED <<got, n>>
+Get == \E ms \in SUBSET (All \ {<<b, "ping">>}) : ms \subseteq sent /\ got' = ms /\ UNCHANGED <<sent, n>>
+Count == \E is \in SUBSET (2..4) : Cardinality(is) <= Cardinality(sent) /\ n' = is /\ UNCHANGED <<sent, got>>
+Next == Send \/ Get \/ Count
+First == (CHOOSE is \in SUBSET (2..4) : 4 \in is \/ Cardinality(is) = 2) = {4}
+Wider == \E is \in SUBSET (2..5) : 5 \in is /\ n \subseteq is
+Small == Cardinality(n) + Cardinality(got) < 4"""
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("invariants", "violated"), [("First Wider", None), ("Small", "Small")])
+def test_a_loop_takes_constant_subsets_from_a_table_in_order(tmp_path: Path, invariants: str, violated: str) -> None:
+    model = make_model(tmp_path, SUBSETS, f"CONSTANTS a = a b = b c = c INVARIANT {invariants}")
+    code = translation(model, Options())
+    assert "= {0, 1, 2, 3};" in code and "= {0, 1, 2, 4, 3, 5, 6, 7};" in code
+    assert assert_engines_agree(model).violated == violated
