@@ -8,6 +8,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.optimise import layouts
 from comitia.checker.control.interface import Checkpointing, Limits, Options
 from comitia.checker.runs.checkpoints.header import FILE, read_header
@@ -144,3 +145,9 @@ Missed == ~(x = 207 /\ y = 99 /\ f = 1 /\ g = 1)"""
 def test_a_packed_variable_outside_the_view_adds_nothing(tmp_path):
     body = "VARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == x' = (x + 1) % 4 /\\ y' \\in 0..2\nShown == <<x>>"
     assert compare_engines(make_model(tmp_path, body, "VIEW Shown")).stats.distinct == 4
+
+
+def test_symmetric_values_are_interned_before_they_are_hashed(tmp_path, monkeypatch):
+    """The hashes are cached by address, and a value that is not interned has a temporary one."""
+    monkeypatch.setenv(DISABLE_VARIABLE, "packed_states memoisation")  # a memo table interns its values
+    compare_engines(shares(tmp_path, TWO), Limits(max_states=1500))
