@@ -24,7 +24,7 @@ from ..compiled.optimise.effects import callback_uses
 from ..compiled.toolchain import build, compilers, shared_parts
 from ..compiled.toolchain.jobs import CompilationFailed
 from ..compiled.toolchain.translation import Translation
-from ..control.interface import COMPILED, SearchFailed
+from ..control.interface import COMPILED, HUNT, SearchFailed
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..liveness.plan import Obligation
@@ -242,15 +242,21 @@ class Compilation:
         paths = map(run.program.registers.files.resolve, names)
         return sum(path.stat().st_size for path in paths if path.is_file()) >= LOG_BYTES
 
+    def _may_pack_symmetric_states(self) -> bool:
+        if not self._run.program.optimisations.symmetry_without_permuting:
+            return False  # the runtime then treats all variables as a VIEW
+        if self.plan.is_old_checkpoint:
+            return False  # formats 2 and 3 do not record that these states are unpacked
+        # The walks of a hunt depend on the words of its states, and a recorded seed must keep its result.
+        return self._run.options.search != HUNT
+
     def _layouts(self) -> Layouts | None:
         """Return how to pack each variable into bits, or None if that has failed before or would not pay."""
         program = self._run.program
         if not (self.plan.packs and program.optimisations.packed_states) or self._follows_a_log():
             return None
         is_symmetric = bool(self._run.symmetry_group())
-        # Without this optimisation, the runtime treats all variables as a VIEW. Formats 2 and 3 of checkpoints do not
-        # record that their symmetric states are unpacked.
-        if is_symmetric and (not program.optimisations.symmetry_without_permuting or self.plan.is_old_checkpoint):
+        if is_symmetric and not self._may_pack_symmetric_states():
             return None
         from ..compiled.optimise.layouts import MAX_BIT_SET_WORDS, model_layouts
 

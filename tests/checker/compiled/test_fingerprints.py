@@ -12,7 +12,7 @@ from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.optimise import layouts
 from comitia.checker.control.interface import Checkpointing, Limits, Options
 from comitia.checker.runs.checkpoints.header import FILE, read_header
-from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
@@ -151,3 +151,8 @@ def test_symmetric_values_are_interned_before_they_are_hashed(tmp_path, monkeypa
     """The hashes are cached by address, and a value that is not interned has a temporary one."""
     monkeypatch.setenv(DISABLE_VARIABLE, "packed_states memoisation")  # a memo table interns its values
     compare_engines(shares(tmp_path, TWO), Limits(max_states=1500))
+
+
+def test_a_hunt_keeps_symmetric_states_unpacked(tmp_path, packed):
+    translation(shares(tmp_path, TWO), Options(search="hunt"))
+    assert packed == [set()]
