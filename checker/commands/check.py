@@ -205,7 +205,8 @@ def _run(model: NamedModel, request: Request, page: _Page | None, *, prints_text
 
 
 def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
-    for warning in result.unexpected_warnings:
+    # Each conjunct of a property may give the same warning. The result keeps the copies, because suites count them.
+    for warning in dict.fromkeys(result.unexpected_warnings):
         # Some warnings were printed as soon as they arose; see `control/notices.py`.
         if not is_delivered(warning):
             click.echo(f"warning: {warning}", err=True)

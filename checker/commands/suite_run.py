@@ -85,7 +85,7 @@ class SuiteRun:
         for line in outcome.scope.splitlines():
             if line not in outcome.warnings:
                 self._print(f"         {line}")
-        for warning in outcome.warnings:
+        for warning in dict.fromkeys(outcome.warnings):
             self._print(f"         warning: {warning}")
             if is_strict and not is_known_to(case.warnings_version, warning):
                 remedy = f"{MODELS} has" if case.suite else f"you list the model in a {MODELS} with"

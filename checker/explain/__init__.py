@@ -12,11 +12,12 @@ stored: why a value is FALSE that an invariant reads, by the expression that an 
 guards, actions: why an action is disabled, or refuses a step.
 ranking: which of several FALSE formulas comes closest to being TRUE.
 refusals: why no action is enabled at a deadlock, or no abstract action allows a step.
-intended_end: whether a deadlock may be the intended end.
+intended_end: the advice on how to declare that a deadlock is the intended end.
 dead_ends: why the furthest state of a failed check has no successor.
 log_position: the log of a trace specification, and the entry at which a state is stuck.
 temporal: whether and why a behaviour violates a temporal property.
 fairness, blocked: why its loop is fair, and which guards block the fair actions.
+jumps: the steps of a counterexample that Next does not allow.
 departures: where a counterexample depends on a guard that a seeded bug drops.
 initial_choices: the variables whose values Init chooses.
 growth: which variables keep a search from ending. This is a heuristic, and the only part that runs during a search.

@@ -238,12 +238,14 @@ def ranked(evaluator: Evaluator, choices: Sequence[Refused], *, is_step_known: b
     scores += [Closeness(guard.passed, 1 + len(guard.after)) for _, guard in paths[len(scores) :]]
 
     best_first: dict[int, Refused] = {}
+    # The guards of a fair action come from all states of a loop, and each state needs its own.
+    best_in_state: dict[tuple[int, int], Closeness] = {}
     order = sorted(zip(scores, paths, strict=True), key=lambda pair: (pair[0].rank, pair[1][1].passed), reverse=True)
     for score, (number, guard) in order:
         if number not in best_first:
             guard = guard._replace(is_cut_short=is_cut_short and not best_first)
             best_first[number] = Refused(choices[number].action, [], score)
-        if not score.is_for_other_case(best_first[number].closeness):
+        if not score.is_for_other_case(best_in_state.setdefault((number, guard.state), score)):
             best_first[number].guards.append(guard)
     return list(best_first.values())
 
@@ -257,17 +259,16 @@ def _rest(guard: Guard) -> list[Conjunct]:
     return [(expr, scope._replace(next=guard.scope.next)) for expr, scope in guard.after]
 
 
-def only_stutters(evaluator: Evaluator, refused: Refused) -> bool:
-    """Test whether the closest path of a ranked choice changes nothing, as the step at the end of a log does."""
-    guard = refused.guards[0]
+def only_stutters(evaluator: Evaluator, guard: Guard) -> bool:
+    """Test whether the path of a guard changes nothing, as the step at the end of a log does."""
     conjuncts = [*guard.before, (guard.expr, guard.scope), *guard.after]
     return all(isinstance(expr, ir.Unchanged) for expr, scope in conjuncts if evaluator.facts(expr, scope).primed)
 
 
-def refused_status(evaluator: Evaluator, refused: Refused) -> ActionStatus:
-    """Explain a ranked choice."""
+def refused_status(evaluator: Evaluator, refused: Refused, *, is_in_loop: bool = False) -> ActionStatus:
+    """Explain a ranked choice. In a loop, each reason names the state of its guard."""
     action = refused.action
-    reasons = _reasons(evaluator, refused)
+    reasons = _reasons(evaluator, refused, is_in_loop)
     guard = refused.guards[0].expr.span
     return ActionStatus(
         action.name, action.span, _bindings(action.names), False, reasons, waits=action.waits, guard=guard
@@ -297,13 +298,17 @@ def _shown_guards(evaluator: Evaluator, refused: Refused) -> list[Guard]:
         ranking = Ranking(evaluator, is_step_known=True)
         faults = [Guard(expr, scope, best.names) for expr, scope in _rest(best) if ranking.is_false(expr, scope)]
 
+    closest_in_state: dict[int, Guard] = {}
+    for guard in refused.guards:
+        closest_in_state.setdefault(guard.state, guard)
+
     distinct: dict[Span, Guard] = {}
-    for guard in (best, *faults, *refused.guards):
+    for guard in (*closest_in_state.values(), *faults, *refused.guards):
         distinct.setdefault(guard.expr.span, guard)
     return list(distinct.values())[:MAX_GUARDS]
 
 
-def _reasons(evaluator: Evaluator, refused: Refused) -> tuple[Reason, ...]:
+def _reasons(evaluator: Evaluator, refused: Refused, is_in_loop: bool) -> tuple[Reason, ...]:
     explained: list[Reason] = []
     for guard in _shown_guards(evaluator, refused):
         expr = guard.expr
@@ -323,11 +328,11 @@ def _reasons(evaluator: Evaluator, refused: Refused) -> tuple[Reason, ...]:
         used = evaluator.facts(expr, scope).free
         names = _bindings(tuple((local, value) for local, value in dict(guard.names).items() if local in used))
         within = tuple(call.entered.definition.name for call in scope.calls)
+        state = guard.state if is_in_loop else None
         for reason in reasons:
             text = reason.text if reason.holds else guard_keyword(reason.span) + reason.text
-            explained.append(
-                replace(reason, text=text, values=(*names, *reason.values), within=within, is_conjunct=True)
-            )
+            values = (*names, *reason.values)
+            explained.append(replace(reason, text=text, values=values, within=within, is_conjunct=True, state=state))
     return tuple(explained)
 
 

@@ -92,7 +92,7 @@ def _stored_facts(stored: Reason) -> Iterator[Fact]:
     assert stored.state is not None
     subject = stored.text if stored.called else "FALSE"
     context = f"step {stored.state + 2} stored {subject} in {stored.paths[0]}"
-    return facts_of(stored.because, FactScope((context,), state=stored.state))
+    return facts_of(stored.because, FactScope((context,), by_name(stored.bindings), state=stored.state))
 
 
 def _blocked_answer(fairness: Iterable[FairnessNote]) -> Answer | None:
@@ -116,7 +116,7 @@ def _guard_facts(actions: Iterable[ActionStatus], state: int | None) -> list[Fac
     facts: list[Fact] = []
     for action in actions:
         most = MAX_RIVAL_FACTS if facts else MAX_FACTS
-        guards = list(guard_facts(action, state if action.state is None else action.state))
+        guards = list(guard_facts(action, state))
         # The conditions that make an action change nothing matter whether they are TRUE or FALSE.
         causes = [fact for fact in guards if fact.is_cause or action.is_enabled]
         first, *others = (causes or guards)[:most]
@@ -168,8 +168,11 @@ def _without_record(values: Iterable[NamedValue], entry: Binding) -> list[NamedV
     return [value for value in values if value.text != entry.text or len(value.text) <= SHORT_VALUE]
 
 
-def abridged(answer: Answer) -> Answer:
-    """Select the facts to show, the causes first. A context or binding is kept only where it changes."""
+def abridged(answer: Answer, *, names_instances: bool = False) -> Answer:
+    """Select the facts to show, the causes first. A context or binding is kept only where it changes.
+
+    With `names_instances`, an action keeps all its arguments, because it may step with other ones.
+    """
     causes = [fact for fact in answer.facts if fact.is_cause or answer.lists_actions]
     # The premises of temporal formulas and of actions are too many to help.
     premises = [fact for fact in answer.facts if not fact.is_cause and not fact.context]
@@ -189,14 +192,16 @@ def abridged(answer: Answer) -> Answer:
         bindings = [binding for binding in needed if bound.get(binding.name) != binding.text]
         if bindings and answer.lists_actions:
             bindings = needed  # Each choice of arguments must be readable by itself.
-        if fact.remark:
-            bindings = fact.bindings  # The remark names other values for one of them.
+        is_new_instance = fact.context != context or any(bound.get(one.name) != one.text for one in fact.bindings)
+        # A remark names other values for one of the bindings.
+        if fact.remark or (names_instances and is_new_instance):
+            bindings = fact.bindings
         is_new_scope = fact.context != context or bindings or fact.remark
         shown.append(replace(fact, context=fact.context if is_new_scope else "", bindings=bindings))
         context = fact.context
         bound |= {binding.name: binding.text for binding in bindings}
     sentence = _statement(answer.title, answer.sentence)
-    blocked = answer.blocked and abridged(answer.blocked)
+    blocked = answer.blocked and abridged(answer.blocked, names_instances=True)
     return replace(answer, sentence=sentence, facts=shown, omitted=len(causes[most:]), blocked=blocked)
 
 

@@ -88,12 +88,13 @@ def _idle_statuses(evaluator: Evaluator, enabled: Sequence[Action], last: Scope)
             statuses[key] = replace(first, peers=first.peers + bindings[:1])
             continue
         reasons = [
-            replace(reason, is_conjunct=True)
+            replace(reason, is_conjunct=True, state=len(last.history))
             for expr, scope, holds in conditions
             for reason in explain(evaluator, expr, scope, holds, CONDITION_SIZE)
         ]
-        status = ActionStatus(action.name, action.span, bindings, True, tuple(reasons), waits=action.waits)
-        statuses[key] = replace(status, guard=guard, state=len(last.history))
+        statuses[key] = ActionStatus(
+            action.name, action.span, bindings, True, tuple(reasons), waits=action.waits, guard=guard
+        )
     yield from statuses.values()
 
 

@@ -56,7 +56,7 @@ def dead_ends(evaluator: Evaluator, behaviours: Iterable[Sequence[Step]], log: L
             if entry is None and log is not None and log.has_ended(evaluator, guard):
                 return
             if entry is not None:
-                shown.sort(key=partial(only_stutters, evaluator))
+                shown.sort(key=lambda choice: only_stutters(evaluator, choice.guards[0]))
             statuses = tuple(refused_status(evaluator, refused) for refused in shown)
             yield DeadEnd(len(steps) - 1, statuses, entry, steps=tuple(steps))
         if not refusals.is_complete:

@@ -16,9 +16,9 @@ from ...model.structs import replace
 from ...model.values import Bool
 from ..interpreted.program import State
 from ..results.check_result import Step
-from ..results.explanation import DROPPED, Binding, Departure, Reason
+from ..results.explanation import DROPPED, Departure, Reason
 from .evaluator import Evaluator, Scope
-from .operands import binding, quoted, values_read
+from .operands import quoted, used_names, values_read
 from .predicates import explain
 from .quoting import comment_above, formula_text
 
@@ -53,7 +53,8 @@ def departures(evaluator: Evaluator, steps: Sequence[Step], states: Sequence[Sta
             if reason.span not in seen:
                 seen.add(reason.span)
                 action = steps[index].action or "Next"
-                yield Departure(index, action, _used_names(intact, formula), reason, formula.comment)
+                names = used_names(intact, formula.expr, formula.scope)
+                yield Departure(index, action, names, reason, formula.comment)
             if len(seen) == MAX_DEPARTURES:
                 return
 
@@ -100,12 +101,6 @@ def _reason(intact: Evaluator, formula: _Difference, innermost: _Difference) -> 
     values = values_read(intact, [innermost.expr], innermost.scope) if is_deeper or not because else ()
     note = f"the dropped guard changes {formula_text(innermost.expr)}" if is_deeper else None
     return replace(quoted(intact, formula.expr, formula.scope, holds), values=values, because=because, note=note)
-
-
-def _used_names(intact: Evaluator, formula: _Difference) -> tuple[Binding, ...]:
-    used = intact.facts(formula.expr, formula.scope).free
-    values = {local.name: value for local, value in formula.scope.values.items() if local in used}
-    return tuple(binding(name, value) for name, value in values.items())
 
 
 def _parts(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> Iterator[tuple[ir.Expr, Scope]]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from ...model import structs
 from ..results.explanation import ActionStatus, Binding, Form, Reason
 
 SHORT_VALUE = 24
@@ -71,8 +72,9 @@ def guard_facts(action: ActionStatus, state: int | None) -> Iterator[Fact]:
     name = action.name if action.waits is None else f"{action.waits} waits at {action.name}"
     bound = {binding.name: binding for binding in action.bindings if not (action.waits and binding.name == "self")}
     for reason in action.reasons:
-        scope = FactScope(_nested([name], *reason.within), bound, state=state, is_alternative=True)
-        yield from facts_of([reason], scope)
+        own_state = state if reason.state is None else reason.state
+        scope = FactScope(_nested([name], *reason.within), bound, state=own_state, is_alternative=True)
+        yield from facts_of([structs.replace(reason, state=None)], scope)  # The context stays the name of the action.
 
 
 def facts_of(reasons: Sequence[Reason], outer: FactScope) -> Iterator[Fact]:

@@ -51,6 +51,10 @@ class Guard(NamedTuple):
     def passed(self) -> int:
         return len(self.before)
 
+    @property
+    def state(self) -> int:
+        return len(self.scope.history)
+
 
 def false_guards(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> list[Guard] | None:
     """Return the first FALSE conjunct of each path through an action, or None if some path may succeed."""

@@ -1,45 +1,37 @@
-"""Decides whether the report of a deadlock may say how to accept it.
+"""Says how a specification declares its intended end, so that this end is no deadlock.
 
-The advice makes the check pass. So it is withheld on any sign that the stop is the very finding: the model may follow a
-log, a process is in the middle of its work, or Next already has a step for the intended end.
+Nothing shows whether a deadlock is intended. So the advice asks for the condition of the end, and names no option that
+accepts every deadlock: a wrong log or a blocked process then still fails.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from ...model.semantics import ir
-from ..results.check_result import Step
-from .actions import Refusals, Refused, only_stutters
+from .actions import Refusals, only_stutters
 from .evaluator import Evaluator, Scope
-from .log_position import may_follow_log
-from .ranking import Ranking
-
-HINT = "if the system is meant to stop here, use --no-deadlock, or add CHECK_DEADLOCK FALSE to the configuration"
 
 
-def may_be_intended(evaluator: Evaluator, steps: Sequence[Step], refusals: Refusals) -> bool:
-    if not refusals.is_complete or any(action.waits for action in refusals.unexplained):
-        return False
-    ranking = Ranking(evaluator, is_step_known=False)
-    for choice in refusals.refused:
-        if choice.action.waits or _is_halfway(evaluator, ranking, choice) or _is_end_step(evaluator, choice):
-            return False
-    return not may_follow_log(evaluator, steps)
+def end_hint(evaluator: Evaluator, refusals: Refusals) -> str | None:
+    """Return the advice, unless a PlusCal process waits, or Next has a step for the end already."""
+    actions = [*refusals.unexplained, *(choice.action for choice in refusals.refused)]
+    guards = (guard for choice in refusals.refused for guard in choice.guards)
+    if any(action.waits for action in actions) or any(only_stutters(evaluator, guard) for guard in guards):
+        return None
+    relation = evaluator.problem.next
+    name = relation.target.name if isinstance(relation, ir.Call) else "the next-state action"
+    step = f"\\/ (END /\\ UNCHANGED {_all_variables(evaluator)})"
+    return f"for an intended end, add `{step}` to {name}, where END says that all work is done"
 
 
-def _is_halfway(evaluator: Evaluator, ranking: Ranking, choice: Refused) -> bool:
-    """Test whether a process has reached the case of an action, such as `pc[p] = "wait"`, and did not start there."""
-    if choice.closeness.mismatches:
-        return False
-
-    def is_reached_case(expr: ir.Expr, scope: Scope) -> bool:
-        if not scope.history or evaluator.facts(expr, scope).primed:
-            return False
-        return ranking.score(expr, scope).matches > 0 and evaluator.truth(expr, scope.earlier(0)) is False
-
-    return any(is_reached_case(expr, scope) for expr, scope in choice.guards[0].before)
-
-
-def _is_end_step(evaluator: Evaluator, choice: Refused) -> bool:
-    return not choice.action.is_empty and not choice.guards[0].is_empty_choice and only_stutters(evaluator, choice)
+def _all_variables(evaluator: Evaluator) -> str:
+    """Return `vars` if that has all variables and is defined above Next, or else their tuple."""
+    module = evaluator.problem.module
+    relation = evaluator.problem.next
+    place = relation.target.span if isinstance(relation, ir.Call) else None
+    named = module.definitions.get("vars")
+    if isinstance(named, ir.Definition) and named.span and place:
+        is_above = named.span.source.name == place.source.name and named.span.line < place.line
+        if is_above and len(evaluator.facts(named.body, Scope(())).reads) == len(module.variables):
+            return "vars"
+    names = [variable.name for variable in module.variables]
+    return names[0] if len(names) == 1 else f"<<{', '.join(names)}>>"

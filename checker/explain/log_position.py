@@ -13,7 +13,7 @@ from typing import NamedTuple
 from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
-from ...model.values import Value, expanded, is_function, is_sequence
+from ...model.values import expanded, is_function
 from ..analysis.level import LEVEL
 from ..interpreted.program import State
 from ..results.check_result import Step
@@ -24,9 +24,6 @@ from .guards import Guard
 from .operands import binding
 from .quoting import source_text
 from .ranking import Conjunct, has_moved
-
-FILE_READERS = ("Deserialize", "CSVRead")
-"""The endings of the names of the operators that read a file."""
 
 Lookup = tuple[ir.FunctionApplication, Scope]
 
@@ -103,43 +100,6 @@ def is_about_log(evaluator: Evaluator, formula: ir.Expr, steps: Sequence[Step]) 
         return True
     log = find_log(evaluator, steps)
     return log is not None and log.name in names
-
-
-def may_follow_log(evaluator: Evaluator, steps: Sequence[Step]) -> bool:
-    """Test for any sign of a log. Unlike `find_log`, err towards yes."""
-    problem = evaluator.problem
-    last = Scope.at(steps)
-    if problem.postconditions or find_log(evaluator, steps) is not None:
-        return True
-    # A log that is consumed from its head is a variable that is left with the end of its first value.
-    has_remainder = any(map(_is_remainder, steps[0].state.values(), last.current))
-    formulas = _step_formulas(problem, last) + ([(problem.init, last)] if problem.init else [])
-    for node, scope in _nodes(problem, formulas):
-        if not isinstance(node, ir.Call | ir.Builtin):
-            continue
-        name = node.target.name if isinstance(node, ir.Call) else node.operator.name
-        if name.endswith(FILE_READERS) or (has_remainder and name in ("Tail", "SubSeq")):
-            return True
-        is_constant = not (node.args or evaluator.facts(node, scope).reads)
-        if is_constant and (value := evaluator.value(node, scope)) is not None and _has_entries(value):
-            return True
-    return False
-
-
-def _is_remainder(first: Value, last: Value) -> bool:
-    first, last = expanded(first), expanded(last)
-    if not (is_sequence(first) and is_sequence(last)):
-        return False
-    entries = last[1:]
-    return bool(entries) and first[1:][-len(entries) :] == entries
-
-
-def _has_entries(constant: Value) -> bool:
-    """Test whether a constant is a sequence that is not empty, or a set or function of records."""
-    value = expanded(constant)
-    if is_function(value):
-        return len(value) > 1 and (is_sequence(value) or any(map(is_function, value[1:])))
-    return type(value) is frozenset and any(map(is_function, value))
 
 
 def _counts_up(values: Sequence[int]) -> bool:

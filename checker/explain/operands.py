@@ -30,6 +30,13 @@ def binding(name: str, value: Value, since: int | None = None) -> Binding:
     return Binding(name, value, attempt(lambda: value_text(value)) or "…", since)
 
 
+def used_names(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> tuple[Binding, ...]:
+    """Return the values of the bound variables and parameters that an expression uses."""
+    used = evaluator.facts(expr, scope).free
+    values = {local.name: value for local, value in scope.values.items() if local in used}
+    return tuple(binding(name, value) for name, value in values.items())
+
+
 def observed(evaluator: Evaluator, name: str, expr: ir.Expr, scope: Scope) -> Binding | None:
     """Evaluate an expression and find the state in which it took its value. Return None if the value is unknown."""
     value = evaluator.value(expr, scope)

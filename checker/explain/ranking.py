@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import IntEnum
+from itertools import chain
 from typing import NamedTuple, TypeVar
 
 from ...model.semantics import ir
@@ -200,10 +201,9 @@ class Ranking:
         return max(scores, key=lambda score: score.rank, default=NEUTRAL)
 
     def _best_witness(self, expr: ir.Quantifier, scope: Scope) -> Closeness:
-        instances = self._evaluator.instances(expr.bounds, scope) or ()
-        best = self._best((expr.body, instance) for instance in instances)
-        if best != NEUTRAL:
-            return best
+        instances = self._evaluator.instances(expr.bounds, scope) or iter(())
+        if (first := next(instances, None)) is not None:
+            return self._best((expr.body, instance) for instance in chain([first], instances))
         # Without a witness, only the conjuncts that do not mention it have a value.
         return MISSED.conjoined(self.score(expr.body, scope))
 

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from functools import partial
 
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..results.check_result import Step
 from ..results.explanation import ActionStatus, Binding, Explanation
-from . import intended_end
 from .actions import Action, Refusals, Refused, closest_refusals, only_stutters, refused_status, split, waiting
 from .evaluator import Evaluator, Scope
-from .guards import false_guards
+from .guards import Guard, false_guards
+from .intended_end import end_hint
 from .log_position import find_log
 from .operands import binding
 from .quoting import is_atom, quantifier_text
+from .ranking import MISSED
 
 MAX_ACTIONS = 60
 MAX_CHOICES = 3
@@ -41,21 +41,20 @@ def explain_deadlock(evaluator: Evaluator, steps: Sequence[Step]) -> Iterator[Ex
         entry = log.entry(evaluator, closest.action, closest.guards[0])
 
     hint = next(filter(None, (_quantifier_hint(evaluator, action) for action in actions)), None)
-    start = explanation = Explanation(len(steps) - 1, entry=entry, hints=(hint,) if hint else ())
-    for explanation in _with_actions(evaluator, start, refusals):
-        yield explanation
-    if hint is None and intended_end.may_be_intended(evaluator, steps, refusals):
-        yield replace(explanation, hints=(intended_end.HINT,))
+    hint = hint or end_hint(evaluator, refusals)
+    if entry is None:
+        refusals = refusals._replace(refused=_likeliest_first(evaluator, refusals.refused))
+    explanation = Explanation(len(steps) - 1, entry=entry, hints=(hint,) if hint else ())
+    yield from _with_actions(evaluator, explanation, refusals)
 
 
 def blocking_guards(evaluator: Evaluator, ranked: Sequence[Refused]) -> Iterator[ActionStatus]:
     """Explain each guard that blocks an action once, in the state in which it comes closest to holding."""
     firsts: dict[object, Refused] = {}
-    for choice in _listed(ranked, is_deadlock=True):
+    for choice in _listed(_likeliest_first(evaluator, ranked), is_deadlock=True):
         firsts.setdefault(_guard(choice), choice)
     for choice in list(firsts.values())[:MAX_ACTIONS]:
-        state = len(choice.guards[0].scope.history)
-        yield replace(refused_status(evaluator, choice), peers=_peers(choice, ranked), state=state)
+        yield replace(refused_status(evaluator, choice, is_in_loop=True), peers=_peers(choice, ranked))
 
 
 def explain_refused_step(
@@ -81,7 +80,7 @@ def _with_actions(evaluator: Evaluator, explanation: Explanation, refusals: Refu
     """Add the actions to an explanation, and yield it after each."""
     listed = _listed(refusals.refused, is_deadlock=not explanation.is_of_step)
     if explanation.entry is not None:
-        listed.sort(key=partial(only_stutters, evaluator))
+        listed.sort(key=lambda choice: only_stutters(evaluator, choice.guards[0]))
     unlisted = Counter(map(_kind, refusals.refused)) - Counter(map(_kind, listed))
     last_listed = {_kind(choice): choice for choice in listed}
     is_complete = refusals.is_complete and len(listed) + len(refusals.unexplained) <= MAX_ACTIONS
@@ -111,15 +110,34 @@ def _guard(choice: Refused) -> object:
     return _kind(choice), choice.guards[0].expr.span
 
 
+def _likeliest_first(evaluator: Evaluator, ranked: Sequence[Refused]) -> list[Refused]:
+    """Reorder the choices of a state that is stuck. Within a case, those that lack only one guard come first.
+
+    The share of conjuncts that hold is 0 for an action with a single guard, and high for an empty argument, which
+    satisfies most guards vacuously. So a choice that fails only a test such as `S # {}` comes last.
+    """
+
+    def is_trivial(guard: Guard) -> bool:
+        facts = evaluator.facts(guard.expr, guard.scope)
+        arguments = (value for local, value in guard.scope.values.items() if local in facts.free)
+        has_empty_argument = any(type(value) is frozenset and not value for value in arguments)
+        return has_empty_argument and not (facts.reads or facts.primed)
+
+    def order(choice: Refused) -> tuple[bool, int, int, bool]:
+        closeness = choice.closeness
+        return is_trivial(choice.guards[0]), -closeness.entry, -closeness.selectors, closeness.missed > MISSED.missed
+
+    return sorted(ranked, key=order)
+
+
 def _peers(choice: Refused, ranked: Sequence[Refused]) -> tuple[Binding, ...]:
-    """Return the other processes that the guard of a choice blocks. The first argument that is an atom names them."""
-    process = next(((local, value) for local, value in choice.action.names if is_atom(value)), None)
-    if process is None:
-        return ()
-    local, own = process
-    alike = [other for other in ranked if _guard(other) == _guard(choice) and not _is_other_case(other)]
-    values = (value for other in alike for name, value in other.action.names if name.name == local.name)
-    return tuple(binding(local.name, value) for value in dict.fromkeys(values) if value != own)
+    """Return the other processes that the guard of a choice blocks, by the first atomic argument that differs."""
+    alike = [other for other in ranked if _guard(other) == _guard(choice)]
+    for local, own in choice.action.names:
+        values = (value for other in alike for name, value in other.action.names if name.name == local.name)
+        if is_atom(own) and (others := [value for value in dict.fromkeys(values) if value != own]):
+            return tuple(binding(local.name, value) for value in others)
+    return ()
 
 
 def _is_other_case(choice: Refused) -> bool:
@@ -138,17 +156,20 @@ def _listed(ranked: Sequence[Refused], *, is_deadlock: bool) -> list[Refused]:
     counts: Counter[object] = Counter()
     guards: set[object] = set()
     first: list[Refused] = []
+    other_guards: list[Refused] = []
     further: list[Refused] = []
     for choice in ranked:
         counts[_kind(choice)] += 1
         count = counts[_kind(choice)]
         guard = _guard(choice)
-        if count == 1 or (is_deadlock and guard not in guards and choice.closeness.selectors >= 0):
+        if count == 1:
             first.append(choice)
+        elif is_deadlock and guard not in guards and choice.closeness.selectors >= 0:
+            other_guards.append(choice)
         elif count <= most or choice.action.waits or (is_deadlock and _is_waiting(choice) and count <= MAX_WAITING):
             further.append(choice)
         guards.add(guard)
-    return sorted(first + further, key=_is_other_case)
+    return sorted(first + other_guards + further, key=_is_other_case)
 
 
 def _is_waiting(choice: Refused) -> bool:

@@ -19,7 +19,7 @@ from ..results.explicit_values import entries
 from .actions import split
 from .evaluator import Evaluator, Scope, operands_of
 from .guards import complete_paths
-from .operands import quoted
+from .operands import quoted, used_names
 from .predicates import explain
 from .ranking import Conjunct
 
@@ -68,7 +68,8 @@ def _explain_entry(evaluator: Evaluator, steps: Sequence[Step], variable: int, p
             continue
         because = tuple(explain(evaluator, *part, holds=False, size=REASON_SIZE))
         note = f"step {origin + 2} stored this in {path}"
-        return replace(quoted(evaluator, *part, False), because=because, note=note, state=origin, paths=(path,))
+        whole = replace(quoted(evaluator, *part, False), bindings=used_names(evaluator, *part))
+        return replace(whole, because=because, note=note, state=origin, paths=(path,))
     return None
 
 

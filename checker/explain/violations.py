@@ -24,6 +24,7 @@ from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
 from .fairness import fairness_hints, fairness_notes
 from .initial_choices import chosen_variables
 from .inner_actions import inner_titles
+from .jumps import with_jumps
 from .log_position import Log, find_log, is_about_log
 from .operands import observed
 from .predicates import explain
@@ -210,9 +211,8 @@ def _explain_temporal_property(
             break
     yield explanation
 
-    if hints := fairness_hints(behaviour):
-        explanation = replace(explanation, hints=hints)
-        yield explanation
+    explanation = with_jumps(replace(explanation, hints=fairness_hints(behaviour)), behaviour)
+    yield explanation
     focus = {bound.text for root in explanation.reasons for reason in root.walk() for bound in reason.bindings}
     for note in fairness_notes(behaviour, focus):
         explanation = replace(explanation, fairness=(*explanation.fairness, note))

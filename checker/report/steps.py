@@ -56,7 +56,7 @@ def counterexample_lines(
             yield from _difference_lines(previous, step)
         previous = step
     if (closing := counterexample.closing_step) is not None:
-        yield loop_line(counterexample, _title(closing))
+        yield loop_line(counterexample, _title(closing), marks.get(len(counterexample.steps)))
 
 
 def loop_mark(counterexample: Counterexample) -> dict[int, str]:
@@ -66,7 +66,7 @@ def loop_mark(counterexample: Counterexample) -> dict[int, str]:
     return {counterexample.loop: "the loop starts here"}
 
 
-def loop_line(counterexample: Counterexample, closing_title: str | None) -> Text:
+def loop_line(counterexample: Counterexample, closing_title: str | None, mark: str | None = None) -> Text:
     """Describe how an infinite behaviour continues after its last state: by stuttering or by looping back."""
     assert counterexample.loop is not None
     line = Text(f"{len(counterexample.steps) + 1:>3}  ")
@@ -77,6 +77,8 @@ def loop_line(counterexample: Counterexample, closing_title: str | None) -> Text
     line.append(f" by {closing_title}")
     if counterexample.closing_span is not None:
         line.append(f"  {counterexample.closing_span.short_place}", style=PLACE_STYLE)
+    if mark is not None:
+        line.append(f"  <- {mark}", style=MARK_STYLE)
     return line
 
 

@@ -230,12 +230,13 @@ class _Report:
 
 
 def _marks(finding: CheckResult | Violation, counterexample: Counterexample) -> dict[int, str]:
-    """Return the remarks on the steps that need a seeded bug or an edit, start the loop or are the violation."""
+    """Return the remarks on the steps that need a seeded bug, an edit or a reduction, start the loop or fail."""
     if finding.explanation is None:
         return loop_mark(counterexample)
     remarks = [(departure.state, "needs the bug") for departure in finding.explanation.departures]
     if isinstance(finding, CheckResult) and finding.comparison and finding.comparison.new_step:
         remarks.append((finding.comparison.new_step.number, "the original forbids this"))
+    remarks += [(step, "impossible step") for step in finding.explanation.jumps]
     remarks += loop_mark(counterexample).items()
     if counterexample.loop is None:
         is_deadlock = finding.verdict is Verdict.DEADLOCK

@@ -83,7 +83,7 @@ class TimelineText:
 
         # Under a VIEW or a SYMMETRY, the closing step leads only to an equivalent state, so its changes are unknown.
         if (closing := counterexample.closing_step) is not None:
-            lines.append(loop_line(counterexample, self._title(closing, is_short=False)))
+            lines.append(loop_line(counterexample, self._title(closing, is_short=False), marks.get(len(steps))))
         return lines
 
     def cited_lines(self) -> list[Text]:

@@ -67,7 +67,7 @@ class Reason(Struct, eq=True):
     comment: str | None = None
     """The comment above the definition that the formula calls."""
     state: int | None = None
-    """The state in which a part of a temporal formula is evaluated; None if it is that of the enclosing formula."""
+    """The state of a part of a temporal formula, or of a guard in a loop; None if it is that of the enclosing one."""
     is_premise: bool = False
     """True if the formula only selects the one that matters, as the condition of an IF does."""
     is_conjunct: bool = False
@@ -121,8 +121,6 @@ class ActionStatus(Struct, eq=True):
     """The place of the closest FALSE conjunct."""
     peers: tuple[Binding, ...] = ()
     """The other processes that wait at the same guard, as values of one argument."""
-    state: int | None = None
-    """The state in which the guards are evaluated, if it is one of a loop."""
 
 
 class DeadEnd(Struct, eq=True):
@@ -222,6 +220,8 @@ class Explanation(Struct, eq=True):
     """True if the formulas are evaluated on the step from `state`, as those of an action property are."""
     stored: tuple[Reason, ...] = ()
     """The expressions whose FALSE values an invariant reads. Each has as its only path the place where it is stored."""
+    jumps: tuple[int, ...] = ()
+    """The steps that Next does not allow, which a VIEW or a SYMMETRY may cause. The closing step follows the last."""
 
     @property
     def conjunct(self) -> Reason | None:

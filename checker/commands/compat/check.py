@@ -122,7 +122,7 @@ class Check:
         printed = set(self._early_warnings)
         if self._report is not None:
             printed |= self._report.hints
-        for warning in result.warnings:
+        for warning in dict.fromkeys(result.warnings):
             # A property that was left unchecked fails the run (`_conclude_incomplete`), so it is printed as an error.
             if warning in result.unchecked and result.verdict is Verdict.INCOMPLETE:
                 self.output.error(Code.GENERAL, warning)

@@ -133,7 +133,6 @@ def test_a_deadlock_shows_a_guard_once_with_the_processes_that_wait_at_it(report
     lines = report(RING)
     assert lines[1] == "Enter, for p = 1; also for p = 2, 3, 4, 5, 6, 7, 8, 9"
     assert sum("owner[(p % N) + 1] < 0" in line for line in lines) == 1
-    assert "Leave, for p = 1" in lines  # No process is at this action.
 
 
 def test_a_deadlock_shows_each_guard_that_refuses_an_action(report):

@@ -37,11 +37,11 @@ def test_the_stored_expression_is_explained_in_the_state_of_its_step(report, tmp
 def test_an_entry_is_explained_with_its_own_index_and_old_value(report):
     stored = "[[i \\in 1..2 |-> TRUE] EXCEPT ![1] = n > 0, ![1] = @ \\/ n > 7]"
     lines = report(MODULE.format(initial="<<TRUE, TRUE>>", stored=stored, invariant="checks[1]"), "INVARIANT Inv")
-    assert "step 2 stored FALSE in checks[1]" in lines and "FALSE n > 7, in state 1" in lines
+    assert "step 2 stored FALSE in checks[1], for @ = FALSE" in lines and "FALSE n > 7, in state 1" in lines
 
     stored = "[i \\in 1..2 |-> n < 3 - i]"
     lines = report(MODULE.format(initial="<<TRUE, TRUE>>", stored=stored, invariant="checks[2]"), "INVARIANT Inv")
-    assert "step 3 stored FALSE in checks[2]" in lines and any("3 - i = 1" in line for line in lines)
+    assert "step 3 stored FALSE in checks[2], for i = 2" in lines and any("3 - i = 1" in line for line in lines)
 
 
 @pytest.mark.parametrize(("initial", "stored"), [("TRUE", "FALSE"), ("FALSE", "Small(n)")])

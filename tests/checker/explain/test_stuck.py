@@ -1,8 +1,11 @@
 """Deadlocks and stuck behaviours: the guards that block the actions, and the advice on an intended end."""
 
 import json
+import re
 
 import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
 
 pytestmark = pytest.mark.pinned
 
@@ -70,41 +73,94 @@ Live == <>(x = 9)"""
     assert "Touch is fair, but changes nothing" in lines
 
 
-def advises(lines):
-    assert lines[0] == "no action is enabled:"
-    return any("--no-deadlock" in line for line in lines)
+@pytest.mark.parametrize("first", ['clock = "zero"', 'clock # "one"'])
+def test_guards_that_never_hold_together_are_each_shown_in_their_own_state(report, tmp_path, first):
+    body = rf"""VARIABLES clock, up
+Tick == clock' = (IF up THEN "zero" ELSE "one") /\ up' = ~up
+Send == {first} /\ up /\ clock' = "sent" /\ UNCHANGED up
+Spec == clock = "zero" /\ up = FALSE /\ [][Tick \/ Send]_<<clock, up>> /\ WF_up(Tick) /\ SF_clock(Send)
+Live == <>(clock = "sent")"""
+    lines = report(body, LIVE)
+    assert {"FALSE up, in state 1", f"FALSE {first}, in state 2"} <= set(lines)
+    (note,) = json.loads((tmp_path / "out.json").read_text())["explanation"]["fairness"]
+    assert {reason["text"]: reason["state"] for reason in note["reasons"]} == {"up": 0, first: 1}
 
 
-WORKERS = r"""VARIABLES pc, left
-Init == pc = [w \in {"a", "b"} |-> "idle"] /\ left = 2
-Take(w) == pc[w] = "idle" /\ left > 0 /\ left' = left - 1 /\ pc' = [pc EXCEPT ![w] = "busy"]
-Finish(w) == pc[w] = "busy" /\ left >= 0 /\ pc' = [pc EXCEPT ![w] = "idle"] /\ UNCHANGED left
-Next == \E w \in {"a", "b"} : Take(w) \/ Finish(w)"""
+def test_a_blocked_action_is_named_with_its_arguments_if_others_step(report):
+    body = r"""VARIABLE x
+Serve(p) == p > 1 /\ x' = 1 - x
+Spec == x = 0 /\ [][\E p \in 1..2 : Serve(p)]_x /\ \A p \in 1..2 : WF_x(Serve(p))
+Live == <>(x = 2)"""
+    lines = report(body, LIVE)
+    assert lines[lines.index(BLOCKED) + 1] == "Serve, for p = 1"
 
 
-def test_a_deadlock_says_how_to_accept_an_intended_end(report):
-    assert advises(report(WORKERS))
+def test_a_single_false_guard_comes_first_and_an_empty_argument_last(report):
+    body = r"""VARIABLE x
+Init == x = {}
+Give(S) == S # {} /\ S \subseteq x /\ 0 \notin S /\ 3 \in x /\ x' = S
+Drop(S) == S # {} /\ S \subseteq x /\ x' = S
+Plan == x = {7} /\ \E n \in 1..2 : x' = {n}
+Next == Drop({}) \/ Give({1}) \/ Plan"""
+    facts = [line.removesuffix(", in state 1") for line in report(body) if line.startswith("FALSE")]
+    assert facts == ["FALSE x = {7}", "FALSE S \\subseteq x", "FALSE S # {}"]
+
+
+def test_a_deadlock_names_all_processes_that_a_guard_blocks(report):
+    body = r"""VARIABLE job
+Init == job = <<"done", "done">>
+Start(site, j) == job[j] = "new" /\ job' = [job EXCEPT ![j] = site]
+Next == \E j \in 1..2 : Start("here", j)"""
+    assert report(body)[1] == 'Start, for site = "here"; j = 1; also for j = 2'
+
+
+@pytest.mark.parametrize("view", ["", "VIEW View"])
+def test_a_step_that_only_a_view_allows_is_marked(report, view):
+    body = r"""VARIABLES x, laps
+Spec == x = 0 /\ laps = 0 /\ [][x' = 1 - x /\ laps' = (laps + x) % 2]_<<x, laps>> /\ WF_x(x' = 1 - x)
+View == x
+Live == <>(x = 2)"""
+    lines = report(body, f"{LIVE} {view}", width=200)
+    marked = [line[0] for line in lines if line.endswith("<- impossible step")]
+    assert marked == (["3"] if view else [])
+    assert any("does not allow step 3" in line for line in lines) == bool(view)
+
+
+def test_a_warning_that_two_conjuncts_give_is_printed_once(report):
+    report("VARIABLE x\nSpec == x = 0 /\\ [][x' = x]_x\nLive == (FALSE ~> x = 9) /\\ <>TRUE", LIVE)
+    output = CliRunner().invoke(main, ["check", "M.tla", "--engine", "interpreted"]).output
+    assert output.count("warning: Live: nothing can violate it") == 1
+
+
+LOG = r"""VARIABLES sum, l
+Total(i) == CASE i = 1 -> 2 [] i = 2 -> {second}
+Init == sum = 0 /\ l = 1
+{above}
+Next == (l <= 2 /\ sum' = sum + 2 /\ sum' = Total(l) /\ l' = l + 1) {end}
+{below}"""
+VARS = "vars == <<sum, l>>"
+
+
+def advice(lines):
+    assert lines[0] == "no action is enabled:" and not re.search("no-deadlock|CHECK_DEADLOCK", "".join(lines))
+    return re.search("add `(.*)` to Next,", " ".join(lines))
 
 
 @pytest.mark.parametrize(
-    "edit", [("left >= 0", "left > 0"), ("Next ==", "Next == (left < 0 /\\ UNCHANGED <<pc, left>>) \\/")]
+    ("above", "below", "unchanged"), [(VARS, "", "vars"), ("", VARS, "<<sum, l>>"), ("vars == l", "", "<<sum, l>>")]
 )
-def test_a_waiting_process_or_a_step_for_the_end_withholds_the_advice(report, edit):
-    assert not advises(report(WORKERS.replace(*edit)))
+def test_the_advice_accepts_the_intended_end_but_no_wrong_log(report, tmp_path, above, below, unchanged):
+    step = advice(report(LOG.format(second=5, above=above, below=below, end="")))[1]
+    assert step == rf"\/ (END /\ UNCHANGED {unchanged})"
+    end = step.replace("END", "l > 2")
+    assert not advice(report(LOG.format(second=5, above=above, below=below, end=end)))
+    report(LOG.format(second=4, above=above, below=below, end=end))
+    assert json.loads((tmp_path / "out.json").read_text())["verdict"] == "pass"
 
 
-LOGS = {
-    "queue": "Init == l = <<1, 5>>\nNext == Head(l) < 3 /\\ l' = Tail(l)",
-    "cursor": "Log == <<1, 5>>\nInit == l = 1\nNext == Log[l] < 3 /\\ l' = l + 1",
-    "first entry": "Log == <<5, 1>>\nInit == l = 1\nNext == Log[l] < 3 /\\ l' = l + 1",
-    "helper": "Log == <<1, 5>>\nAt(i) == Log[i]\nInit == l = 1\nNext == At(l) < 3 /\\ l' = l + 1",
-    "set": "Log == {[n |-> 1], [n |-> 5]}\nInit == l = 1\nNext == \\E e \\in Log : e.n = l /\\ l' = l + 1",
-}
-
-
-@pytest.mark.parametrize("log", LOGS)
-def test_no_advice_makes_a_wrong_log_pass(report, log):
-    assert not advises(report(f"VARIABLE l\n{LOGS[log]}"))
+def test_a_process_that_waits_at_a_label_withholds_the_advice(report):
+    body = 'VARIABLE pc\nInit == pc = "Wait"\nWait == pc = "Wait" /\\ 1 > 2 /\\ pc\' = "Done"\nNext == Wait'
+    assert not advice(report(body))
 
 
 def test_many_guards_are_listed_without_cutting_a_line(report):

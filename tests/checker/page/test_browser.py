@@ -3,6 +3,7 @@
 import http.client
 import itertools
 import json
+import re
 import threading
 from contextlib import contextmanager
 
@@ -47,6 +48,13 @@ Spec == Init /\ [][\E p \in 1..2 : Write(p)]_<<node, history>>
 \* All hold the same. {HOSTILE}
 Agree == \A p, q \in 1..2 : p < q => \A k \in DOMAIN node[p].ops \cap DOMAIN node[q].ops :
            node[p].ops[k] = node[q].ops[k]
+====
+"""
+STUCK = r"""---- MODULE Stuck ----
+VARIABLE x
+Open(key) == x = key /\ x' = 2
+Spec == x = 0 /\ [][Open(1)]_x /\ WF_x(Open(1))
+Live == <>(x = 2)
 ====
 """
 OVERWRITING = f"""
@@ -142,6 +150,16 @@ def walk_a_lasso(page, expect, ring):
     page.keyboard.press("Enter")
     expect(page.locator("details[open]")).to_have_count(0)
     assert page.locator("img").count() == 0
+
+
+def see_the_blocked_actions(page, expect, ring):
+    ring.with_name("Stuck.tla").write_text(STUCK)
+    ring.with_name("Stuck.cfg").write_text("SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE")
+    write_page(ring.with_suffix(".html"), "check", ring.with_name("Stuck.tla"))
+    page.goto(ring.with_suffix(".html").as_uri())
+    heading = page.locator("#why .remark", has_text="these fair actions can make no progress")
+    expect(heading.locator("+ .bindings")).to_have_text(re.compile(r"Open\s*for\s*key = 1"))
+    expect(heading.locator("~ .fact.false code")).to_have_text(["x = key"])
 
 
 def see_the_false_conjunct(page, expect, ring):
@@ -342,6 +360,7 @@ def test_the_pages_in_a_browser(ring):
         page.on("dialog", lambda dialog: errors.append(dialog.message))
         for scenario in (
             walk_a_lasso,
+            see_the_blocked_actions,
             see_the_false_conjunct,
             open_a_refused_trace,
             read_the_answer_and_the_logs,
