@@ -152,8 +152,8 @@ class Result:
                 account.exclude("properties", name)
                 excused[name] = excuse.reason
         closed = set(self.gaps).difference(account.gaps)
-        warnings = warning_tuple(*(warning for warning in self.warnings if warning not in closed))
-        return replace(self, account=account, gaps=account.gaps, warnings=warnings, excused=excused)
+        kept = [warning for warning in self.warnings if warning not in closed]
+        return replace(self, account=account, gaps=account.gaps, warnings=warning_tuple(*kept), excused=excused)
 
     def with_suggested_waiver(self, subject: Subject) -> Result:
         """Suggest a narrow waiver, if an event of a log breaks a rule that can be waived."""
