@@ -257,6 +257,21 @@ def test_a_rule_that_states_cannot_break_is_listed_as_not_tested(judge, tmp_path
     )
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("script", "is_tested"),
+    [
+        ('3 acknowledged 2 1; 2 appended 2 2 2 "y"; 3 appended 2 2 2 "y"', True),
+        ('2 appended 2 2 2 ""; 3 acknowledged 2 1; 3 appended 2 2 2 ""', False),
+    ],
+    ids=["one after the other", "acknowledgements that may arrive together"],
+)
+def test_an_old_entry_tests_the_leader_only_before_it_has_one_of_its_own(script, is_tested, judge, tmp_path):
+    ending = "2 acknowledged 2 2; 3 acknowledged 2 2; 2 committed 2 2"
+    result = events.play(judge, f"{events.SUCCEEDED} 2 acknowledged 2 1; {script}; {ending}", tmp_path)
+    assert result.exit_code == 0 and ("CommitOwnTerm" not in result.exercised.untested) == is_tested, result.text
+
+
 CHANGING = events.COMMITTED + "1 configured 1 2 1 [1,2]; 2 campaigned 2 1 1; 3 voted 2 2; 2 elected 2;"
 LONG_RIVAL = events.RIVAL + '1 appended 1 2 1 "z";'
 SITUATIONS = {

@@ -1,7 +1,8 @@
 """Measures how often a run that reaches a rule's situation exposes a seeded bug against that rule.
 
 Each seed is first run without a bug, which shows its situations. The seeds that reach a situation are run again with
-the bug. The exit code is 1 if a situation that tests a rule exposes its bug in less than half of these runs.
+the bug. The exit code is 1 if a situation that tests a rule exposes its bug in less than half of these runs,
+or if no seed reaches it.
 """
 
 import sys
@@ -9,6 +10,7 @@ from functools import partial
 
 from ...tools.runner import log_of, parser_of, seeds_of
 from .measurement import PROTOCOLS, is_exposed, reached, run_of
+from .pairs import UNREACHABLE
 
 
 def exposures(results, protocol, pair, situation, seeds, limit):
@@ -41,7 +43,7 @@ def main():
             if pair.coarse:
                 line += "; {} {} of {}".format(pair.coarse, *measure(name, pair, pair.coarse))
             print(line, flush=True)
-            if 2 * exposed < runs:
+            if 2 * exposed < runs or not (runs or pair.situation in UNREACHABLE):
                 blunt.append(pair.situation)
     print(f"below half: {', '.join(blunt) or 'none'}")
     return int(bool(blunt))

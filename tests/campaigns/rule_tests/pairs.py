@@ -18,6 +18,8 @@ class Pair(NamedTuple):
     """A seed that reaches the situation, and with which the bug breaks the rule."""
 
 
+UNREACHABLE = ["OldMessageIgnored"]
+"""The situations that no log can show, so that their rules never count as tested."""
 FOCUSES = {
     None: {},
     "crashes": {"size": 3, "crashes": 0.1, "partition_ticks": 10, "changes_voters": False},
@@ -83,7 +85,7 @@ RAFT = [
         seed=3,
     ),
     Pair(
-        "CommitOwnTerm", "copies commit an earlier term's entry", "EarlierTermHeldBack", "EarlierTermOnQuorum", seed=1
+        "CommitOwnTerm", "copies commit an earlier term's entry", "EarlierTermHeldBack", "EarlierTermOnQuorum", seed=13
     ),
     Pair(
         "CommitAfterLeader",

@@ -7,11 +7,11 @@ from comitia.checker.conformance.mapping import mapping_beside, read_mapping
 
 from ...tools.runner import ROOT
 from .measurement import PROTOCOLS, broken_rule, reached, run_of
+from .pairs import UNREACHABLE
 
 PAIRS = {
     f"{name} {pair.rule}: {pair.bug}": (name, pair) for name, protocol in PROTOCOLS.items() for pair in protocol.pairs
 }
-UNREACHABLE = ["OldMessageIgnored"]
 RULE_TABLES = {
     "raft": ("specs/raft/README.md", "### Which rules the proof needs"),
     "pbft": ("docs/reference/pbft-logs.md", "## Rules"),
