@@ -4,7 +4,8 @@ A trace mapping names both. A *situation* is something that a good test should b
 A *waiver* allows the implementation to break one rule of the specification.
 
 A situation *tests* a rule if the rule would have refused a likely wrong choice there. A rule may have several such
-situations, one for each wrong choice, and it counts as tested only if the runs have reached all of them.
+situations, one for each wrong choice, and it counts as tested only if the runs have reached all of them. A waived rule
+is never tested. That includes a narrow waiver, which may cover the very step at which the choice was made.
 
 Every report takes its figures and its wording from this record, for one run or for the sum of many.
 """
@@ -23,6 +24,7 @@ ALL = "all"
 """Stands for every situation that is not optional, in a list of required ones."""
 NOT_COVERED = "The specification's proofs and model checks do not cover a run that breaks a waived rule."
 WIDTH = 116
+WAIVED = "remove the waiver, or else require the rule's situations by their names"
 ONE_FILE = "log to one file, since the order of events is partly unknown"
 
 
@@ -118,8 +120,9 @@ class Exercised:
 
     @property
     def untested(self) -> list[str]:
-        """Return the rules that have a situation which no run has reached."""
-        return sorted({rule for name in self._unreached for rule in self.situations[name].tests})
+        """Return the rules that are waived, or have a situation which no run has reached."""
+        unreached = {rule for name in self._unreached for rule in self.situations[name].tests}
+        return sorted(unreached | self._rules.intersection(self.waivers))
 
     @property
     def _rules(self) -> set[str]:
@@ -208,13 +211,15 @@ class Exercised:
             situation = self.situations[name]
             advice = situation.obstacle or (ONE_FILE if situation.unordered == self.traces else situation.hint)
             for rule in situation.tests:
-                if rule not in broken:
+                if rule not in broken and rule not in self.waivers:
                     rules_by_advice.setdefault(advice or f"reach the situation {name}", {})[rule] = None
+        for rule in sorted(self._rules.intersection(self.waivers).difference(broken)):
+            rules_by_advice.setdefault(WAIVED, {})[rule] = None
         if rules_by_advice:
             count = len(set(self.untested).difference(broken))
             yield f"rules not tested ({count} of {len(self._rules)}), and how to test them:"
         elif self._rules and not broken:
-            yield f"rules tested: {len(self._rules.difference(self.waivers))} of {len(self._rules)}"
+            yield f"rules tested: {len(self._rules)} of {len(self._rules)}"
         for advice, rules in rules_by_advice.items():
             yield from _wrapped(f"{', '.join(rules)}: {advice}", "    ")
 

@@ -248,6 +248,16 @@ def test_a_rule_can_be_required(name, message):
 
 
 @pytest.mark.pinned
+@pytest.mark.parametrize("waiver", ['"known"', '{ reason = "known", where = "amount = 1" }'])
+def test_a_waived_rule_is_not_tested(waiver):
+    mapping = f"{RULE_SITUATIONS}[waivers]\nNoOverdraft = {waiver}"
+    write_run("ann open; ann pay 1; ann take 1; ann close", mapping, name="runs/2.ndjson")
+    result = run("runs --require NoOverdraft")
+    assert result.exit_code == 2 and "NoOverdraft: remove the waiver" in result.stdout, result.output
+    assert run("runs --require Emptied --require HasAccount").exit_code == 0
+
+
+@pytest.mark.pinned
 @pytest.mark.parametrize(("name", "code"), [("all", 0), ("NoOverdraft", 1)])
 def test_pytest_requires_an_optional_situation_only_by_its_name_or_rule(pytester, name, code):
     write_run("ann open; ann pay 100", RULE_SITUATIONS, name="runs/2.ndjson")
