@@ -12,7 +12,7 @@ import zlib
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -28,11 +28,13 @@ SECTION = "Comitia's report on the run, after teardown"
 
 @dataclass
 class Evidence:
-    """The run of a test whose own code has failed. Nothing here changes the outcome of that test."""
+    """The run of a test whose own code or fixture has failed. Nothing here changes the outcome of that test."""
 
     item: pytest.Item
     path: Path
     validate: Callable[[], Judgement]
+    is_expected: bool
+    """True if `xfail` expects the failure. The run then matters only if it fails too."""
     _text: str = ""
 
     def collect(self) -> None:
@@ -41,6 +43,9 @@ class Evidence:
             return
         lines: list[str] = []
         try:
+            if self.is_expected and not self.validate().exit_code:
+                self._text = ""
+                return
             lines += kept_lines(save_run(self.item, self.path))
             lines.insert(0, self.validate().text)
         except (pytest.UsageError, OSError) as error:
@@ -51,6 +56,33 @@ class Evidence:
         self.collect()
         if self._text:
             teardown.sections.append((SECTION, self._text))
+
+
+class HiddenReports:
+    """The plugin `comitia-evidence`. It prints in the summary the reports that pytest does not show with a failure."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        self._config = config
+        self._failed_calls: set[str] = set()
+        self._hidden: dict[str, str] = {}
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        if report.failed and report.when == "call":
+            self._failed_calls.add(report.nodeid)
+        for title, text in report.sections:
+            if title == SECTION and not self._is_shown(report):
+                self._hidden[report.nodeid] = text
+
+    def _is_shown(self, teardown: pytest.TestReport) -> bool:
+        style = self._config.getoption("tbstyle", "no")
+        if style == "no" or self._config.getoption("showcapture") != "all":
+            return False
+        return teardown.failed or (style != "line" and teardown.nodeid in self._failed_calls)
+
+    def pytest_terminal_summary(self, terminalreporter: Any) -> None:
+        for test, text in self._hidden.items():
+            terminalreporter.section(f"Comitia: the run of {test}")
+            terminalreporter.line(text)
 
 
 def kept_lines(copy: Path | None) -> list[str]:

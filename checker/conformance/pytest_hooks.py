@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from .pytest_evidence import Evidence, kept_lines, save_run
+from .pytest_evidence import Evidence, HiddenReports, kept_lines, save_run
 from .pytest_frames import UserFrames
 from .pytest_warnings import WarningList
 
@@ -91,6 +91,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.stash[WARNING_LIST] = WarningList(config)
     config.pluginmanager.register(config.stash[WARNING_LIST], "comitia-warnings")
     config.pluginmanager.register(UserFrames(), "comitia-frames")
+    config.pluginmanager.register(HiddenReports(config), "comitia-evidence")
     # Only the workers of pytest-xdist have `workerinput`. The totals are kept by the process that controls them.
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(_Totals(), "comitia-totals")
@@ -347,7 +348,7 @@ class _Recorded:
     has_passed: bool = False
     """True once the test's body has passed, so that the run decides the outcome."""
     evidence: Evidence | None = None
-    """Set once the test's own code has failed. The run then only adds to the report."""
+    """Set once the test or one of its fixtures has failed. The run then only adds to the report."""
     _version: list[tuple[int, int]] | None = None
     """The sizes and modification times of the run's files when they were last validated."""
     _judgement: Judgement | None = None
@@ -448,9 +449,9 @@ def pytest_runtest_makereport(
     is_verdict = call.excinfo is not None and call.excinfo.errisinstance(DoesNotConform)
     if report.when == "call":
         recorded.has_passed = report.passed
-        recorded.evidence = (
-            Evidence(item, recorded.path, recorded.validate) if report.failed and not is_verdict else None
-        )
+    is_expected = report.skipped and hasattr(report, "wasxfail")
+    if (report.failed or is_expected) and not is_verdict and recorded.evidence is None:
+        recorded.evidence = Evidence(item, recorded.path, recorded.validate, is_expected)
     if recorded.has_passed:
         setattr(report, DECIDED_LATER, call.excinfo is None or is_verdict)
     if report.failed and call.excinfo is not None and is_verdict:

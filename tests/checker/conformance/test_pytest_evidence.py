@@ -41,7 +41,7 @@ def test_good(buffered):
 
 @pytest.mark.xfail
 def test_expected(buffered):
-    buffered.write(BAD)
+    buffered.write(GOOD)
     assert 1 == 2
 """
     result = run(pytester, tests, "-o", f"tmp_path_retention_policy={policy}")
@@ -50,6 +50,35 @@ def test_expected(buffered):
     good = ["E *TimeoutError", "*run.ndjson: conforms*", "The run is kept in kept/*test_good.ndjson"]
     result.stdout.fnmatch_lines([*bad, *good])
     assert [path.read_text() for path in sorted((pytester.path / "kept").iterdir())] == [BAD, GOOD]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("option", ["--tb=auto", "--tb=line", "--show-capture=no"])
+def test_each_kind_of_failure_shows_its_report_once(pytester, option):
+    tests = """
+@pytest.fixture
+def written(buffered): buffered.write(BAD)
+
+@pytest.fixture
+def failing_early(written): raise TimeoutError
+
+@pytest.fixture
+def failing_late(written):
+    yield
+    raise TimeoutError
+
+def test_setup(failing_early): pass
+def test_call(written): assert 0
+def test_teardown(failing_late): pass
+
+@pytest.mark.xfail(raises=AssertionError)
+def test_expected(written): assert 0
+"""
+    result = run(pytester, tests, option, "-Werror")
+    outcomes = result.parseoutcomes()
+    assert (outcomes["errors"], outcomes["failed"], outcomes["xfailed"]) == (2, 1, 1)
+    assert result.stdout.str().count("does not conform: event 1, Shut") == 4
+    assert [path.read_text() for path in (pytester.path / "kept").iterdir()] == [BAD] * 4
 
 
 def test_a_run_that_was_never_written_is_not_said_to_be_kept(pytester):
