@@ -49,6 +49,8 @@ class WarningKind(Enum):
     """A subscript with a record or a concatenation lacks a variable. Earlier releases listed others as missing too."""
     UNUSED_KEY = "unused_key", "0.7.0"
     """A key of a mapping has no effect."""
+    EMPTIED_LIST = "emptied_list", "0.9.0"
+    """A mapping sets a list to `[]`, but the entries of the mapping that it extends stay."""
     STOPPED_WITH_FINDING = "stopped_with_finding", "0.7.0"
     """A check was stopped after it had found something, so its report may lack a violation."""
     RUN_WITHOUT_LOG = "run_without_log", "0.8.0"

@@ -36,7 +36,7 @@ from ...model.warning_kinds import Notice, old_warning
 from ..results.exercised import ALL
 from .conditions import Selections, references
 from .logs.table import Log, read_log
-from .mapping_base import SUFFIX, bundled_mappings, is_bundled, merge_mappings
+from .mapping_base import SUFFIX, bundled_mappings, emptied_lists, is_bundled, merge_mappings
 
 # As the source of an argument, NODE means the node that logged the event, and OPEN means any value.
 NODE = "$node"
@@ -59,7 +59,7 @@ LOG_FORMS = ("events", "states")
 """A program logs either its events, or the states from which Comitia derives them."""
 FREE_TABLES = ("values", "log.defaults")
 """The tables whose keys the user chooses, so that a misplaced setting is not noticed as an unknown key."""
-DERIVED_SETTINGS = ("source", "overrides", "written_keys", "waiver_conditions", "excuses")
+DERIVED_SETTINGS = ("source", "overrides", "written_keys", "emptied_lists", "waiver_conditions", "excuses")
 """The fields of `Mapping` that are no keys of its file."""
 
 Entry = TypeVar("Entry")
@@ -246,6 +246,8 @@ class Mapping:
     situations: tuple[Situation, ...] = ()
     written_keys: frozenset[str] = field(default=frozenset(), compare=False)
     """The top-level keys in `source`, and those of its `[log]` table, such as `log.skew`."""
+    emptied_lists: tuple[str, ...] = field(default=(), compare=False)
+    """The keys that `source` sets to `[]` in vain, since the entries of `extends` stay."""
 
     def waiving(self, waivers: MappingType[str, str]) -> Mapping:
         """Return a mapping that also waives these rules in all steps. A reason of the mapping stays."""
@@ -345,9 +347,12 @@ class _Reader:
         self._check_placement(data)
         if not is_bundled(self.source):
             self._own_situations = set(self._table(data, "situations"))
+        emptied: tuple[str, ...] = ()
         if "extends" in data:
             self.base = self._read_base(self._text(data["extends"], "extends"))
-            data = merge_mappings(parse_toml(self.base, MappingError), data)
+            base = parse_toml(self.base, MappingError)
+            emptied = emptied_lists(base, data)
+            data = merge_mappings(base, data)
         if "specification" in data and ("init" in data or "next" in data):
             raise self._error("specification", "both a specification and init or next are given", "one of the two")
 
@@ -362,6 +367,7 @@ class _Reader:
             source=self.source,
             extends=self.base,
             written_keys=written_keys,
+            emptied_lists=emptied,
             init=self._text(data.get("init", "Init"), "init"),
             next=self._text(data.get("next", "Next"), "next"),
             specification=self._optional_text(data, "specification"),

@@ -45,6 +45,11 @@ def merge_mappings(base: dict[str, Any], own: dict[str, Any]) -> dict[str, Any]:
     return merged
 
 
+def emptied_lists(base: dict[str, Any], own: dict[str, Any]) -> tuple[str, ...]:
+    """Return the lists that `own` sets to `[]`, but that keep the entries of `base`."""
+    return tuple(key for key in JOINED_LISTS if own.get(key) == [] and base.get(key))
+
+
 def _merge_tables(base: dict[str, Any], own: dict[str, Any]) -> dict[str, Any]:
     merged = base | own
     for key in base.keys() & own.keys():

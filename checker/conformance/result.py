@@ -21,7 +21,7 @@ from .account import Account
 from .binding.subject import Checks, Subject
 from .binding.waiver_conditions import suggested_condition
 from .binding.waivers import Use, add_uses
-from .diagnosis.causes import Causes
+from .diagnosis.causes import Causes, other_dead_ends
 from .diagnosis.refusal import Refusal
 from .mapping import Excuse, Mapping
 from .protocols.raft_states import MISTAKES
@@ -118,6 +118,8 @@ class Result:
     """The first two events with the same time, of two nodes that have only whole seconds, if the run conforms."""
     unordered: Event | None = None
     """The first event, if the run conforms and nothing orders the events of its logs."""
+    other_dead_ends: tuple[tuple[Event, str | None], ...] | None = None
+    """If a run without an order fails: the other nodes' events that fail there too, each with its rule. Else None."""
 
     @property
     def waiver_counts(self) -> dict[str, WaiverCount]:
@@ -161,6 +163,13 @@ class Result:
         if event is None or event.root == TRACE_ROOT or self.rule in (None, *subject.mapping.unwaivable):
             return self
         return replace(self, suggested_waiver=suggested_condition(subject.module, self.refusals[0].step))
+
+    def with_other_dead_ends(self, search: Search, seconds: float) -> Result:
+        """Add the other suspects, if nothing orders the run. A correct event may wait for one that is refused."""
+        log = search.subject.mapping.log
+        if log is None or log.sending or not (self.trace.lacks_order or log.order == "nodes"):
+            return self
+        return replace(self, other_dead_ends=other_dead_ends(search, seconds))
 
     def with_situations(self, counter: SituationCounter) -> Result:
         return replace(self, situations=counter.totals(), warnings=warning_tuple(*self.warnings, *counter.warnings()))

@@ -194,6 +194,7 @@ class RunSearch:
         if furthest is None or not furthest.search.is_stuck:
             return None
         result = _result_so_far(furthest.segments, furthest.search, Verdict.INCONCLUSIVE)
+        result = result.with_other_dead_ends(furthest.search, self.hint_seconds)
         return replace(result, causes=explain_dead_end(furthest.search, self.hint_seconds))
 
     def _report_stall(self) -> None:

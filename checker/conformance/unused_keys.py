@@ -19,6 +19,7 @@ TRACE_KEYS = ("unobserved", "unwaivable", "legacy")
 def unused_for_traces(mapping: Mapping, file: Path | None = None) -> Iterator[Notice]:
     """Yield the warnings for a run. `file` is its only file, if it has one."""
     yield from _unused_anywhere(mapping)
+    yield from _emptied_lists(mapping)
     yield from _warn(mapping, "history", "only `comitia linearize` reads it")
     log = mapping.log
     if log is None:
@@ -58,6 +59,13 @@ def _unused_anywhere(mapping: Mapping) -> Iterator[Notice]:
     for event, rule in mapping.events.items():
         if any(member.from_spec and member.condition is None for member in rule.members):
             yield _notice(mapping, "from_spec", "its step has no `where`", event)
+
+
+def _emptied_lists(mapping: Mapping) -> Iterator[Notice]:
+    for key in mapping.emptied_lists:
+        cure = "excuse runs with `runs` under [waivers]" if key == "at_end" else "edit a copy of the bundled mapping"
+        notice = _notice(mapping, key, f"a list only adds to that of `extends`; {cure}", key)
+        yield Notice(WarningKind.EMPTIED_LIST, notice, key)
 
 
 def _warn(mapping: Mapping, path: str, reason: str, effect: str = "effect") -> Iterator[Notice]:

@@ -284,6 +284,7 @@ class Validator:
         hinted: bool,
     ) -> Result:
         """Add warnings and causes to the result of a search that found no matching behaviour."""
+        result = result.with_other_dead_ends(search, self.hint_seconds)
         if result.violation is not None:
             return replace(result, causes=explain_violation(search.subject, result.violation))
         if search.findings.blocking_violation is not None:

@@ -27,6 +27,7 @@ from typing import NamedTuple
 
 from ....model.build import build_problem
 from ....model.config import ModelConfig
+from ....model.diagnostics import SpecError
 from ....model.semantics import ir
 from ....model.semantics.names import referent
 from ....model.semantics.resolved import ResolvedModule
@@ -40,7 +41,7 @@ from ...explain.evaluator import Evaluator, Scope
 from ...interpreted.open_model import OpenModel
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ..mapping import STUTTER, Mapping
+from ..mapping import STUTTER, Mapping, MappingError
 from ..trace import Trace
 from .bound import Step
 from .configuration import (
@@ -386,6 +387,23 @@ class Subject(OpenModel):
         with suppress(*EVALUATION_FAILURES):
             return any(state[:width] == after[:width] for state in self._stricter_steps[key](before, step.values))
         return False
+
+    def waiver_error(self, step: Step, state: State, error: SpecError) -> MappingError | None:
+        """Return an error in the mapping if the `error` of a step comes from the `where` of a waiver.
+
+        The error's place may be in a definition that `where` calls. So the conditions are removed one after another,
+        until the step can be evaluated.
+        """
+        widened: Rules = frozenset()
+        for rule in sorted(self._waiver_conditions.rules):
+            widened |= {rule}
+            waiver = Waiver(self.problem, self.labels, widened)
+            calls = self.occurrences(step.action, step.given, self.waived - widened)
+            steps = Steps(self.program, step.action, [replace(call, expr=waiver(call.expr)) for call in calls], None)
+            with suppress(*EVALUATION_FAILURES):
+                steps(state, step.values)
+                return self._waiver_conditions.evaluation_error(rule, step, error)
+        return None
 
     def false_at_end(self, state: State) -> list[ir.Definition]:
         """Return the predicates of the mapping's `at_end` that are false or undefined in `state`."""

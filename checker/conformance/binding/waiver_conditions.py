@@ -57,6 +57,10 @@ class WaiverConditions:
             if names and not any(names <= {param.name for param in action.params} for action in guarded):
                 raise self._error(rule, "reads parameters that no action with this rule has", expected)
 
+    def evaluation_error(self, rule: str, step: Step, cause: SpecError) -> MappingError:
+        problem = f"cannot be evaluated for {step.title}: {cause.message}"
+        return self._error(rule, problem, cause.expected or "a value for each step that breaks the rule", cause.hint)
+
     def _resolve(self, rule: str, scope: MappingType[str, ir.Local]) -> ir.Expr:
         text = self._mapping.waiver_conditions[rule]
         names = {name: scope[name] for name in self._parameters[rule]}

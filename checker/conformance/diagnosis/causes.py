@@ -13,7 +13,7 @@ from ...explain.evaluator import BudgetExhausted, Evaluator
 from ..binding.subject import Subject
 from ..replay.findings import Violation
 from ..replay.search import Search
-from ..trace import DERIVED
+from ..trace import DERIVED, Event
 from .breach import Breach, Computed, Location
 from .explanation import Explainer
 from .field_types import check_field_types
@@ -51,10 +51,18 @@ class Causes:
 
 
 def find_refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
-    """Say why the event at which a search has stopped fails. Raises TraceError if that event is malformed."""
+    """Say why the event at which a search has stopped fails.
+
+    Raises TraceError if that event is malformed, and MappingError if the `where` of a waiver cannot be evaluated.
+    """
     refusals = _refusals(search, seconds)
     if search.findings.frontier:
         check_field_types(search.subject, search.events[search.findings.refused], refusals)
+    for refusal in refusals:
+        if refusal.step is None or refusal.error is None:
+            continue
+        if error := search.subject.waiver_error(refusal.step, refusal.current, refusal.error):
+            raise error
     return refusals
 
 
@@ -75,6 +83,19 @@ def explain_dead_end(search: Search, seconds: float) -> Causes:
         return replace(explain_violation(search.subject, violation), ruled_out=violation)
     with search.paused():
         return Causes(_refusals(search, seconds))
+
+
+def other_dead_ends(search: Search, seconds: float) -> tuple[tuple[Event, str | None], ...]:
+    """Return the other nodes' next events that fail where the search is stuck, each with the rule that refuses it."""
+    dead_ends: list[tuple[Event, str | None]] = []
+    indexes = search.findings.also_refused
+    for index in indexes:
+        with search.paused():
+            # The other states of the frontier may come after other events.
+            search.findings = replace(search.findings, refused=index, frontier=search.findings.frontier[:1])
+            if refusals := _refusals(search, seconds / len(indexes)):
+                dead_ends.append((search.events[index].event, refusals[0].rule))
+    return tuple(dead_ends)
 
 
 def explain_violation(subject: Subject, violation: Violation) -> Causes:

@@ -11,7 +11,7 @@ from ....model.values.base import PYTHON_DIGITS
 from .duplicates import EACH, HAS_DUPLICATES, ambiguous_keys, marked, merged_pairs
 from .files import Recording
 from .ignored import IgnoredLines, line_place
-from .json_lines import LENIENT_DECODER, JsonLines, read_number
+from .json_lines import LENIENT_DECODER, JsonLines, object_ranges, read_number
 from .json_places import OBJECT_START
 from .table import Log
 
@@ -19,6 +19,8 @@ PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
 WHOLE_STRING = re.compile(r'="(?:[^"\\]|\\.)*"(?!\S)')
 """Matches a quoted value that ends its word."""
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
+SECOND_OBJECT = re.compile(r'\}(?!\s*[,\]}]).*\{\s*"')
+"""Matches in a line that may have two outermost objects. Other lines are parsed only once."""
 WORDS: dict[str, bool | None] = {"true": True, "false": False, "null": None}
 ABSENT = object()
 """A default for `field_at` that distinguishes a missing field from `null`."""
@@ -51,9 +53,11 @@ class Lines:
     def _with_prefixes(self, objects: JsonLines, pattern: re.Pattern[str]) -> Iterator[tuple[int, dict[str, Any]]]:
         """Add to each object the fields that `pattern` finds in the text before it."""
         for number, text in self.recording.lines():
-            data = objects.object_in(number, text)
-            start = OBJECT_START.search(text)
-            match = pattern.search(text if start is None else text[: start.start()])
+            prefix = self._prefix(text, pattern)
+            # Blanks in place of the prefix keep the columns of errors.
+            message = text[len(prefix) :].rjust(len(text)) if OBJECT_START.search(prefix) else text
+            data = objects.object_in(number, message)
+            match = pattern.search(prefix)
             if data is None:
                 if match is not None and not objects.is_cut:
                     self._check_lost_object(number, match)
@@ -64,6 +68,20 @@ class Lines:
                 raise TraceError("the text before the JSON does not match `pattern`", place, expected=pattern.pattern)
             else:
                 self._skip(number, text)
+
+    def _prefix(self, text: str, pattern: re.Pattern[str]) -> str:
+        """Return the text before the message. It has objects only if `pattern` matches them, and they name no event."""
+        start = OBJECT_START.search(text)
+        if start is None:
+            return text
+        first = start.start()
+        if SECOND_OBJECT.search(text) and len(ranges := object_ranges(text)) > 1:
+            (_, end), (last, _) = ranges[-2:]
+            match = pattern.search(text[:last])
+            is_matched = match is not None and match.start() <= first and match.end() >= end
+            if is_matched and self.ignored.mentioned(text[last:]) and not self.ignored.mentioned(text[first:last]):
+                return text[:last]
+        return text[:first]
 
     def _check_lost_object(self, number: int, prefix: re.Match[str]) -> None:
         """Raise TraceError if the prefix of a line without an object names an event."""

@@ -22,6 +22,7 @@ TRUNCATED_TOKEN = re.compile(r"|-|\.|[eE][+-]?|t(ru?)?|f(a(ls?)?)?|n(ul?)?|u[0-9
 """Matches what remains of a JSON literal, number or escape when a line is truncated inside it."""
 FRAGMENT = re.compile(r'"\s*:|\{\s*"')
 """Matches a piece of a JSON object."""
+PYTHON_DICT = re.compile(r"\{\s*'")
 
 
 @dataclass(slots=True)
@@ -83,7 +84,7 @@ class JsonLines:
         except json.JSONDecodeError as error:
             is_object = text.lstrip().startswith("{") or OBJECT_START.search(text) is not None
             self.is_cut = number == self.recording.last_line and is_object and _is_cut(text, error)
-            raise _no_json(source, number, error.colno, error.msg) from error
+            raise _no_json(source, number, *_syntax_fault(text, error)) from error
         except DuplicateKey as error:
             column = max(0, text.rfind(json.dumps(str(error), ensure_ascii=False))) + 1
             raise _no_json(source, number, column, f"the key `{error}` occurs twice in one object") from error
@@ -208,5 +209,34 @@ def _is_cut(text: str, error: json.JSONDecodeError) -> bool:
     return TRUNCATED_TOKEN.fullmatch(text.rstrip(), error.pos) is not None
 
 
-def _no_json(source: Source, line: int, column: int, reason: str) -> TraceError:
-    return TraceError(f"not a line of JSON: {reason}", Span(source, line, column, line, column))
+def object_ranges(text: str) -> list[tuple[int, int]]:
+    """Return the start and end of each outermost object in a line, up to the first damaged one."""
+    ranges: list[tuple[int, int]] = []
+    end = 0
+    while start := OBJECT_START.search(text, end):
+        try:
+            _, end = LENIENT_DECODER.raw_decode(text, start.start())
+        except (ValueError, RecursionError):
+            break
+        ranges.append((start.start(), end))
+    return ranges
+
+
+def _syntax_fault(text: str, error: json.JSONDecodeError) -> tuple[int, str, str | None]:
+    """Return the column, the reason and a hint. The parser stops at a timestamp, but such a prefix is allowed."""
+    brace = OBJECT_START.search(text)
+    if brace is None and (quoted := PYTHON_DICT.search(text)):
+        return quoted.end(), "the keys have single quotes, as in a Python dict", "log `json.dumps(message)`"
+    if brace is None and error.pos <= text.find("{"):
+        return text.find("{") + 1, "no key in double quotes follows `{`", None
+    for start, end in object_ranges(text)[:1]:
+        if piece := FRAGMENT.search(text, 0, start):
+            return piece.start() + 1, "a piece of JSON precedes the object", "the line may have lost its beginning"
+        if piece := FRAGMENT.search(text, end):
+            hint = "a line end may be missing; if the first object is in a log's prefix, let `pattern` match it"
+            return piece.start() + 1, "more JSON follows the first object", hint
+    return error.colno, error.msg, None
+
+
+def _no_json(source: Source, line: int, column: int, reason: str, hint: str | None = None) -> TraceError:
+    return TraceError(f"not a line of JSON: {reason}", Span(source, line, column, line, column), hint=hint)

@@ -48,6 +48,8 @@ class Findings:
 
     If several events may follow the longest matching prefix of the trace, it is the first of them.
     """
+    also_refused: tuple[int, ...] = ()
+    """The other events that may follow the longest matching prefix. Each is the next one of another node."""
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     frontier: list[State] = field(default_factory=list)

@@ -439,6 +439,7 @@ class Search:
             findings.deepest = matched
             self._backtracks = 0
             findings.refused = ready[0] if ready else len(self.events)
+            findings.also_refused = ready[1:]
             self._frontier = {}
             findings.frontier = [candidate.state]
             self._first_frontier_budgets = candidate.left
@@ -650,4 +651,5 @@ class Search:
         """
         checked = checked_program(self.subject.program)
         steps = self.subject.compiled(checked, step.action, step.given)
-        return reproduced(failure, self.subject.program, lambda _: steps(state, step.values), checked)
+        error = reproduced(failure, self.subject.program, lambda _: steps(state, step.values), checked)
+        return self.subject.waiver_error(step, state, error) or error

@@ -55,7 +55,8 @@ def brief_report(result: Result) -> str:
     event = result.refused
     if result.verdict is not Verdict.DOES_NOT_CONFORM or result.violation or not result.rule or event is None:
         return ""
-    lines = (_refusal_title(event), *_rule_lines(result), *_hint_lines(result), *_waiver_lines(result))
+    reasons = (*_unknown_order_lines(result), *_rule_lines(result), *_hint_lines(result))
+    lines = (_refusal_title(event), *reasons, *_waiver_lines(result))
     return "\n".join(map(printable, filter(None, lines)))
 
 
@@ -64,7 +65,7 @@ def provisional_report(result: Result) -> str:
     event = result.refused
     assert event is not None
     title = f"{event.where}:1: stuck at event {event.seq}, {event.title}; trying other ways to match the earlier events"
-    return "\n".join(map(printable, (title, *_dead_end_lines(result))))
+    return "\n".join(map(printable, (title, *_unknown_order_lines(result), *_dead_end_lines(result))))
 
 
 def time_remarks(result: Result) -> tuple[Remark, ...]:
@@ -92,6 +93,16 @@ def _unordered_lines(first: Event) -> Iterator[str]:
     yield f"{first.where}:1: note: the logs have no timestamps, so nothing orders the events of different nodes"
     yield f"{INDENT}Any order may be chosen, which can hide a bug, such as a node that acts before it has a quorum."
     yield f'{INDENT}Set `time` under [log]; `pattern` reads a time before JSON. Without times, set `order = "nodes"`.'
+
+
+def _unknown_order_lines(result: Result) -> Iterator[str]:
+    if result.other_dead_ends is None:
+        return
+    yield f"{INDENT}The order of different nodes' events is unknown, so another step may be at fault."
+    for event, rule in result.other_dead_ends:
+        fault = "does not match either" if rule is None else f"breaks {rule}"
+        yield f"{INDENT * 2}{event.where}: the next event, {event.title}, {fault}"
+    yield f"{INDENT}To give an order, log to one file, or set `time` under [log]; `pattern` reads a time before JSON."
 
 
 def _coarse_time_lines(first: Event, second: Event) -> Iterator[str]:
@@ -167,6 +178,7 @@ def _lines(result: Result) -> Iterator[str]:
         yield from (INDENT + line for line in str(result.error).split("\n"))
     elif result.violation is not None:
         yield _violation_title(result, result.violation)
+        yield from _unknown_order_lines(result)
         yield from _violation_lines(result, result.violation.values)
     else:
         yield from _refusal_lines(result)
@@ -189,6 +201,7 @@ def _undecided_lines(result: Result) -> Iterator[str]:
         yield f"{INDENT}No behaviour was found for event {event.seq}, {event.title} ({event.where})."
     if not result.is_interrupted and any(other.after is not None for other in trace.events):
         yield f"{INDENT}Not every order of the events was tried. `--max-steps` raises the limit."
+    yield from _unknown_order_lines(result)
     yield from _ruled_out_lines(result)
     yield from filter(None, _rule_lines(result))
     yield from _cause_lines(result)
@@ -282,6 +295,7 @@ def _refusal_lines(result: Result) -> Iterator[str]:
     total = result.events
     explained = result.explained + result.earlier
     yield _refusal_title(event)
+    yield from _unknown_order_lines(result)
     yield from _rule_lines(result)
     prefixes = f", in {result.prefixes} different states" if result.prefixes > 1 else ""
     yield f"{INDENT}{explained} of {total} events match{prefixes}; this one does not."

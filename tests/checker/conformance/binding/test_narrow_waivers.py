@@ -164,3 +164,29 @@ def test_an_excuse_covers_nothing_else(folder):
     Path("run.ndjson").write_text("".join(json.dumps(line | {"digest": ""}) + "\n" for line in log("pp a 0 x")))
     result = CliRunner().invoke(command, ["run.ndjson", "--spec", SPEC, "--mapping", "m.toml", "--strict"])
     assert result.exit_code == 2 and "before `DigestsDiffer` holds" in result.output, result.output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("where", ["i = 1", "At(1, seq) = {}"], ids=["in the condition", "in a definition"])
+def test_a_condition_that_cannot_be_evaluated_is_a_mapping_error(where, folder):
+    write_mapping(waiver("CommitOnQuorum", "view = 0"), waiver("VoteOnce", where))
+    result = judge(KNOWN)
+    assert result.exit_code == 2 and result.place == ("m.toml", 4), result.text
+    assert "`where` of the waiver `VoteOnce` cannot be evaluated for SendPrePrepare" in result.text
+
+
+@pytest.mark.pinned
+def test_an_error_behind_a_waived_rule_is_not_blamed_on_the_condition(tmp_path):
+    body = STEPS % (r"Rule(a) /\ Set(1 \div b)", "TRUE")
+    validator = small_validator(tmp_path, body, f"[waivers]\n{waiver('Rule', 'a = 1')}")
+    result = validator.validate(small_trace({"action": "Act", "args": {"a": 1, "b": 0}}))
+    assert result.verdict is Verdict.DOES_NOT_CONFORM and result.refusals[0].error is not None
+
+
+@pytest.mark.pinned
+def test_an_empty_at_end_gets_a_warning_and_keeps_the_check(folder):
+    Path("m.toml").write_text(f'extends = "{SPEC}"\nat_end = []')
+    result = judge(DECIDED, is_strict=True)
+    assert result.exit_code == 0 and [warning.kind.key for warning in result.warnings] == ["emptied_list"]
+    assert "`at_end` (m.toml:2:1) has no effect" in result.warnings[0]
+    assert judge("pp a 0 x", is_strict=True).exit_code == 2

@@ -255,3 +255,38 @@ def test_the_note_on_the_order_is_shown_once_and_fails_no_job(pytester):
     )
     tested.assert_outcomes(passed=2, warnings=0)
     assert "have no timestamps" in tested.stdout.str()
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("order", ["", 'order = "nodes"'])
+def test_a_refusal_without_any_order_names_each_suspect(order):
+    """Replica a commits correctly, but waits for the vote that b logs after its own fault."""
+    script = "pre_prepare a, executed b, prepare b, prepare c, commit a"
+    result = judge_run(f'run = "folder"\n{order}', script)
+    for text in (result.text, result.brief_text):
+        assert "another step may be at fault" in text and "set `time`" in text, text
+        assert "CommitOnQuorum" in text and "DecideOnQuorum" in text, text
+    write_mapping(PBFT, TIMED)
+    assert "may be at fault" not in Judge(PBFT, Path("m.toml"), hint_seconds=0)(Path("run")).text
+
+
+WROTE = '{"event": "wrote", "client": "c2", "token": 1}'
+CONTEXT = r"pattern = '^\[.*\] (\{.*?\} )?'"
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("settings", "rest", "column", "message"),
+    [
+        ("", WROTE.replace('"', "'"), 10, "as in a Python dict"),
+        ("", WROTE.replace('"', ""), 9, "no key in double quotes"),
+        ("", f'"n": 1}} {WROTE}', 11, "a piece of JSON precedes"),
+        ("", f'{{"req": 1}} {WROTE}', 20, "let `pattern` match it"),
+        (r"pattern = '^\[.*\]'", f'{{"req": 1}} {WROTE}', 20, "let `pattern` match it"),
+        (CONTEXT, f"{WROTE} {WROTE}", 56, "a line end may be missing"),
+        (CONTEXT, f'{{"req": 1}} {WROTE}', 1, "does not conform: event 1, wrote by c2"),
+    ],
+)
+def test_an_error_points_past_the_timestamp(settings, rest, column, message):
+    text = judge(LOCK, settings, [f"[12:00] {rest}"]).text
+    assert text.startswith(f"a.log:1:{column}:") and message in text, text
