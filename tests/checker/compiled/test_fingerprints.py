@@ -142,6 +142,15 @@ Missed == ~(x = 207 /\ y = 99 /\ f = 1 /\ g = 1)"""
     assert compare_engines(model).violated == "Missed"
 
 
+def test_the_last_successor_of_a_state_keeps_its_parent(tmp_path):
+    """The runtime notes the parents of 32 successors at a time, so the 33rd is alone in its group."""
+    body = r"""VARIABLES x, y
+Init == x \in 0..99 /\ y = 0
+Next == y = 0 /\ y' \in 1..33 /\ x' = x
+Missed == ~(x = 2 /\ y = 33)"""
+    assert compare_engines(make_model(tmp_path, body, "INVARIANT Missed")).violated == "Missed"
+
+
 def test_a_packed_variable_outside_the_view_adds_nothing(tmp_path):
     body = "VARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == x' = (x + 1) % 4 /\\ y' \\in 0..2\nShown == <<x>>"
     assert compare_engines(make_model(tmp_path, body, "VIEW Shown")).stats.distinct == 4
