@@ -5,18 +5,21 @@ from __future__ import annotations
 import os
 import socket
 import struct
-from collections.abc import Iterator
-from contextlib import ExitStack, suppress
-from pathlib import Path
+from collections.abc import Generator, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 
 LOOPBACK = "127.0.0.1"
 NETLINK_SOCK_DIAG = 4
 SOCK_DIAG_BY_FAMILY = 20
 NLM_F_REQUEST = 1
+NLM_F_DUMP = 0x300
 ALL_STATES = 2**32 - 1
+TIME_WAIT = 1 << 6
 NO_COOKIE = b"\xff" * 8
 HEADER = struct.Struct("IHHII")
+REMOTE_PORT_OFFSET = HEADER.size + 6
 INODE_OFFSET = HEADER.size + 68
+ANSWER_BYTES = 2**16
 
 
 class Address(str):
@@ -45,8 +48,7 @@ def inode_of(local: tuple[str, int], remote: tuple[str, int]) -> int:
     """Return the inode of the socket with these ends, or else of the listener at `local`. It is 0 if none is open."""
     ends = struct.pack("!HH16s16s4x", local[1], remote[1], socket.inet_aton(local[0]), socket.inet_aton(remote[0]))
     request = struct.pack("BBxxI", socket.AF_INET, socket.IPPROTO_TCP, ALL_STATES) + ends + NO_COOKIE
-    with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_SOCK_DIAG) as kernel:
-        kernel.send(HEADER.pack(HEADER.size + len(request), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, 0, 0) + request)
+    with _ask_kernel(request, NLM_F_REQUEST) as kernel:
         answer = kernel.recv(4096)
     _, kind, *_ = HEADER.unpack_from(answer)
     return struct.unpack_from("I", answer, INODE_OFFSET)[0] if kind == SOCK_DIAG_BY_FAMILY else 0
@@ -79,8 +81,33 @@ def sockets_of(pid: int) -> Iterator[int]:
 def remote_ports() -> dict[int, int]:
     """Return the port to which each TCP socket is connected, by inode."""
     ports: dict[int, int] = {}
-    for table in filter(Path.exists, (Path("/proc/net/tcp"), Path("/proc/net/tcp6"))):
-        for row in table.read_bytes().splitlines()[1:]:
-            columns = row.split()
-            ports[int(columns[9])] = int(columns[2].rpartition(b":")[2], 16)
+    for family in (socket.AF_INET, socket.AF_INET6):
+        for message in _list_sockets(family):
+            (inode,) = struct.unpack_from("I", message, INODE_OFFSET)
+            (ports[inode],) = struct.unpack_from("!H", message, REMOTE_PORT_OFFSET)
     return ports
+
+
+def _list_sockets(family: int) -> Iterator[bytes]:
+    """Yield a message for each TCP socket. Skip those in TIME_WAIT, which have no owner and can be thousands."""
+    request = struct.pack("BBxxI48x", family, socket.IPPROTO_TCP, ALL_STATES & ~TIME_WAIT)
+    with _ask_kernel(request, NLM_F_REQUEST | NLM_F_DUMP) as kernel:
+        while True:
+            answer = kernel.recv(ANSWER_BYTES)
+            offset = 0
+            while offset < len(answer):
+                length, kind, *_ = HEADER.unpack_from(answer, offset)
+                if kind != SOCK_DIAG_BY_FAMILY:  # The last message has a negative error number, or 0.
+                    (status,) = struct.unpack_from("i", answer, offset + HEADER.size)
+                    if status:
+                        raise OSError(-status, os.strerror(-status))
+                    return
+                yield answer[offset : offset + length]
+                offset += length
+
+
+@contextmanager
+def _ask_kernel(request: bytes, flags: int) -> Generator[socket.socket]:
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_SOCK_DIAG) as kernel:
+        kernel.send(HEADER.pack(HEADER.size + len(request), SOCK_DIAG_BY_FAMILY, flags, 0, 0) + request)
+        yield kernel

@@ -6,6 +6,7 @@ import random
 import re
 import shlex
 import signal
+import socket
 import subprocess
 import sys
 import threading
@@ -24,6 +25,7 @@ from comitia.checker.processes.relay import Relay
 from comitia.checker.processes.reports import warning_lines
 from comitia.checker.processes.run import Run, Strike
 from comitia.checker.processes.schedule import Fault, draw_schedule
+from comitia.checker.processes.sockets import remote_ports
 from comitia.checker.processes.verdicts import RunResult
 
 from .support import STORE, call, command, failure_of, require_namespaces
@@ -118,6 +120,17 @@ def test_nodes_that_bypass_the_relay_fail(short_waits):
     assert failure.rule == "checks too little"
     assert "nodes must reach their peers" in str(failure)
     assert 'network="namespaces"' in str(failure)
+
+
+@pytest.mark.pinned
+def test_the_search_for_a_bypass_sees_each_connection():
+    """The kernel needs several answers for so many sockets."""
+    hosts = ["127.0.0.1", "::ffff:127.0.0.1" if Path("/proc/net/tcp6").exists() else "127.0.0.1"] * 200
+    with ExitStack() as stack:
+        port = stack.enter_context(socket.create_server(("127.0.0.1", 0), backlog=len(hosts))).getsockname()[1]
+        callers = [stack.enter_context(socket.create_connection((host, port))) for host in hosts]
+        inodes = {os.fstat(caller.fileno()).st_ino for caller in callers}
+        assert {inode for inode, remote in remote_ports().items() if inode and remote == port} == inodes
 
 
 def test_one_connection_beside_the_relay_fails():
