@@ -147,17 +147,17 @@ class Clients:
             self._start_thread(name, partial(self._repeat, step, node, draw, alarm))
 
     def await_news(self, seconds: float) -> None:
-        """Wait for that time, but only until the next successful write."""
+        """Wait for that time, but only until a write succeeds, a node answers again, or its final reads end."""
         if self._news.wait(seconds):
             self._news.clear()
 
-    def prompt_write_once(self, victims: Collection[str], since: float) -> bool:
+    def prompt_write_once(self, victims: Collection[str], since: float, spared: Collection[str]) -> bool:
         """Let a node write to a write-once key now, a victim if possible. Return False if none is likely to succeed.
 
-        Only the nodes with a successful write that has begun after `since` are asked.
+        Only the nodes with a successful write that has begun after `since` are asked, and none of `spared`.
         """
         with self._lock:
-            recent = {name: began for name, began in self._write_starts.items() if began > since}
+            recent = {name: began for name, began in self._write_starts.items() if began > since and name not in spared}
             if READ not in self._functions or not recent:
                 return False
             writers = self._idle_writers.intersection(victims, recent) or {max(recent, key=recent.__getitem__)}
@@ -166,11 +166,42 @@ class Clients:
             self._alarms[name, "writer"].set()
         return True
 
-    def request_write_once(self) -> None:
-        """Let each node's next acknowledged write go to a write-once key, as far as possible."""
+    def idle_writers(self) -> set[str]:
+        with self._lock:
+            return set(self._idle_writers)
+
+    def prompt_shared_writes(self, names: Collection[str]) -> bool:
+        """Wake those of these writers whose last write has gone to a write-once key. Return False if there is none."""
+        with self._lock:
+            writers = set(filter(self._keys.has_written_once_last, names))
+            for name in writers & self._idle_writers:
+                self._alarms[name, "writer"].set()
+        return bool(writers)
+
+    def prompt_silent_readers(self) -> None:
+        """Let each node that is not answering read now."""
+        if READ in self._functions:
+            for name in set(self._names) - self.answering:
+                self._alarms[name, "reader"].set()
+
+    def prompt_overwrites(self, victims: Collection[str]) -> None:
+        """Let other nodes replace the last values that the victims have written to shared keys, if any is idle."""
+        with self._lock:
+            writers = sorted(self._idle_writers.intersection(self.answering).difference(victims))
+            for victim, writer in zip(victims, writers, strict=False):
+                if self._keys.overwrite_last_write(victim, writer):
+                    self._alarms[writer, "writer"].set()
+
+    def leave_shared_key(self) -> None:
         if READ in self._functions:
             with self._lock:
-                self._keys.request(self._names)
+                self._keys.leave_shared_key()
+
+    def request_write_once(self, spared: Collection[str] = ()) -> None:
+        """Let the next acknowledged write of each node but `spared` go to a write-once key, as far as possible."""
+        if READ in self._functions:
+            with self._lock:
+                self._keys.request(name for name in self._names if name not in spared)
 
     def set_sharing(self, is_sharing: bool) -> None:
         """Without sharing, all writes go to write-once keys."""
@@ -296,6 +327,8 @@ class Clients:
                 return False
             with self._lock:
                 self.unread_keys[node.name] -= {key}
+                if not self.unread_keys[node.name]:
+                    self._news.set()
         return True
 
     def _write(self, node: Node, draw: random.Random) -> None:
@@ -374,7 +407,7 @@ class Clients:
                 self.successes[node.name, function] += 1
             if function == READ or READ not in self._functions:
                 if outcome == "ok" and began > self._fault_starts.get(node.name, 0):
-                    self.answering.add(node.name)
+                    self._note_answering(node.name)
                 else:
                     self.answering.discard(node.name)
             if error_text is None:
@@ -382,6 +415,11 @@ class Clients:
             else:
                 self.latest_errors[node.name, function] = error_text
         return outcome, result
+
+    def _note_answering(self, name: str) -> None:
+        if name not in self.answering:
+            self.answering.add(name)
+            self._news.set()
 
 
 def _describe(error: Exception) -> str:

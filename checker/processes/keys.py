@@ -3,6 +3,9 @@
 Most writes go to one shared key, where they can be reordered or applied twice. But there the next write hides a lost
 one. So some writes around each fault go to a write-once key, which no client writes again.
 
+A node that restarts may also apply its last write again. That shows only if another write has replaced the value, so
+one crash cannot show both bugs. The crashes in a burst look for this one.
+
 Keys are consecutive numbers, since a user's `call` may use them as the indexes of a table.
 """
 
@@ -50,6 +53,10 @@ class Keys:
         self._urgent: set[str] = set()
         self._streaks = Counter[str]()
         self._refused: dict[str, int] = {}
+        self._authors: dict[int, str] = {}
+        """For each key, the writer of its latest acknowledged write."""
+        self._last_keys: dict[str, int] = {}
+        self._overwrites: dict[str, int] = {}
 
     def request(self, writers: Iterable[str]) -> None:
         """Let each of these writers soon complete a write to a write-once key."""
@@ -65,6 +72,22 @@ class Keys:
             self._move_on()
         self._is_sharing = is_sharing
 
+    def has_written_once_last(self, writer: str) -> bool:
+        return self._last_keys.get(writer) in self.written_once
+
+    def overwrite_last_write(self, victim: str, writer: str) -> bool:
+        """Let `writer` next replace the victim's last value. Return False if that is gone, or is a write-once value."""
+        key = self._last_keys.pop(victim, None)
+        if key is None or key in self.written_once or self._authors[key] != victim:
+            return False
+        self._overwrites[writer] = key
+        return True
+
+    def leave_shared_key(self) -> None:
+        """Keep the shared key as it is, so that no later write hides the effect of a restart."""
+        if self._outcomes["ok"]:
+            self._move_on()
+
     def choose_for_read(self, draw: random.Random) -> int:
         # A node that is cut off must get the chance to miss the latest write, wherever that went.
         if self._latest in self.written_once and draw.random() < WRITE_ONCE_READ_SHARE:
@@ -72,9 +95,12 @@ class Keys:
         return self._previous if draw.random() < OLD_KEY_SHARE else self._shared
 
     def choose_for_write(self, writer: str) -> Choice:
+        overwritten = self._overwrites.pop(writer, None)
         if writer in self._urgent or not self._is_sharing:
             self._urgent.discard(writer)
             return Choice(self._unused_key(writer), 1)
+        if overwritten is not None:
+            return Choice(overwritten)
         if writer in self._requests and self._streaks[writer] < MAX_STREAK:
             self._streaks[writer] += 1
             return Choice(self._unused_key(writer), self._requests.pop(writer))
@@ -84,7 +110,8 @@ class Keys:
     def note_outcome(self, writer: str, choice: Choice, outcome: str) -> None:
         if outcome == "ok":
             self.written.add(choice.key)
-            self._latest = choice.key
+            self._latest = self._last_keys[writer] = choice.key
+            self._authors[choice.key] = writer
         if choice.attempts:
             self._note_write_once(writer, choice, outcome)
         elif choice.key == self._shared:

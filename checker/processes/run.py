@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
 from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -158,11 +158,13 @@ class Run:
     def _play_round(self, steps: Round) -> None:
         answering_count = len(self.clients.answering)
         faults = faults_in(steps)
-        self._end_with_write_once(steps[0])
+        replay_victims = self._replay_victims(steps)
+        self._await_shared_writes(replay_victims)
+        self._end_with_write_once(steps[0], replay_victims)
         self.rounds.append([_as_struck(step, self.network) for step in steps])
         began = self._now()
-        for step in self.rounds[-1]:
-            self.clients.request_write_once()
+        for index, step in enumerate(self.rounds[-1]):
+            self.clients.request_write_once(spared=self._replay_victims(steps[index:]))
             if isinstance(step, Fault):
                 self._strike(step)
             else:
@@ -175,7 +177,18 @@ class Run:
         if faults:
             self._await_answering(answering_count, backoff_seconds)
 
-    def _end_with_write_once(self, next_step: Step) -> None:
+    def _replay_victims(self, steps: Round) -> set[str]:
+        """Return the nodes whose crash among these steps looks for a repeated write, and not for a lost one.
+
+        That is a crash in a burst, of a node that an earlier crash has tested for a lost write.
+        """
+        lone_faults = [strike.fault for strike in self.strikes if not strike.fault.is_in_burst]
+        tested = {name for fault in lone_faults if fault.kind == CRASH for name in fault.nodes}
+        crashes = [fault for fault in faults_in(steps) if fault.kind == CRASH and fault.is_in_burst]
+        minorities = [fault.nodes for fault in crashes if not (fault.is_total or fault.leaves_no_majority)]
+        return {name for nodes in minorities for name in nodes if name in tested}
+
+    def _end_with_write_once(self, next_step: Step, spared: Collection[str]) -> None:
         """End the calm before a round with a write-once write, since a fault is likeliest to lose the latest write."""
         victims: Sequence[str] = ()
         if isinstance(next_step, Fault):
@@ -183,7 +196,7 @@ class Run:
             # A run has one such crash, so no write at all may overwrite another until the nodes are dead.
             if next_step.kind == CRASH and (next_step.is_total or next_step.leaves_no_majority):
                 self.clients.set_sharing(False)
-        self._await_write_once(victims, 0)
+        self._await_write_once(victims, 0, spared)
 
     def _take_step(self, function: StepFunction) -> None:
         name, patience = step_name(function), self._settings.patience
@@ -233,8 +246,10 @@ class Run:
         listeners = [victim for victim in victims if must_listen or self.network.is_listening(victim.node)]
         _kill(victims)
         self.clients.set_sharing(True)
+        self.clients.prompt_overwrites(sorted(self._replay_victims([fault])))
         with self._recorded(fault, answering) as strike:
             self._hold(strike)
+        self.clients.leave_shared_key()
         for victim in victims:
             victim.start()
         for victim in listeners:
@@ -358,11 +373,16 @@ class Run:
         if not self._wait(lambda: bool(self.clients.writers_since(since)), seconds):
             raise self._no_progress("write", seconds)
 
-    def _await_write_once(self, victims: Sequence[str], since: float) -> None:
+    def _await_write_once(self, victims: Sequence[str], since: float, spared: Collection[str] = ()) -> None:
         """Ask for a write to a write-once key, and return as soon as it is acknowledged. The run can do without it."""
         count = self.clients.write_once_count
-        if self.clients.prompt_write_once(victims, since):
+        if self.clients.prompt_write_once(victims, since, spared):
             self._wait(lambda: self.clients.write_once_count > count, self._settings.outage)
+
+    def _await_shared_writes(self, names: set[str]) -> None:
+        """Let the last writes of these nodes go to the shared key, if they are likely to succeed."""
+        writers = names & self.clients.idle_writers()
+        self._wait(lambda: not self.clients.prompt_shared_writes(writers), self._settings.outage)
 
     def _await_answering(self, count: int, backoff_seconds: float) -> None:
         """Wait until that many nodes answer again, or else the next fault would hit a cluster that is still weakened.
@@ -370,6 +390,7 @@ class Run:
         They need not be the same nodes as before: where only the leader answers, its successor takes its place.
         """
         seconds = MAX_OUTAGES * self._settings.outage + backoff_seconds
+        self.clients.prompt_silent_readers()
         self.strikes[-1].is_unhealed = not self._wait(lambda: len(self.clients.answering) >= count, seconds)
 
     def _read_all_keys(self) -> None:
@@ -418,9 +439,10 @@ class Run:
                 self._next_bypass_poll = self._now() + BYPASS_POLL_SECONDS
             if condition():
                 return True
-            if time.monotonic() >= deadline:
+            remaining_seconds = deadline - time.monotonic()
+            if remaining_seconds <= 0:
                 return False
-            self.clients.await_news(POLL_SECONDS)
+            self.clients.await_news(min(POLL_SECONDS, remaining_seconds))
 
     def _require_running(self) -> None:
         if self.clients.mistake is not None:

@@ -12,6 +12,7 @@ import pytest
 from comitia import RunFailed
 from comitia.checker.histories.checking import HistoryChecker
 from comitia.checker.histories.recorder import Recorder
+from comitia.checker.processes.clients import Clients
 from comitia.checker.processes.keys import Keys
 from comitia.checker.processes.monitor import Monitor
 
@@ -95,6 +96,42 @@ def test_no_write_before_a_crash_of_all_nodes_is_overwritten_afterwards():
     keys.set_sharing(True)
     assert [*before, write(keys, "ok"), write(keys, "ok")] == [0, 1, 2, 3, 4, 4]
     assert keys.written_once == {1, 2, 3}
+
+
+def test_no_write_after_a_restart_hides_the_state_of_the_shared_key():
+    keys = Keys()
+    before = write(keys, "ok")
+    keys.leave_shared_key()
+    keys.leave_shared_key()
+    assert [before, write(keys, "ok")] == [0, 1]
+
+
+def test_another_node_replaces_the_last_value_of_a_victim_once():
+    keys = Keys()
+    key = write(keys, "ok", "victim")
+    assert keys.overwrite_last_write("victim", "other")
+    keys.leave_shared_key()
+    keys.request(["other"])
+    assert [key, *(write(keys, "ok", "other") for _ in range(3))] == [0, 0, 2, 1]
+
+
+def test_neither_a_write_once_value_nor_a_replaced_value_is_replaced():
+    keys = Keys()
+    keys.demand("a")
+    for writer in "abc":
+        write(keys, "ok", writer)
+    assert [keys.overwrite_last_write(victim, "other") for victim in "abcd"] == [False, False, True, False]
+
+
+@pytest.mark.pinned
+def test_only_a_second_crash_in_a_burst_looks_for_a_repeated_write(monkeypatch):
+    victims, spared_nodes = [], []
+    monkeypatch.setattr(Clients, "prompt_overwrites", lambda _, names: victims.append(names))
+    monkeypatch.setattr(Clients, "request_write_once", lambda _, spared=(): spared_nodes.append(set(spared)))
+    schedule = ["crash of n0 for 0 s", ["crash of n1 for 0 s", "crash of n0 for 0 s", "crash of all nodes for 0 s"]]
+    replace(store_with("correct", waiting_call), schedule=schedule).check(1)
+    assert victims == [[], [], ["n0"], []]
+    assert spared_nodes == [set(), set(), {"n0"}, {"n0"}, set(), set()]
 
 
 def test_the_readers_can_miss_the_latest_write_to_a_write_once_key():
