@@ -27,11 +27,9 @@ from ..control.interrupts import STOP_REQUESTS
 from ..page.options import DiagramOptions
 from ..results.escaping import printable
 from ..results.exercised import Exercised
-from .follow import follow
 from .judgement import Judgement, error_judgement
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.foreign import is_foreign, unknown_format
-from .logs.live import live_run
 from .logs.missing_runs import MissingRun, missing_runs_account, runs_without_log
 from .logs.runs import joined, read_batches
 from .logs.table import Log
@@ -291,6 +289,9 @@ class Judge:
         return replace(judgement, text="\n\n".join(texts), brief="\n\n".join([judgement.brief_text, *texts[1:]]))
 
     def _validate_live(self, path: Path) -> Judgement:
+        from .follow import follow
+        from .logs.live import live_run
+
         log = self.log()
         if log is None or log.format == "trace":
             traces = live_run(path, self._read_mapping())

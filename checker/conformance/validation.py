@@ -11,12 +11,13 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import chain
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ...model.diagnostics import SpecError
 from ...model.modules.loader import load_module
@@ -41,7 +42,6 @@ from .protocols.raft_founding import check_founded
 from .protocols.raft_states import MISTAKES
 from .protocols.unlogged import optional_events
 from .replay.candidates import Taken
-from .replay.coverage_recorder import Recorder
 from .replay.invariants import Invariants
 from .replay.search import Search, StepLimitReached
 from .replay.segments import Segments
@@ -51,6 +51,9 @@ from .result import Result, Verdict
 from .run_search import FinalOutcome, RunSearch, ShowProgress
 from .spec_lookup import SPECS, find_module
 from .trace import Trace, check_beginning
+
+if TYPE_CHECKING:
+    from .replay.coverage_recorder import Recorder
 
 MAX_UNROLLED_EVENTS = 2_000
 """A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
@@ -84,6 +87,18 @@ class _BehaviourStatistics:
             self.coverage.observe(event_index, steps, state)
         if self.has_loop and not is_initial:
             self.states.append(state)
+
+
+class _ActionNames:
+    """The names of a module's actions. Listing them resolves every definition, and most logs never need them."""
+
+    def __init__(self, module: ResolvedModule) -> None:
+        self._module = module
+
+    def __iter__(self) -> Iterator[str]:
+        levels = self._module.levels
+        definitions = self._module.definitions
+        return (name for name in definitions if levels.definition_level(definitions[name]) == Level.ACTION)
 
 
 class Validator:
@@ -120,13 +135,9 @@ class Validator:
         """Read a trace file or log folder, as the mapping specifies. Raises InputError or TraceError."""
         return read_run(path, self.mapping, self.module.name, self.actions())
 
-    def actions(self) -> list[str]:
+    def actions(self) -> Iterable[str]:
         """Return the names of the module's actions, which a log must not contain unless the mapping lists them."""
-        if self.mapping.log is None:
-            return []
-        levels = self.module.levels
-        definitions = self.module.definitions
-        return [name for name in definitions if levels.definition_level(definitions[name]) == Level.ACTION]
+        return [] if self.mapping.log is None else _ActionNames(self.module)
 
     def prepared(self, trace: Trace, *, is_beginning: bool) -> Trace:
         """Derive the events' arguments and observations from their fields, as the mapping specifies.
@@ -318,6 +329,8 @@ class Validator:
         return SituationCounter(self._situations[subject])
 
     def _recorder_of(self, subject: Subject) -> Recorder:
+        from .replay.coverage_recorder import Recorder
+
         if self._recorder is None or self._recorder.subject is not subject:
             self._recorder = Recorder(subject)
         self._recorder.begin()

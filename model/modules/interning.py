@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 from itertools import chain
 from typing import NamedTuple
 
@@ -116,14 +117,23 @@ def _literals(module: tree.Module) -> Iterator[str]:
     stack: list[object] = [module]
     while stack:
         node = stack.pop()
-        if isinstance(node, tree.String):
-            yield node.value
-        elif isinstance(node, tuple):
+        if isinstance(node, tuple):
             stack.extend(reversed(node))
-        elif isinstance(node, tree.SetMap):
-            stack.extend((node.element, node.bounds))
-        elif isinstance(node, tree.Node):
-            stack += [getattr(node, name) for name in reversed(node.__match_args__) if name != "span"]
+        elif isinstance(node, tree.String):
+            yield node.value
+        else:
+            for name in _reversed_fields(type(node)):
+                stack.append(getattr(node, name))
+
+
+@cache
+def _reversed_fields(kind: type) -> tuple[str, ...]:
+    """Return the fields of a class that may hold string literals, the last to be visited first."""
+    if kind is tree.SetMap:
+        return "element", "bounds"
+    if not issubclass(kind, tree.Node) or kind is tree.Ident:
+        return ()
+    return tuple(name for name in reversed(kind.__match_args__) if name != "span")
 
 
 def _text_of(module: tree.Module) -> str:

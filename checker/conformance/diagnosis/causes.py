@@ -1,6 +1,8 @@
 """Diagnoses a refused trace: why the event fails, where its values came from, and which edits would fix it.
 
 The stages share one clock, `search.deadline`. It is set here before each stage, which stops when `search.is_late`.
+
+Most runs conform, so each stage is imported only when it is needed.
 """
 
 from __future__ import annotations
@@ -8,6 +10,7 @@ from __future__ import annotations
 import time
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 from ...explain.evaluator import BudgetExhausted, Evaluator
 from ..binding.subject import Subject
@@ -15,13 +18,12 @@ from ..replay.findings import Violation
 from ..replay.search import Search
 from ..trace import DERIVED, Event
 from .breach import Breach, Computed, Location
-from .explanation import Explainer
-from .field_types import check_field_types
-from .hints import Hint, HintFinder
-from .history import History, LastWrite
 from .refusal import Refusal
-from .rules import RuleFinder
-from .shrinking import Part, Shrinker
+
+if TYPE_CHECKING:
+    from .hints import Hint
+    from .history import LastWrite
+    from .shrinking import Part
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +57,8 @@ def find_refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
 
     Raises TraceError if that event is malformed, and MappingError if the `where` of a waiver cannot be evaluated.
     """
+    from .field_types import check_field_types
+
     refusals = _refusals(search, seconds)
     if search.findings.frontier:
         check_field_types(search.subject, search.events[search.findings.refused], refusals)
@@ -67,6 +71,8 @@ def find_refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
 
 
 def _refusals(search: Search, seconds: float) -> tuple[Refusal, ...]:
+    from .explanation import Explainer
+
     if not search.findings.frontier:
         return ()
     search.deadline = time.process_time() + seconds / 2
@@ -99,6 +105,8 @@ def other_dead_ends(search: Search, seconds: float) -> tuple[tuple[Event, str | 
 
 
 def explain_violation(subject: Subject, violation: Violation) -> Causes:
+    from .rules import RuleFinder
+
     definition = subject.module.definitions.get(violation.invariant)
     with suppress(BudgetExhausted, RecursionError):  # The report then shows the whole state.
         finder = RuleFinder(Evaluator(subject.program), labels={})
@@ -113,6 +121,10 @@ def find_causes(search: Search, refusals: tuple[Refusal, ...], seconds: float, s
     They need the matched prefix to be replayed once more. That may take `search_seconds`, the time of the search, on
     top of the budget.
     """
+    from .hints import HintFinder
+    from .history import History
+    from .shrinking import Shrinker
+
     if not refusals or not seconds:
         return Causes(refusals)
 

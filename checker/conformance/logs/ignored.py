@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Iterable
 from difflib import get_close_matches
 from fnmatch import fnmatchcase, translate
-from functools import lru_cache
+from functools import cached_property, lru_cache
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.source import Source, Span
@@ -63,7 +63,7 @@ class IgnoredLines:
         self.counts: Counter[str] = Counter()
         self._events = {name: _words(name) for name in events}
         self._squeezed = {"".join(words): name for name, words in self._events.items()}
-        self._actions = {squeezed(name): name for name in actions}
+        self._action_names = actions
         self._patterns = {name: unanchored(pattern, re.IGNORECASE) for name, pattern in log.patterns.items()}
         self._ignore_pattern = re.compile("|".join(map(translate, log.ignore))) if log.ignore else None
 
@@ -76,6 +76,10 @@ class IgnoredLines:
         self._second_event: str | None = None
         """The location of the first line that seems to hold two events."""
         self._lookalike = lru_cache(MAX_NAMES)(self._find_lookalike)
+
+    @cached_property
+    def _actions(self) -> dict[str, str]:
+        return {squeezed(name): name for name in self._action_names}
 
     def mentioned(self, text: str) -> str | None:
         """Return an event whose pattern matches `text`, or whose words all occur in it, in any letter case."""

@@ -186,7 +186,7 @@ class Situations:
             return self._replaying_test(situation, action, given)
         compile_test = partial(self.subject.program.compile_test, action=True, parameters=logged)
         condition = self._condition(situation, parameters)
-        return _staged(condition, compile_test) if is_advisory(situation) else compile_test(condition)
+        return _staged(condition, compile_test) if situation.is_bundled else compile_test(condition)
 
     def _replaying_test(self, situation: Situation, action: ir.Definition, given: Given) -> StepTest:
         """Test that the step fits some arguments that satisfy the condition, and none that do not."""

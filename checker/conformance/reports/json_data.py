@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from ....model import diagnostics
 from ....model.diagnostics import SpecError
@@ -14,13 +14,15 @@ from ...results.exercised import WaiverCount
 from ..binding.bound import Step
 from ..binding.values import MISSING
 from ..diagnosis.breach import Breach
-from ..diagnosis.history import LastWrite
 from ..diagnosis.refusal import Mismatch, Nearest, Refusal
 from ..replay.findings import SilentStep
 from ..result import Result, Verdict
 from ..trace import Event
 from .refusal_text import Origins
 from .text import broken_rule, needs_waived_rule, protocol_notes
+
+if TYPE_CHECKING:
+    from ..diagnosis.history import LastWrite
 from .values import plain
 
 T = TypeVar("T")

@@ -15,6 +15,7 @@ import json
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from ....model.values import Value, brief
 from ...explain.quoting import comment_above, truncated
@@ -23,9 +24,7 @@ from ...results.escaping import printable
 from ...results.outcome import Remark
 from ..binding.bound import Step
 from ..diagnosis.breach import Breach, Location
-from ..diagnosis.hints import Hint
 from ..diagnosis.refusal import Kind, Refusal
-from ..diagnosis.shrinking import Part
 from ..protocols.pbft_notes import pbft_notes
 from ..protocols.raft_notes import raft_notes
 from ..replay.findings import Violation
@@ -33,6 +32,10 @@ from ..result import Result, Verdict
 from ..trace import DERIVED, Event
 from .refusal_text import INDENT, Origins, attempt_lines, callers_suffix, event_line, formula_lines, place_suffix
 from .values import plain, state_parts
+
+if TYPE_CHECKING:
+    from ..diagnosis.hints import Hint
+    from ..diagnosis.shrinking import Part
 
 MAX_SHOWN = 3
 """Maximum number of reasons that are shown in full for an event that cannot be replayed."""
