@@ -54,7 +54,18 @@ PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "constants_from", "at_end", "unwaivable")
 """Top-level keys that are unlikely to be meant as an entry of a table."""
 SITUATION_NAME = re.compile(r"\w[\w-]*")
-SITUATION_KEYS = ["action", "when", "means", "hint", "needs_order", "optional", "tests", "needs_log"]
+SITUATION_KEYS = [
+    "action",
+    "when",
+    "means",
+    "hint",
+    "needs_order",
+    "optional",
+    "tests",
+    "needs_log",
+    "choice",
+    "unseen",
+]
 LOG_FORMS = ("events", "states")
 """A program logs either its events, or the states from which Comitia derives them."""
 FREE_TABLES = ("values", "log.defaults")
@@ -164,6 +175,10 @@ class Situation:
     """One of `LOG_FORMS`, if the wrong choice would not show in the other form."""
     is_bundled: bool = False
     """True if it comes from a mapping that is part of Comitia."""
+    choice: str = ""
+    """The wrong choice that the rules under `tests` would have refused."""
+    unseen: str = ""
+    """Further wrong choices against those rules, for which no log shows that they were tried."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -457,6 +472,8 @@ class _Reader:
             tests=tuple(self._texts(rules if isinstance(rules, list) else [rules], name)),
             needs_log=form.get("needs_log"),
             is_bundled=name not in self._own_situations,
+            choice=self._prose(form, "choice", name),
+            unseen=self._prose(form, "unseen", name),
         )
 
     def _prose(self, table: dict[str, Any], key: str, name: str) -> str:

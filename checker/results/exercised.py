@@ -45,6 +45,10 @@ class SituationCount:
     """The rules that the situation tests."""
     obstacle: str = ""
     """The change to the logging or the mapping without which a run cannot show the situation."""
+    choice: str = ""
+    """The wrong choice that the situation tries."""
+    unseen: str = ""
+    """Further wrong choices against its rules, for which no log shows that they were tried."""
 
     def __add__(self, other: SituationCount) -> SituationCount:
         count = self.count + other.count
@@ -56,6 +60,8 @@ class SituationCount:
             unordered=self.unordered + other.unordered,
             tests=self.tests or other.tests,  # The coverage file of an earlier release has none.
             obstacle=self.obstacle or other.obstacle,
+            choice=self.choice or other.choice,
+            unseen=self.unseen or other.unseen,
         )
 
     def data(self) -> dict[str, Any]:
@@ -189,12 +195,11 @@ class Exercised:
         yield line.removesuffix(",")
 
     def _unreached_lines(self, required: Collection[str]) -> Iterator[str]:
-        """List the situations that no run has reached. If the rules give the advice, explain only required ones."""
-        explained = self._missing(required) if self._rules else self._unreached
-        others = [name for name in self._unreached if name not in explained and not self.situations[name].tests]
-        if explained or others:
+        """Explain the situations that no run has reached. Leave those of a rule to its entry, unless required."""
+        missing = self._missing(required)
+        explained = [name for name in self._unreached if name in missing or not self.situations[name].tests]
+        if explained:
             yield "situations never reached, so a bug there would go unnoticed:"
-        yield from _wrapped(", ".join(others), "  ")
         for name in explained:
             situation = self.situations[name]
             yield f"  {name}: {situation.means}" if situation.means else f"  {name}"
@@ -205,23 +210,40 @@ class Exercised:
                 yield f"    to reach it: {advice}"
 
     def _rule_lines(self, broken: Collection[str]) -> Iterator[str]:
-        """List the rules that are not tested, grouped by the advice on how to test them."""
-        rules_by_advice: dict[str, dict[str, None]] = {}
-        for name in self._unreached:
-            situation = self.situations[name]
-            advice = situation.obstacle or (ONE_FILE if situation.unordered == self.traces else situation.hint)
-            for rule in situation.tests:
-                if rule not in broken and rule not in self.waivers:
-                    rules_by_advice.setdefault(advice or f"reach the situation {name}", {})[rule] = None
-        for rule in sorted(self._rules.intersection(self.waivers).difference(broken)):
-            rules_by_advice.setdefault(WAIVED, {})[rule] = None
-        if rules_by_advice:
-            count = len(set(self.untested).difference(broken))
-            yield f"rules not tested ({count} of {len(self._rules)}), and how to test them:"
+        """Give one entry to each rule that is not tested, or that has wrong choices which no log shows."""
+        untested = [rule for rule in self.untested if rule not in broken]
+        if untested:
+            yield f"rules not tested ({len(untested)} of {len(self._rules)}), and how to test them:"
         elif self._rules and not broken:
             yield f"rules tested: {len(self._rules)} of {len(self._rules)}"
-        for advice, rules in rules_by_advice.items():
-            yield from _wrapped(f"{', '.join(rules)}: {advice}", "    ")
+        yield from _entries({rule: self._advice(rule) for rule in untested})
+
+        tested = sorted(self._rules.difference(untested, broken))
+        unseen = {rule: [choices] for rule in tested if (choices := self._unseen(rule))}
+        if unseen:
+            yield "rules tested only in part, since no log shows a test of these wrong choices:"
+        yield from _entries(unseen)
+
+    def _advice(self, rule: str) -> list[str]:
+        """Return the ways to test a rule, each with the wrong choices that it tries."""
+        if rule in self.waivers:
+            return [WAIVED]
+        choices_by_advice: dict[str, list[str]] = {}
+        for name in self._unreached:
+            situation = self.situations[name]
+            if rule in situation.tests:
+                advice = situation.obstacle or (ONE_FILE if situation.unordered == self.traces else situation.hint)
+                choices = choices_by_advice.setdefault(advice or f"reach the situation {name}", [])
+                if situation.choice:
+                    choices.append(situation.choice)
+        items = [f"{', '.join(names)}: {advice}" if names else advice for advice, names in choices_by_advice.items()]
+        if unseen := self._unseen(rule):
+            items.append(f"no log shows a test of: {unseen}")
+        return items
+
+    def _unseen(self, rule: str) -> str:
+        situations = self.situations.values()
+        return ", ".join(situation.unseen for situation in situations if situation.unseen and rule in situation.tests)
 
     def _waiver_line(self, waiver: WaiverCount) -> str:
         title = f"waived {waiver.rule} ({waiver.reason})" if waiver.reason else f"waived {waiver.rule}"
@@ -252,8 +274,23 @@ class Exercised:
         return Exercised(data["traces"], situations, waivers)
 
 
-def _wrapped(text: str, later_indent: str) -> list[str]:
-    return textwrap.wrap(text, WIDTH, initial_indent="  ", subsequent_indent=later_indent, break_on_hyphens=False)
+def _entries(items_by_rule: dict[str, list[str]]) -> Iterator[str]:
+    """List the items of each rule. Rules with equal items share an entry."""
+    rules_by_items: dict[tuple[str, ...], list[str]] = {}
+    for rule, items in items_by_rule.items():
+        rules_by_items.setdefault(tuple(items), []).append(rule)
+    for items, rules in rules_by_items.items():
+        title = f"{', '.join(rules)}:"
+        if len(items) == 1:
+            yield from _wrapped(f"{title} {items[0]}", "  ")
+            continue
+        yield from _wrapped(title, "  ")
+        for item in items:
+            yield from _wrapped(item, "    ")
+
+
+def _wrapped(text: str, indent: str) -> list[str]:
+    return textwrap.wrap(text, WIDTH, initial_indent=indent, subsequent_indent=f"{indent}  ", break_on_hyphens=False)
 
 
 def _added(first: dict[str, Count], second: dict[str, Count]) -> dict[str, Count]:

@@ -306,6 +306,8 @@ class SituationCounter:
                 optional=situation.is_optional,
                 tests=situation.tests,
                 obstacle=self._obstacle(situation),
+                choice=situation.choice,
+                unseen=situation.unseen,
             )
         return totals
 

@@ -16,17 +16,24 @@ class Pair(NamedTuple):
     """A key of `FOCUSES`, if the usual runs seldom reach the situation."""
     seed: int = 0
     """A seed that reaches the situation, and with which the bug breaks the rule."""
+    evidence: str | None = None
+    """The rule of an optional event, if that refuses the bug before `rule` can."""
 
 
 UNREACHABLE = ["OldMessageIgnored"]
 """The situations that no log can show, so that their rules never count as tested."""
 FOCUSES = {
     None: {},
+    "five": {"size": 5, "twins": 0, "load": 0.4},
     "crashes": {"size": 3, "crashes": 0.1, "partition_ticks": 10, "changes_voters": False},
     "delays": {"size": 3, "stragglers": 0.8, "loss": 0, "longest_timeout": 20, "changes_voters": False},
     "conflicts": {"size": 3, "batch": 1, "load": 0.5, "snapshot_interval": 1000, "changes_voters": False},
     "return": {"size": 5, "lets_leader_return": True, "crashes": 0, "batch": 50, "changes_voters": False},
 }
+
+
+def _miscount(rule, bug, situation, seed=0):
+    return Pair(rule, bug, situation, log="evidence", seed=seed, evidence="CountRealSenders")
 
 
 RAFT = [
@@ -163,6 +170,7 @@ PBFT = [
     Pair("VoteOnce", "a second proposal is accepted", "PrimaryEquivocated", seed=6),
     Pair("VoteOnce", "a restart forgets the votes", "ProposerRestarted", seed=16),
     Pair("NewViewOnQuorum", "one VIEW-CHANGE too few suffices", "NewViewOneShort", "ViewChanged", seed=96),
+    Pair("NewViewOnQuorum", "2f + 1 VIEW-CHANGEs suffice", "LargerNewViewOneShort", focus="five", seed=1),
     Pair("CarryOverPrepared", "a new view ignores the reports", "CarryOverForced", "PreparedCarriedOver", seed=1),
     Pair("CarryOverPrepared", "one report is too few", "LoneCertificateKept", "PreparedCarriedOver", seed=7),
     Pair(
@@ -184,4 +192,13 @@ PBFT = [
     Pair("SameState", "the state includes the time", "StatesCompared"),
     Pair("ReportEveryCommit", "only executed requests are reported", "UndecidedReported", log="evidence", seed=1),
     Pair("CountRealSenders", "one vote too few suffices", "SendersCounted", log="evidence"),
+    Pair("ReportEveryCommit", "executed requests are not reported", "ExecutedReported", log="evidence", seed=4),
+    Pair("ReportEveryCommit", "a new view clears the certificates", "OldCertificateReported", log="evidence", seed=1),
+    Pair("ReportEveryCommit", "the first certificate is reported", "LaterCertificateReported", log="evidence", seed=1),
+    Pair("ReportEveryCommit", "a restart forgets the certificates", "RestartWhilePrepared", log="evidence", seed=4),
+    _miscount("CommitOnQuorum", "votes of earlier views count", "OldVoteLeftOut", seed=1),
+    _miscount("CommitOnQuorum", "votes for the batch before count", "OtherVoteLeftOut"),
+    _miscount("DecideOnQuorum", "COMMITs of earlier views count", "OldCommitLeftOut", seed=4),
+    _miscount("DecideOnQuorum", "COMMITs for the batch before count", "OtherCommitLeftOut"),
+    _miscount("DecideOnQuorum", "2f + 1 COMMITs suffice", "LargerCommitQuorumCounted"),
 ]

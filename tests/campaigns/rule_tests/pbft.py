@@ -25,10 +25,10 @@ class Cluster:
         self.bug = bug
         self.network = Network(seed, focus)
         random = self.network.random
-        self.names = list("abcde"[: random.choice([4, 4, 4, 5])])
-        self.faulty = ["a"] if random.random() < 0.2 else []
+        self.names = list("abcde"[: self.network.draw("size", [4, 4, 4, 5])])
+        self.faulty = ["a"] if random.random() < focus.get("twins", 0.2) else []
         self.quorum = (len(self.names) + 1) // 2 + 1
-        self.load = random.choice([0.1, 0.4])
+        self.load = self.network.draw("load", [0.1, 0.4])
         self.longest_timeout = random.choice([5, 10, 20])
         self.losses = random.choice([{}, {}, {"prepare": 0.6, "commit": 0.9}])
         """The share of each phase's votes that is lost, beyond the network's own losses."""
@@ -54,6 +54,7 @@ class Replica:
         """(view, seq) → the digest for which the replica has voted."""
         self.prepared = {}
         """seq → the view and the digest of the latest COMMIT."""
+        self.first_prepared = {}
         self.executed = []
         self.committed = {}
         self.votes = defaultdict(dict)
@@ -87,6 +88,8 @@ class Replica:
             seq = max([seq, *(voted for _, voted in self.accepted)])
         elif self.bug == "a restart forgets the votes":
             self.accepted = {key: digest for key, digest in self.accepted.items() if key[1] <= seq}
+        elif self.bug == "a restart forgets the certificates":
+            self.prepared = {}
         self._note("started", replicas=self.cluster.names, faulty=self.cluster.faulty)
         self._note("loaded", seq=seq)
 
@@ -102,7 +105,7 @@ class Replica:
     def _quorum(self, of):
         if self.bug == f"one {of} too few suffices":
             return self.cluster.quorum - 1
-        return 3 if self.bug == "2f + 1 votes suffice" and of == "vote" else self.cluster.quorum
+        return 3 if self.bug == f"2f + 1 {of}s suffice" else self.cluster.quorum
 
     def tick(self):
         self.timer -= 1
@@ -142,6 +145,7 @@ class Replica:
         digest = self.accepted[view, seq]
         if self.prepared.get(seq, (-1,))[0] < view and self._has_quorum("prepare", view, seq, digest):
             self.prepared[seq] = view, digest
+            self.first_prepared.setdefault(seq, (view, digest))
             self._note("commit", view=view, seq=seq, digest=digest)
             self.outbox.append(("vote", "commit", view, seq, digest))
             self.votes["commit", view, seq][self.name] = digest
@@ -153,7 +157,13 @@ class Replica:
     def _has_quorum(self, phase, view, seq, digest):
         counts_any = self.bug == "votes for any digest count"
         senders = [name for name, voted in self.votes[phase, view, seq].items() if voted == digest or counts_any]
-        if len(senders) < self._quorum(of="vote" if phase == "prepare" else "COMMIT"):
+        kind = "vote" if phase == "prepare" else "COMMIT"
+        if self.bug == f"{kind}s of earlier views count":
+            earlier = [vote for old in range(view) for vote in self.votes[phase, old, seq].items()]
+            senders = sorted({*senders, *(name for name, voted in earlier if voted == digest)})
+        elif self.bug == f"{kind}s for the batch before count":
+            senders = sorted({*senders, *self.votes[phase, view, seq - 1]})
+        if len(senders) < self._quorum(of=kind):
             return False
         self._note("counted", phase=phase, view=view, seq=seq, digest=digest, senders=senders)
         return True
@@ -184,9 +194,11 @@ class Replica:
         self.view = view
         self.is_active = False
         self._set_timer()
-        report = dict(self.prepared)
+        report = dict(self.first_prepared if self.bug == "the first certificate is reported" else self.prepared)
         if self.bug == "only executed requests are reported":
             report = {seq: ballot for seq, ballot in report.items() if seq <= len(self.executed)}
+        elif self.bug == "executed requests are not reported":
+            report = {seq: ballot for seq, ballot in report.items() if seq > len(self.executed)}
         self._note("view_change", view=view)
         ballots = [{"view": ballot[0], "seq": seq, "digest": ballot[1]} for seq, ballot in report.items()]
         self._note("reported", view=view, stable=0, prepared=ballots)

@@ -6,7 +6,7 @@ import pytest
 from comitia.checker.conformance.mapping import mapping_beside, read_mapping
 
 from ...tools.runner import ROOT
-from .measurement import PROTOCOLS, broken_rule, reached, run_of
+from .measurement import PROTOCOLS, Run, broken_rule, reached, record, run_of, validate
 from .pairs import UNREACHABLE
 
 PAIRS = {
@@ -29,7 +29,7 @@ def test_each_rule_and_each_of_its_situations_has_a_bug(name):
     protocol = PROTOCOLS[name]
     situations = read_mapping(mapping_beside(protocol.module)).situations
     claims = {(rule, situation.name) for situation in situations for rule in situation.tests}
-    assert claims == {(pair.rule, pair.situation) for pair in protocol.pairs}
+    assert claims == {(rule, pair.situation) for pair in protocol.pairs for rule in (pair.rule, pair.evidence) if rule}
     assert {rule for rule, _ in claims} == documented_rules(name)
 
 
@@ -40,6 +40,12 @@ def test_requiring_all_demands_no_more_situations_than_in_earlier_releases(name,
     assert sum(not situation.is_optional for situation in situations) == count
 
 
+@pytest.mark.pinned
+def test_pbft_counts_are_not_tested_without_the_senders():
+    exercised = validate("pbft", record(Run("pbft", "events", None, 60))).exercised
+    assert exercised.counts["CommitsOneShort"] and "DecideOnQuorum" in exercised.untested
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("title", PAIRS)
 def test_a_seed_reaches_the_situation_and_its_bug_breaks_the_rule(title):
@@ -47,4 +53,4 @@ def test_a_seed_reaches_the_situation_and_its_bug_breaks_the_rule(title):
     run = run_of(name, pair, pair.seed)
     is_reachable = pair.situation not in UNREACHABLE
     assert (pair.situation in reached(run)) == is_reachable
-    assert broken_rule(run, pair.bug) == pair.rule
+    assert broken_rule(run, pair.bug) == (pair.evidence or pair.rule)

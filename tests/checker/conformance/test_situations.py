@@ -223,13 +223,25 @@ def test_a_rule_is_tested_only_if_all_its_situations_are_reached():
     write_run(SCRIPT, RULE_SITUATIONS, name="runs/2.ndjson")
     result = run("runs --json out.json")
     assert result.exit_code == 0 and result.stdout.endswith(
-        "situations never reached, so a bug there would go unnoticed:\n  Rich\n"
+        "situations never reached, so a bug there would go unnoticed:\n  Rich: much was paid\n"
         "rules not tested (2 of 2), and how to test them:\n"
-        "  NoOverdraft: pay 1\n  HasAccount: reach the situation Closed\n"
+        "  HasAccount: reach the situation Closed\n  NoOverdraft: pay 1\n"
     )
     assert json.loads(Path("out.json").read_text())["exercised"]["untested"] == ["HasAccount", "NoOverdraft"]
     write_run("ann open; ann pay 1; ann take 1; ann close", RULE_SITUATIONS, name="runs/2.ndjson")
     assert run("runs").stdout.endswith("rules tested: 2 of 2\n")
+
+
+@pytest.mark.pinned
+def test_a_rule_has_one_entry_with_its_missing_and_its_unseen_choices():
+    mapping = RULE_SITUATIONS.replace('hint = "pay 1"', 'hint = "pay 1", choice = "one more", unseen = "a fake coin"')
+    write_run(SCRIPT, mapping, name="runs/2.ndjson")
+    entry = "  NoOverdraft:\n    one more: pay 1\n    no log shows a test of: a fake coin\n"
+    assert run("runs").stdout.endswith(entry)
+    write_run("ann open; ann pay 1; ann take 1; ann close", mapping, name="runs/2.ndjson")
+    result = run("runs --require NoOverdraft")
+    assert result.exit_code == 0 and "rules tested only in part" in result.stdout
+    assert result.stdout.endswith("\n  NoOverdraft: a fake coin\n")
 
 
 @pytest.mark.parametrize(
@@ -272,7 +284,7 @@ def test_a_coverage_file_without_rules_is_merged():
     for module in data["modules"].values():
         del module["exercised"]["untested"]
         for situation in module["exercised"]["situations"]:
-            del situation["tests"], situation["obstacle"]
+            del situation["tests"], situation["obstacle"], situation["choice"], situation["unseen"]
     Path("old.json").write_text(json.dumps(data))
     assert "NoOverdraft: pay 1" in CliRunner().invoke(coverage, ["old.json", "new.json"]).stdout
 
