@@ -173,6 +173,12 @@ class Refused(NamedTuple):
     action: Action
     guards: list[Guard]
     closeness: Closeness = Closeness()
+    formulas: frozenset[Span] | None = None
+    """The places of the FALSE formulas within the guards, if `with_formulas` has found them."""
+
+    @property
+    def places(self) -> frozenset[Span]:
+        return self.formulas or frozenset([self.guards[0].expr.span])
 
 
 def statuses(evaluator: Evaluator, actions: Iterable[Action], most: int | None = None) -> Iterator[ActionStatus]:
@@ -262,17 +268,50 @@ def _rest(guard: Guard) -> list[Conjunct]:
 def only_stutters(evaluator: Evaluator, guard: Guard) -> bool:
     """Test whether the path of a guard changes nothing, as the step at the end of a log does."""
     conjuncts = [*guard.before, (guard.expr, guard.scope), *guard.after]
-    return all(isinstance(expr, ir.Unchanged) for expr, scope in conjuncts if evaluator.facts(expr, scope).primed)
+    effects = [expr for expr, scope in conjuncts if evaluator.facts(expr, scope).primed]
+    return bool(effects) and all(isinstance(expr, ir.Unchanged) for expr in effects)
 
 
 def refused_status(evaluator: Evaluator, refused: Refused, *, is_in_loop: bool = False) -> ActionStatus:
     """Explain a ranked choice. In a loop, each reason names the state of its guard."""
     action = refused.action
     reasons = _reasons(evaluator, refused, is_in_loop)
-    guard = refused.guards[0].expr.span
     return ActionStatus(
-        action.name, action.span, _bindings(action.names), False, reasons, waits=action.waits, guard=guard
+        action.name, action.span, _bindings(action.names), False, reasons, waits=action.waits, guard=refused.places
     )
+
+
+def with_formulas(evaluator: Evaluator, refusals: Refusals) -> Refusals:
+    """Find the formulas that a report would show for each choice, with half of the budget.
+
+    One conjunct can be FALSE for different reasons, as `IF p = 1 THEN ping ELSE pong` is.
+    """
+    choices = list(refusals.refused)
+    by_conjunct: dict[Span, list[int]] = {}
+    for number, choice in enumerate(choices):
+        by_conjunct.setdefault(choice.guards[0].expr.span, []).append(number)
+    with evaluator.half_budget():
+        try:
+            for number in interleaved(by_conjunct.values()):
+                formulas = frozenset(_false_places(evaluator, choices[number]))
+                choices[number] = choices[number]._replace(formulas=formulas)
+        except BudgetExhausted:
+            return refusals._replace(refused=choices, is_complete=False)
+    return refusals._replace(refused=choices)
+
+
+def _false_places(evaluator: Evaluator, refused: Refused) -> Iterator[Span]:
+    for guard in _shown_guards(evaluator, refused):
+        yield guard.expr.span
+        # Without a history, no time is spent on the step that produced each value.
+        scope = guard.scope._replace(history=())
+        if evaluator.truth(guard.expr, scope) is False:
+            pending = explain(evaluator, guard.expr, scope, False, GUARD_SIZE)
+            while pending:
+                reason = pending.pop()
+                if not reason.is_premise:
+                    yield reason.span
+                    pending += reason.because
 
 
 def _is_enabled(evaluator: Evaluator, branches: Sequence[Action]) -> bool | None:

@@ -13,7 +13,7 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ..results.check_result import UNNAMED_ACTION
 from ..results.explanation import ActionStatus, FairnessNote
-from .actions import Action, closest_refusals, split, waiting
+from .actions import Action, closest_refusals, split, waiting, with_formulas
 from .evaluator import Evaluator, Scope
 from .guards import complete_paths
 from .operands import binding
@@ -38,7 +38,7 @@ def blocked_notes(
     """
     actions = _fair_actions(evaluator, conditions, loop)
     actions.sort(key=lambda action: not any(binding("", value).text in focus for _, value in action.names))
-    refusals = closest_refusals(evaluator, actions)
+    refusals = with_formulas(evaluator, closest_refusals(evaluator, actions))
     if len(loop) == 1:
         for status in _idle_statuses(evaluator, refusals.unexplained, loop[0]):
             yield _note(status, "is fair, but changes nothing")
@@ -81,9 +81,9 @@ def _idle_statuses(evaluator: Evaluator, enabled: Sequence[Action], last: Scope)
         # A FALSE condition is the likelier cause, and a later one is the more specific.
         latest_first = paths[0].conditions[::-1]
         conditions = sorted(latest_first, key=lambda condition: condition.holds)[:MAX_CONDITIONS]
-        guard = conditions[0].expr.span if conditions else None
+        guard = frozenset(condition.expr.span for condition in conditions)
         bindings = tuple(binding(local.name, value) for local, value in action.names)
-        key = action.span, guard
+        key = action.span, frozenset((expr.span, holds) for expr, _, holds in conditions)
         if first := statuses.get(key):
             statuses[key] = replace(first, peers=first.peers + bindings[:1])
             continue

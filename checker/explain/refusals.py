@@ -9,7 +9,17 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ..results.check_result import Step
 from ..results.explanation import ActionStatus, Binding, Explanation
-from .actions import Action, Refusals, Refused, closest_refusals, only_stutters, refused_status, split, waiting
+from .actions import (
+    Action,
+    Refusals,
+    Refused,
+    closest_refusals,
+    only_stutters,
+    refused_status,
+    split,
+    waiting,
+    with_formulas,
+)
 from .evaluator import Evaluator, Scope
 from .guards import Guard, false_guards
 from .intended_end import end_hint
@@ -32,7 +42,7 @@ def explain_deadlock(evaluator: Evaluator, steps: Sequence[Step]) -> Iterator[Ex
     assert evaluator.problem.next is not None
     scope = Scope.at(steps)
     actions = waiting(evaluator, list(split(evaluator, evaluator.problem.next, scope)))
-    refusals = closest_refusals(evaluator, actions)
+    refusals = with_formulas(evaluator, closest_refusals(evaluator, actions))
 
     # The log is a guess, so it adds a line and moves a step that changes nothing, but hides no action.
     entry = None
@@ -107,7 +117,7 @@ def _kind(choice: Refused) -> object:
 
 
 def _guard(choice: Refused) -> object:
-    return _kind(choice), choice.guards[0].expr.span
+    return _kind(choice), choice.places
 
 
 def _likeliest_first(evaluator: Evaluator, ranked: Sequence[Refused]) -> list[Refused]:
@@ -132,7 +142,7 @@ def _likeliest_first(evaluator: Evaluator, ranked: Sequence[Refused]) -> list[Re
 
 def _peers(choice: Refused, ranked: Sequence[Refused]) -> tuple[Binding, ...]:
     """Return the other processes that the guard of a choice blocks, by the first atomic argument that differs."""
-    alike = [other for other in ranked if _guard(other) == _guard(choice)]
+    alike = [other for other in ranked if other.formulas and _guard(other) == _guard(choice)]
     for local, own in choice.action.names:
         values = (value for other in alike for name, value in other.action.names if name.name == local.name)
         if is_atom(own) and (others := [value for value in dict.fromkeys(values) if value != own]):
@@ -164,7 +174,7 @@ def _listed(ranked: Sequence[Refused], *, is_deadlock: bool) -> list[Refused]:
         guard = _guard(choice)
         if count == 1:
             first.append(choice)
-        elif is_deadlock and guard not in guards and choice.closeness.selectors >= 0:
+        elif is_deadlock and guard not in guards:
             other_guards.append(choice)
         elif count <= most or choice.action.waits or (is_deadlock and _is_waiting(choice) and count <= MAX_WAITING):
             further.append(choice)

@@ -117,8 +117,8 @@ class ActionStatus(Struct, eq=True):
     """The number of other choices of arguments that are refused too, and are not listed."""
     waits: str | None = None
     """At a deadlock, if the action is a PlusCal label: who is at that label, such as "process 2"."""
-    guard: Span | None = None
-    """The place of the closest FALSE conjunct."""
+    guard: frozenset[Span] = frozenset()
+    """The places of the FALSE formulas. A short report shows one choice of arguments for each such set."""
     peers: tuple[Binding, ...] = ()
     """The other processes that wait at the same guard, as values of one argument."""
 

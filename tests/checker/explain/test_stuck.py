@@ -6,6 +6,7 @@ import re
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.checker.explain.evaluator import BudgetExhausted
 
 pytestmark = pytest.mark.pinned
 
@@ -132,30 +133,82 @@ def test_a_warning_that_two_conjuncts_give_is_printed_once(report):
     assert output.count("warning: Live: nothing can violate it") == 1
 
 
-LOG = r"""VARIABLES sum, l
-Total(i) == CASE i = 1 -> 2 [] i = 2 -> {second}
-Init == sum = 0 /\ l = 1
-{above}
-Next == (l <= 2 /\ sum' = sum + 2 /\ sum' = Total(l) /\ l' = l + 1) {end}
-{below}"""
-VARS = "vars == <<sum, l>>"
-
-
 def advice(lines):
     assert lines[0] == "no action is enabled:" and not re.search("no-deadlock|CHECK_DEADLOCK", "".join(lines))
-    return re.search("add `(.*)` to Next,", " ".join(lines))
+    return re.search("for an intended end, define `(.*?)`, where .*?; then (.*)", " ".join(lines))
+
+
+COUNT = "VARIABLES i, s\nInit == i = 1 /\\ s = 0\nAdd(j) == s' = s + j /\\ i' = i + 1\n"
+SHAPES = {
+    "conjunction": "i < 3 /\\ Add(i)",
+    "quantifier": "\\E j \\in i..2 : Add(j)",
+    "bullets": "/\\ i < 3\n        /\\ Add(i)",
+    "if": "IF i > 2 THEN FALSE ELSE Add(i)",
+}
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("action", [None, "Next", "Next \\/ FALSE"])
+def test_the_advice_accepts_the_intended_end_and_no_other_deadlock(report, tmp_path, shape, action):
+    def check(definition, config):
+        spec = f"Spec == Init /\\ [][{'NextOrEnd' if definition else action}]_<<i, s>>" if action else ""
+        (tmp_path / "Given.cfg").write_text("SPECIFICATION Spec" if action else config)
+        lines = report(f"{COUNT}Next == {SHAPES[shape]}\n{definition}\n{spec}", "", "--config", "Given.cfg")
+        return lines, json.loads((tmp_path / "out.json").read_text())["verdict"]
+
+    definition, use = advice(check("", "INIT Init NEXT Next")[0]).groups()
+    assert use.startswith("write `[][NextOrEnd]` for" if action else "configure")
+    definition = definition.replace("(A)", f"({action})")
+    config = use.split("`")[1]
+    assert check(definition.replace("END", "i = 3"), config)[1] == "pass"
+    lines, verdict = check(definition.replace("END", "i = 4"), config)
+    assert verdict == "deadlock" and not advice(lines)
 
 
 @pytest.mark.parametrize(
-    ("above", "below", "unchanged"), [(VARS, "", "vars"), ("", VARS, "<<sum, l>>"), ("vars == l", "", "<<sum, l>>")]
+    ("above", "below", "unchanged"),
+    [("vars == <<i, s>>", "", "vars"), ("", "vars == <<i, s>>", "<<i, s>>"), ("vars == i", "", "<<i, s>>")],
 )
-def test_the_advice_accepts_the_intended_end_but_no_wrong_log(report, tmp_path, above, below, unchanged):
-    step = advice(report(LOG.format(second=5, above=above, below=below, end="")))[1]
-    assert step == rf"\/ (END /\ UNCHANGED {unchanged})"
-    end = step.replace("END", "l > 2")
-    assert not advice(report(LOG.format(second=5, above=above, below=below, end=end)))
-    report(LOG.format(second=4, above=above, below=below, end=end))
-    assert json.loads((tmp_path / "out.json").read_text())["verdict"] == "pass"
+def test_the_advice_uses_only_names_that_fit(report, above, below, unchanged):
+    lines = report(f"{COUNT}NextOrEnd == 0\n{above}\nNext == i < 3 /\\ Add(i)\n{below}")
+    assert advice(lines)[1] == rf"NextOrEnd2 == Next \/ (END /\ UNCHANGED {unchanged})"
+
+
+@pytest.mark.parametrize(
+    "guard",
+    [
+        "IF p = 2 THEN pong ELSE ping",
+        "Ready(p)",
+        "\\A q \\in {p} : (q = 2 \\/ ping) /\\ pong",
+    ],
+)
+def test_only_processes_with_the_same_false_formula_are_merged(report, guard):
+    body = rf"""VARIABLES ping, pong
+Init == ping = FALSE /\ pong = FALSE
+Ready(p) == CASE p = 2 -> pong [] OTHER -> ping
+Go(p) == ({guard}) /\ ping' = TRUE /\ pong' = TRUE
+Next == \E p \in 1..3 : Go(p)"""
+    text = "\n".join(report(body))
+    assert re.findall("also for .*", text) == ["also for p = 3"] and "FALSE ping" in text and "FALSE pong" in text
+
+
+def test_processes_that_the_budget_has_not_reached_are_not_merged(report, tmp_path, monkeypatch):
+    def exhausted(*_):
+        raise BudgetExhausted
+
+    monkeypatch.setattr("comitia.checker.explain.actions._false_places", exhausted)
+    lines = report("VARIABLE x\nInit == x = 0\nGo(p) == x > p /\\ x' = p\nNext == \\E p \\in 1..3 : Go(p)")
+    assert "FALSE x > p, in state 1" in lines and "also for" not in "".join(lines)
+    assert not json.loads((tmp_path / "out.json").read_text())["explanation"]["complete"]
+
+
+def test_no_guard_of_a_deadlock_is_dropped(report):
+    body = r"""VARIABLES q, n
+Init == q = <<<<>>, <<"nak">>, <<"ack">>, <<>>, <<"ack">>>> /\ n = 0
+Recv(p) == q[p] # <<>> /\ Head(q[p]) = "ack" /\ n > 0 /\ q' = [q EXCEPT ![p] = Tail(@)] /\ n' = n
+Next == \E p \in 1..5 : Recv(p)"""
+    headings = [line for line in report(body) if line.startswith("Recv")]
+    assert headings == ["Recv, for p = 3; also for p = 5", "Recv, for p = 1; also for p = 4", "Recv, for p = 2"]
 
 
 def test_a_process_that_waits_at_a_label_withholds_the_advice(report):
