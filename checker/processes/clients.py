@@ -114,6 +114,7 @@ class Clients:
         self._alarms: dict[tuple[str, str], threading.Event] = {}
         """For each node and role, the event that ends the client's wait between two calls."""
         self._news = threading.Event()
+        self._update_read_ended = threading.Condition(self._lock)
 
     @property
     def has_wrong_answer(self) -> bool:
@@ -171,9 +172,9 @@ class Clients:
             return set(self._idle_writers)
 
     def prompt_shared_writes(self, names: Collection[str]) -> bool:
-        """Wake those of these writers whose last write has gone to a write-once key. Return False if there is none."""
+        """Wake those of these writers whose last write must not be replaced. Return False if there is none."""
         with self._lock:
-            writers = set(filter(self._keys.has_written_once_last, names))
+            writers = set(filter(self._keys.has_closed_key_last, names))
             for name in writers & self._idle_writers:
                 self._alarms[name, "writer"].set()
         return bool(writers)
@@ -191,6 +192,46 @@ class Clients:
             for victim, writer in zip(victims, writers, strict=False):
                 if self._keys.overwrite_last_write(victim, writer):
                     self._alarms[writer, "writer"].set()
+
+    def has_key_to_update(self) -> bool:
+        return self._keys.has_key_to_update()
+
+    def latest_shared_key(self) -> int:
+        return self._keys.latest_shared
+
+    def plan_update(self, key: int, victims: Collection[str]) -> None:
+        """Let the victims read this older key, and then let one of them write to it."""
+        if READ in self._functions:
+            with self._lock:
+                self._keys.plan_update(key, victims)
+                self._prompt_update()
+
+    def delegate_update(self) -> None:
+        """Let other nodes stand in for the victims, which may be followers that refuse all calls."""
+        with self._lock:
+            if (update := self._keys.update) is None or not self.answering:
+                return
+            if update.readers:
+                update.readers = update.readers & self.answering or set(self.answering)
+            update.writers |= self._idle_writers or {max(self._write_starts, key=self._write_starts.__getitem__)}
+            self._prompt_update()
+
+    def expects_update(self) -> bool:
+        """Return True if the planned update is pending, and is likely to succeed."""
+        with self._lock:
+            update = self._keys.update
+            return update is not None and bool(update.writers) and update.readers <= self.answering
+
+    def cancel_update(self) -> None:
+        with self._lock:
+            self._keys.update = None
+
+    def _prompt_update(self) -> None:
+        """Wake the clients that the update is waiting for. The caller must hold the lock."""
+        if (update := self._keys.update) and update.author is None:
+            role = "reader" if update.readers else "writer"
+            for name in update.readers or update.writers:
+                self._alarms[name, role].set()
 
     def leave_shared_key(self) -> None:
         if READ in self._functions:
@@ -309,10 +350,20 @@ class Clients:
                 step(node, draw)
 
     def _read(self, node: Node, draw: random.Random) -> None:
-        if self._read_final_keys(node, draw):
+        if not self._read_final_keys(node, draw):
+            return
+        with self._lock:
+            update = self._keys.update
+            if update and node.name not in update.readers:
+                update = None
+            key = update.key if update else self._keys.choose_for_read(draw)
+        outcome, _ = self._invoke(node, READ, key)
+        if update:
             with self._lock:
-                key = self._keys.choose_for_read(draw)
-            self._invoke(node, READ, key)
+                self._update_read_ended.notify_all()
+                if outcome == "ok":
+                    update.readers.discard(node.name)
+                    self._prompt_update()
 
     def _read_final_keys(self, node: Node, draw: random.Random) -> bool:
         """Read the final keys that this node has yet to read. Return False if that has to wait."""
@@ -339,6 +390,10 @@ class Clients:
             return
         with self._lock:
             self._idle_writers.discard(node.name)
+            if (update := self._keys.update) and node.name in update.readers:
+                # A bug may affect only the first write after a fault, so give the read a chance to precede it.
+                self._prompt_update()
+                self._update_read_ended.wait(self._interval)
             choice = self._keys.choose_for_write(node.name)
         key = choice.key
         old = None
@@ -352,6 +407,8 @@ class Clients:
 
         with self._lock:
             self._keys.note_outcome(node.name, choice, outcome)
+            if self._keys.update and self._keys.update.key == key:  # The next writer may try.
+                self._prompt_update()
             if outcome == "ok":
                 self._write_starts[node.name] = began
                 self._idle_writers.add(node.name)

@@ -6,6 +6,9 @@ one. So some writes around each fault go to a write-once key, which no client wr
 A node that restarts may also apply its last write again. That shows only if another write has replaced the value, so
 one crash cannot show both bugs. The crashes in a burst look for this one.
 
+A fault may also break only the updates of older keys. So one shared key from before each round gets a last write
+afterwards. The victims first read that key, or else this write could hide a lost or repeated one.
+
 Keys are consecutive numbers, since a user's `call` may use them as the indexes of a table.
 """
 
@@ -15,6 +18,7 @@ import itertools
 import random
 from collections import Counter
 from collections.abc import Iterable
+from dataclasses import dataclass
 from typing import NamedTuple
 
 WRITES_PER_KEY = {"ok": 6, "info": 12}
@@ -37,6 +41,19 @@ class Choice(NamedTuple):
     attempts: int = 0
 
 
+@dataclass
+class Update:
+    """A pending write to a key from before a round."""
+
+    key: int
+    readers: set[str]
+    """The nodes that must read the key first."""
+    writers: set[str]
+    """The nodes that may still try the write."""
+    author: str | None = None
+    """The node that is trying it. A second write at the same time could hide the loss of the first."""
+
+
 class Keys:
     """The keys of one run. The caller must hold a lock."""
 
@@ -45,8 +62,13 @@ class Keys:
         """The keys with an acknowledged write."""
         self.written_once: set[int] = set()
         """The write-once keys among them."""
+        self.update: Update | None = None
         self._numbers = itertools.count()
         self._shared = self._previous = self._latest = next(self._numbers)
+        self.latest_shared = self._shared
+        """The latest shared key with an acknowledged write."""
+        self._closed: set[int] = set()
+        """The keys whose acknowledged write must stay until it is read: the write-once keys and the updated ones."""
         self._outcomes = Counter[str]()
         self._is_sharing = True
         self._requests: dict[str, int] = {}
@@ -72,13 +94,23 @@ class Keys:
             self._move_on()
         self._is_sharing = is_sharing
 
-    def has_written_once_last(self, writer: str) -> bool:
-        return self._last_keys.get(writer) in self.written_once
+    def plan_update(self, key: int, victims: Iterable[str]) -> None:
+        """Let one of the victims write to this shared key, once all of them have read it."""
+        if key == self._shared:
+            self._move_on()
+        readers = set(victims)
+        self.update = Update(key, readers, writers=set(readers))
+
+    def has_key_to_update(self) -> bool:
+        return self.latest_shared not in self._closed
+
+    def has_closed_key_last(self, writer: str) -> bool:
+        return self._last_keys.get(writer) in self._closed
 
     def overwrite_last_write(self, victim: str, writer: str) -> bool:
-        """Let `writer` next replace the victim's last value. Return False if that is gone, or is a write-once value."""
+        """Let `writer` next replace the victim's last value. Return False if that is gone, or must stay."""
         key = self._last_keys.pop(victim, None)
-        if key is None or key in self.written_once or self._authors[key] != victim:
+        if key is None or key in self._closed or self._authors[key] != victim:
             return False
         self._overwrites[writer] = key
         return True
@@ -101,6 +133,9 @@ class Keys:
             return Choice(self._unused_key(writer), 1)
         if overwritten is not None:
             return Choice(overwritten)
+        if (update := self.update) and writer in update.writers and not update.readers and update.author is None:
+            update.author = writer
+            return Choice(update.key)
         if writer in self._requests and self._streaks[writer] < MAX_STREAK:
             self._streaks[writer] += 1
             return Choice(self._unused_key(writer), self._requests.pop(writer))
@@ -114,14 +149,26 @@ class Keys:
             self._authors[choice.key] = writer
         if choice.attempts:
             self._note_write_once(writer, choice, outcome)
+        elif self.update and self.update.author == writer:
+            self._note_update(self.update, writer, outcome)
         elif choice.key == self._shared:
+            if outcome == "ok":
+                self.latest_shared = choice.key
             self._outcomes[outcome] += 1
             if self._outcomes[outcome] == WRITES_PER_KEY.get(outcome):
                 self._move_on()
 
+    def _note_update(self, update: Update, writer: str, outcome: str) -> None:
+        update.author = None
+        update.writers.discard(writer)
+        if outcome == "ok":
+            self._closed.add(update.key)
+            self.update = None
+
     def _note_write_once(self, writer: str, choice: Choice, outcome: str) -> None:
         if outcome == "ok":
             self.written_once.add(choice.key)
+            self._closed.add(choice.key)
             return
         # Failed writes must reach the shared key too, where the readers would see their effects.
         self._streaks[writer] = MAX_STREAK

@@ -112,6 +112,8 @@ class Run:
         self._kinds = fault_kinds(settings)
         self._can_be_bypassed = settings.network == RELAY and PARTITION in self._kinds
         self._next_bypass_poll: float | None = None
+        self._restarting: list[NodeProcess] = []
+        """The nodes that must listen again after a crash, and that the run has yet to wait for."""
 
     def play(self, schedule: Sequence[Round]) -> None:
         """Follow the schedule as far as possible. No process of a node is left afterwards."""
@@ -163,12 +165,17 @@ class Run:
         self._end_with_write_once(steps[0], replay_victims)
         self.rounds.append([_as_struck(step, self.network) for step in steps])
         began = self._now()
+        old_key = self.clients.latest_shared_key()
         for index, step in enumerate(self.rounds[-1]):
+            if isinstance(step, Fault):  # A node may need a function in order to listen.
+                self._await_restarts()
             self.clients.request_write_once(spared=self._replay_victims(steps[index:]))
             if isinstance(step, Fault):
                 self._strike(step)
             else:
                 self._take_step(step)
+        self.clients.plan_update(old_key, self._victims(steps))
+        self._await_restarts()
         self.clients.request_write_once()
         # TCP doubles its delay with each lost packet, so a connection may stay silent for as long again.
         drops_packets = isinstance(self.network, Router) and any(fault.kind in PARTITIONS for fault in faults)
@@ -176,6 +183,12 @@ class Run:
         self._await_write(backoff_seconds)
         if faults:
             self._await_answering(answering_count, backoff_seconds)
+        self._await_update()
+
+    def _victims(self, steps: Round) -> set[str]:
+        """Return the nodes that these steps may affect. A function may affect any."""
+        all_names = node_names(self._settings.count)
+        return {name for step in steps for name in (step.nodes if isinstance(step, Fault) else all_names)}
 
     def _replay_victims(self, steps: Round) -> set[str]:
         """Return the nodes whose crash among these steps looks for a repeated write, and not for a lost one.
@@ -243,7 +256,7 @@ class Run:
 
     def _crash(self, fault: Fault, answering: tuple[str, ...], victims: Sequence[NodeProcess]) -> None:
         must_listen = self._settings.ready is None
-        listeners = [victim for victim in victims if must_listen or self.network.is_listening(victim.node)]
+        self._restarting = [victim for victim in victims if must_listen or self.network.is_listening(victim.node)]
         _kill(victims)
         self.clients.set_sharing(True)
         self.clients.prompt_overwrites(sorted(self._replay_victims([fault])))
@@ -252,8 +265,6 @@ class Run:
         self.clients.leave_shared_key()
         for victim in victims:
             victim.start()
-        for victim in listeners:
-            self._await_listener(victim)
 
     def _partition(self, fault: Fault, answering: tuple[str, ...]) -> None:
         network = self.network
@@ -347,6 +358,10 @@ class Run:
         if not self._wait(lambda: bool(self.clients.is_ready), patience):
             raise _Abandoned(NO_PROGRESS, *never_ready_lines(self, patience))
 
+    def _await_restarts(self) -> None:
+        while self._restarting:
+            self._await_listener(self._restarting.pop(0))
+
     def _await_listener(self, process: NodeProcess) -> None:
         node = process.node
         patience = self._settings.patience
@@ -379,9 +394,18 @@ class Run:
         if self.clients.prompt_write_once(victims, since, spared):
             self._wait(lambda: self.clients.write_once_count > count, self._settings.outage)
 
+    def _await_update(self) -> None:
+        """Wait for the write to a key from before the round, if it is likely to succeed."""
+        self.clients.delegate_update()
+        self._wait(lambda: not self.clients.expects_update(), self._settings.outage)
+        self.clients.cancel_update()
+
     def _await_shared_writes(self, names: set[str]) -> None:
         """Let the last writes of these nodes go to the shared key, if they are likely to succeed."""
-        writers = names & self.clients.idle_writers()
+        idle_writers = self.clients.idle_writers()
+        writers = names & idle_writers
+        if not writers and not self.clients.has_key_to_update():  # Short rounds leave no time for a shared write.
+            writers = set(sorted(idle_writers)[:1])
         self._wait(lambda: not self.clients.prompt_shared_writes(writers), self._settings.outage)
 
     def _await_answering(self, count: int, backoff_seconds: float) -> None:

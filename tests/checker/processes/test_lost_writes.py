@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from comitia import RunFailed
+from comitia import Refused, RunFailed
 from comitia.checker.histories.checking import HistoryChecker
 from comitia.checker.histories.recorder import Recorder
 from comitia.checker.processes.clients import Clients
@@ -104,6 +104,41 @@ def test_no_write_after_a_restart_hides_the_state_of_the_shared_key():
     keys.leave_shared_key()
     keys.leave_shared_key()
     assert [before, write(keys, "ok")] == [0, 1]
+
+
+def test_an_older_key_is_updated_once_and_only_after_each_victim_has_read_it():
+    keys = Keys()
+    write(keys, "ok")
+    keys.plan_update(keys.latest_shared, "ab")
+    keys.update.readers.remove("a")
+    assert write(keys, "ok") == 1
+    keys.update.readers.remove("b")
+    assert [write(keys, "ok", "spared"), write(keys, "fail"), write(keys, "ok")] == [1, 0, 1]
+    keys.update.writers.add("a")
+    pending = keys.choose_for_write("b")
+    assert [pending.key, write(keys, "ok")] == [0, 1]
+    keys.note_outcome("b", pending, "ok")
+    assert not keys.overwrite_last_write("b", "a")
+    assert [write(keys, "ok", writer) for writer in "ab"] == [1, 1]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("followers", [(), ("n1",)])
+def test_a_store_that_drops_updates_of_keys_from_before_a_crash_fails(followers):
+    values, old_keys = {}, set()
+
+    def dropping_call(node, function, key, value):
+        if node.name in followers:
+            raise Refused("no leader")
+        if not node.restarted:
+            old_keys.add(key)
+        if function == "write" and not (node.restarted and key in old_keys):
+            values[key] = value
+        return values.get(key)
+
+    schedule = ["crash of all nodes for 0 s"]
+    failure = failure_of(call=dropping_call, count=1 + len(followers), faults=["crash"], schedule=schedule, outage=5)
+    assert failure.rule == "not linearizable"
 
 
 def test_another_node_replaces_the_last_value_of_a_victim_once():

@@ -12,7 +12,7 @@ from comitia.checker.processes.own_schedule import read_schedule, schedule_text
 from comitia.checker.processes.run import Run
 from comitia.checker.processes.schedule import ALL_KINDS, KINDS
 
-from .support import STORE, call, failure_of
+from .support import STORE, call, command, failure_of
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 
@@ -98,6 +98,20 @@ def needing_operator():
 def test_a_function_runs_before_the_cluster_must_recover():
     guarded_call, bootstrap = needing_operator()
     report = replace(STORE, call=guarded_call, schedule=["crash of all nodes for 0 s", bootstrap]).check(1)
+    assert "faults: crash 1\n" in report
+
+
+@pytest.mark.pinned
+def test_a_node_may_listen_only_after_a_function():
+    def gated_command(node):
+        gate = ["sh", "-c", 'until [ -e go ]; do sleep 0.05; done; exec "$@"', "sh"]
+        return [*(gate if node.restarted else []), *command(node)]
+
+    def bootstrap(nodes):
+        for node in nodes:
+            (node.folder / "go").touch()
+
+    report = replace(STORE, command=gated_command, schedule=["crash of all nodes for 0 s", bootstrap]).check(1)
     assert "faults: crash 1\n" in report
 
 
