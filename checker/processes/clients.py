@@ -24,7 +24,7 @@ from ..histories.recorder import Recorder
 from .keys import Keys
 from .monitor import Monitor
 from .nodes import Node
-from .schedule import StepFunction, step_name
+from .schedule import UserStep
 
 READ, WRITE, CAS = FUNCTIONS = "read", "write", "cas"
 CAS_SHARE = 0.3
@@ -130,11 +130,12 @@ class Clients:
         self.ready_began = time.monotonic()
         self._start_thread("setup", partial(self._set_up, ready, nodes))
 
-    def start_step(self, function: StepFunction, nodes: Sequence[Node]) -> Future[str | None]:
-        """Call a function of the schedule while it returns False. The result describes its exception, if any."""
-        error_text = Future[str | None]()
-        self._start_thread(f"step `{step_name(function)}`", partial(self._take_step, function, nodes, error_text))
-        return error_text
+    def start_step(self, step: UserStep, nodes: Sequence[Node]) -> Future[list[str]]:
+        """Call a function of the schedule while it returns False. The result has the lines of its failure, if any."""
+        failure = Future[list[str]]()
+        self._start_thread(f"step `{step.name}`", lambda: failure.set_result(self._take_step(step, nodes)))
+        failure.add_done_callback(lambda _: self._news.set())
+        return failure
 
     def start(self, nodes: Sequence[Node], seed: int) -> None:
         self._names = [node.name for node in nodes]
@@ -148,7 +149,7 @@ class Clients:
             self._start_thread(name, partial(self._repeat, step, node, draw, alarm))
 
     def await_news(self, seconds: float) -> None:
-        """Wait for that time, but only until a write succeeds, a node answers again, or its final reads end."""
+        """Wait for that time, but only until a write succeeds, a node answers again, or a step or final reads end."""
         if self._news.wait(seconds):
             self._news.clear()
 
@@ -318,27 +319,24 @@ class Clients:
             except Exception as error:
                 self.ready_error = _describe(error)
             else:
-                _require_boolean("ready", result, "the cluster has formed")
+                _require_valid_readiness(result)
                 self.is_ready = result
                 self.ready_error = None
             if self.is_ready or self._stopped.wait(READY_SECONDS):
                 return
 
-    def _take_step(self, function: StepFunction, nodes: Sequence[Node], error_text: Future[str | None]) -> None:
+    def _take_step(self, step: UserStep, nodes: Sequence[Node]) -> list[str]:
         while True:
             try:
-                result = function(nodes)
-            except MISTAKES:
-                raise
-            except Exception as error:
-                error_text.set_result(_describe(error))
-                return
-            _require_boolean(step_name(function), result, "the step is done")
-            if result is not False:
-                error_text.set_result(None)
-                return
-            if self._stopped.wait(READY_SECONDS):
-                return
+                result = step.function(nodes)
+            except BaseException as error:  # `pytest.fail` and `sys.exit` raise no `Exception`.
+                hint = "hint: a step that returns False is called again"
+                return [f"the step `{step.name}` has raised {_describe(error)}", hint]
+            if not isinstance(result, bool | None):
+                hint = "hint: return True or None once the step is done, and False until then"
+                return [f"the step `{step.name}` has returned {result!r:.100}", hint]
+            if result is not False or self._stopped.wait(READY_SECONDS):
+                return []
 
     def _repeat(
         self, step: Callable[[Node, random.Random], None], node: Node, draw: random.Random, alarm: threading.Event
@@ -479,7 +477,7 @@ class Clients:
             self._news.set()
 
 
-def _describe(error: Exception) -> str:
+def _describe(error: BaseException) -> str:
     """Word an exception of the user's function. Add its line there, if that function may have a bug."""
     message = " ".join(str(error).split())
     if len(message) > ERROR_HEAD + ERROR_TAIL:
@@ -492,11 +490,11 @@ def _describe(error: Exception) -> str:
     return f"{text} ({Path(frame.f_code.co_filename).name}:{line})"
 
 
-def _require_boolean(function: str, result: object, goal: str) -> None:
+def _require_valid_readiness(result: object) -> None:
     """Refuse a result such as `[False]` or a generator, which Python would take for true."""
     if not isinstance(result, bool | None):
-        hint = f"return True once {goal}, and False until then; `all` combines several answers"
-        raise ConfigError(f"`{function}` has returned {result!r:.100}", hint=hint)
+        hint = "return True once the cluster has formed, and False until then; `all` combines several answers"
+        raise ConfigError(f"`ready` has returned {result!r:.100}", hint=hint)
 
 
 def _require_valid_result(function: str, result: object) -> None:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from ...model.diagnostics import ConfigError
 from ..hosts.plan import PARTITION
 from .nodes import node_names
-from .schedule import ONE_WAY, PARTIAL, Fault, Round, Step, StepFunction, faults_in, step_name
+from .schedule import ONE_WAY, PARTIAL, Fault, Round, Step, StepFunction, UserStep, faults_in
 
 if TYPE_CHECKING:
     from .api import Processes
@@ -69,7 +69,7 @@ def is_blocking(function: object, count: int) -> bool:
 def _read_step(settings: Processes, step: object, place: str, *, is_in_burst: bool) -> Step:
     invalid = f"the processes are invalid: `{place}` is {step!r:.100}"
     if isinstance(step, Callable) and is_blocking(step, 1):
-        return step
+        return UserStep(step, place)
     match = FAULT.fullmatch(step) if isinstance(step, str) else None
     if match is None:
         raise ConfigError(invalid, hint=f"give a blocking function of the nodes, or a fault such as {EXAMPLES}")
@@ -111,14 +111,19 @@ def schedule_text(rounds: Sequence[Round]) -> str:
     """Print a schedule as the setting of `Processes` that repeats it."""
     lines: list[str] = []
     for steps in rounds:
-        step_lines = [f"{_step_text(step)}," for step in steps]
+        step_lines = [_fault_line(step) if isinstance(step, Fault) else _function_line(step) for step in steps]
         is_burst = any(fault.is_in_burst for fault in faults_in(steps))
         lines += ["[", *(f"    {line}" for line in step_lines), "],"] if is_burst else step_lines
     return "\n".join(["schedule=[", *(f"    {line}" for line in lines), "]"])
 
 
-def _step_text(step: Step) -> str:
-    if not isinstance(step, Fault):
-        return step_name(step)
-    seconds = f"{step.seconds:.3f}".rstrip("0").removesuffix(".")
-    return f'"{step} for {seconds} s{BREAKING if step.breaks_connections else ""}"'
+def _fault_line(fault: Fault) -> str:
+    seconds = f"{fault.seconds:.3f}".rstrip("0").removesuffix(".")
+    return f'"{fault} for {seconds} s{BREAKING if fault.breaks_connections else ""}",'
+
+
+def _function_line(step: UserStep) -> str:
+    """Only a global function has a name that can be pasted. A lambda, closure, method or `partial` has none."""
+    if inspect.isfunction(step.function) and step.function.__globals__.get(step.name) is step.function:
+        return f"{step.name},"
+    return f"{step.place},  # this function of your original list"

@@ -24,7 +24,7 @@ from .nodes import NodeProcess, create_nodes, node_names, own_addresses, reserve
 from .own_schedule import fault_kinds
 from .relay import Relay, raise_descriptor_limit
 from .router import Router
-from .schedule import PARTITIONS, Fault, Round, Step, StepFunction, faults_in, step_name
+from .schedule import PARTITIONS, Fault, Round, Step, UserStep, faults_in
 from .stalls import NO_PROGRESS, never_ready_lines, no_progress_lines
 from .workspace import create_workspace
 
@@ -209,18 +209,24 @@ class Run:
             # A run has one such crash, so no write at all may overwrite another until the nodes are dead.
             if next_step.kind == CRASH and (next_step.is_total or next_step.leaves_no_majority):
                 self.clients.set_sharing(False)
+        else:
+            self.clients.set_sharing(False)
         self._await_write_once(victims, 0, spared)
 
-    def _take_step(self, function: StepFunction) -> None:
-        name, patience = step_name(function), self._settings.patience
+    def _take_step(self, step: UserStep) -> None:
+        """Run a function. It may lose a write at any moment, so no write may overwrite another meanwhile."""
+        name, patience = step.name, self._settings.patience
+        self.clients.set_sharing(False)
         self._mark(f"the step `{name}` begins")
-        error_text = self.clients.start_step(function, list(self._nodes))
-        if not self._wait(error_text.done, patience):
+        failure = self.clients.start_step(step, list(self._nodes))
+        if not self._wait(failure.done, patience):
             problem = f"the step `{name}` has not ended within {patience:g} s, or keeps returning False"
             raise _Abandoned(STEP_FAILED, problem, "hint: give each of its requests a timeout, or raise `patience`")
-        if text := error_text.result():
-            hint = "hint: a step that returns False is called again"
-            raise _Abandoned(STEP_FAILED, printable(f"the step `{name}` has raised {text}"), hint)
+        if lines := failure.result():
+            if self._restarting:
+                lines.append("hint: after a crash, a step does not wait for the nodes to listen")
+            raise _Abandoned(STEP_FAILED, *map(printable, lines))
+        self.clients.set_sharing(True)
 
     # --- faults -------------------------------------------------------------------------------------------------------
 

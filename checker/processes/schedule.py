@@ -71,17 +71,28 @@ class Fault:
 
 
 StepFunction = Callable[[Sequence[Node]], bool | None]
-Step = Fault | StepFunction
+
+
+@dataclass(frozen=True)
+class UserStep:
+    """A function in the user's schedule. `place` is the expression that finds it there, such as `schedule[2]`."""
+
+    function: StepFunction
+    place: str
+
+    @property
+    def name(self) -> str:
+        name = getattr(self.function, "__name__", "")
+        return name if name.isidentifier() else self.place
+
+
+Step = Fault | UserStep
 Round = list[Step]
 """The steps after which the cluster must recover."""
 
 
 def faults_in(steps: Round) -> list[Fault]:
     return [step for step in steps if isinstance(step, Fault)]
-
-
-def step_name(function: StepFunction) -> str:
-    return getattr(function, "__name__", None) or repr(function)
 
 
 def group_rounds(schedule: Sequence[Fault]) -> list[Round]:

@@ -12,7 +12,7 @@ from . import PRIVATE_NETWORK_OPTION
 from .clients import READY_SECONDS
 from .namespaces import adopted_threads
 from .router import NETWORKS, Router
-from .schedule import Fault, Round, faults_in, step_name
+from .schedule import Fault, Round, faults_in
 
 if TYPE_CHECKING:
     from .run import Run
@@ -60,7 +60,7 @@ def no_progress_lines(run: Run, function: str, seconds: float) -> list[str]:
 def _round_name(steps: Round) -> str:
     faults = faults_in(steps)
     names = [f"a burst of {len(faults)} faults"] if len(faults) > 1 else [f"the {fault}" for fault in faults]
-    names += [f"`{step_name(step)}`" for step in steps if not isinstance(step, Fault)]
+    names += [f"`{step.name}`" for step in steps if not isinstance(step, Fault)]
     return " and ".join(names)
 
 

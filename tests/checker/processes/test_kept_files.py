@@ -28,9 +28,10 @@ def test_a_pass_that_warns_keeps_its_first_such_run_with_marked_output(monkeypat
         outputs.append(nodes[1].folder.with_suffix(".txt").read_text())
 
     outputs = []
+    schedule = ["crash of n1 for 0 s", "pause of n0 for 0 s", read_output]  # The pause waits for the restart.
     warn_if(monkeypatch, bool)
     with pytest.warns(UserWarning, match="warning: odd\nThe folder failed-runs/.*/warned-seed-1 has"):
-        report = replace(STORE, command=greeting, schedule=["crash of n1 for 0 s", read_output]).check(2)
+        report = replace(STORE, command=greeting, schedule=schedule).check(2)
     [folder] = Path("failed-runs").glob("*/*")
     assert str(folder) in report
     assert {"history.jsonl", "schedule.txt", "report.txt", "n0"} <= {path.name for path in folder.iterdir()}
@@ -38,7 +39,7 @@ def test_a_pass_that_warns_keeps_its_first_such_run_with_marked_output(monkeypat
     moment = r"--- comitia: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}[+-]\d\d:\d\d, at \d+\.\d\d s: "
     assert re.sub(moment, "", (folder / "n1.txt").read_text()).splitlines() == [
         *("the run begins", "started", "the crash of n1 begins", "the crash of n1 ends"),
-        *("started", "the step `read_output` begins"),
+        *("started", "the pause of n0 begins", "the pause of n0 ends", "the step `read_output` begins"),
     ]
     assert "the crash of n1 begins" in (folder / "n0.txt").read_text()
 

@@ -3,8 +3,11 @@
 import hashlib
 import re
 import sys
+import threading
 from dataclasses import replace
+from functools import partial
 from operator import attrgetter
+from pathlib import Path
 
 import pytest
 from comitia import Refused, SpecError
@@ -130,23 +133,78 @@ def test_a_lack_of_progress_names_the_whole_burst(monkeypatch):
     report = str(failure_of(call=needing_operator()[0], schedule=schedule))
     assert "after a burst of 2 faults and `look`" in report
     assert "put a function after that fault in `schedule`" in report
-    assert '        "crash of all nodes for 0 s",\n        look,\n    ],\n]' in report
+    assert '        "crash of all nodes for 0 s",\n        schedule[1],  # ' in report
 
 
-def test_an_exception_of_a_step_fails_the_run():
-    failure = failure_of(schedule=[lambda nodes: {}["leader"]])
+@pytest.mark.parametrize(
+    ("step", "message"),
+    [
+        (lambda nodes: {}["leader"], "has raised KeyError: 'leader' (test_own_schedule.py:"),
+        (lambda nodes: pytest.fail("replicas differ"), "has raised Failed: replicas differ (test_own_schedule.py:"),
+        (lambda nodes: [False], "has returned [False]"),
+    ],
+    ids=["exception", "pytest.fail", "result"],
+)
+def test_a_failed_step_keeps_the_evidence(step, message):
+    failure = failure_of(schedule=[step])
     assert failure.rule == "step failed"
-    assert "has raised KeyError: 'leader' (test_own_schedule.py:" in str(failure)
+    assert f"the step `schedule[0]` {message}" in str(failure)
+    assert "schedule=[\n    schedule[0]," in next(Path("failed-runs").rglob("report.txt")).read_text(encoding="utf-8")
+
+
+def compact(nodes, level=0):
+    return None
+
+
+def test_a_printed_schedule_names_the_same_functions():
+    def functions(rounds):
+        return [getattr(step, "function", None) for steps in rounds for step in steps]
+
+    schedule = [
+        compact,
+        ["crash of n0", lambda nodes: None],
+        partial(compact, level=1),
+        needing_operator()[1],
+        [].append,
+    ]
+    rounds = read_schedule(replace(STORE, schedule=schedule))
+    text = schedule_text(rounds)
+    setting = eval(f"dict({text})", {"compact": compact, "schedule": schedule})
+    assert functions(read_schedule(replace(STORE, **setting))) == functions(rounds)
+    assert "    compact,\n" in text
+
+
+@pytest.mark.pinned
+def test_no_write_hides_one_that_a_function_loses():
+    values, lost_keys = {}, set()
+    written = threading.Semaphore(0)
+    is_switching = threading.Event()
+
+    def lossy_call(node, function, key, value):
+        if function == "read":
+            return None if key in lost_keys and not is_switching.is_set() else values.get(key)
+        values[key] = value
+        lost_keys.discard(key)
+        if is_switching.is_set():
+            written.release()
+        return None
+
+    def switch_over(nodes):
+        is_switching.set()
+        for _ in range(4):
+            written.acquire()
+        lost_keys.add(max(values.copy(), key=lambda key: int(values[key])))
+        for _ in range(2):
+            written.acquire()
+        is_switching.clear()
+
+    failure = failure_of(call=lossy_call, count=1, faults=[], schedule=[switch_over])
+    assert failure.rule == "not linearizable"
 
 
 def test_a_step_that_never_succeeds_fails_the_run(short_waits):
     short_waits("_take_step")
     assert "keeps returning False" in str(failure_of(schedule=[lambda nodes: False]))
-
-
-def test_a_step_must_return_a_boolean_or_nothing():
-    with pytest.raises(SpecError, match=r"`<lambda>` has returned \[False\]"):
-        replace(STORE, schedule=[lambda nodes: [False]]).check(1)
 
 
 def test_a_pass_names_what_its_own_schedule_has_left_out():
