@@ -51,6 +51,11 @@ class Action(NamedTuple):
     arguments: Names = ()
     """Those of `names` that are parameters of the action's definition."""
 
+    @property
+    def choice(self) -> object:
+        """Identify the action and its arguments. The disjuncts within an action are branches of one choice."""
+        return self.name, self.span, tuple((local.name, value) for local, value in self.names)
+
 
 def split(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> Iterator[Action]:
     """Yield the actions that `analysis.actions` names, once for each choice of their arguments."""
@@ -158,9 +163,8 @@ def _choices(actions: Iterable[Action]) -> list[list[list[Action]]]:
     """Group by the action, and then by its arguments. Each disjunct within an action is a branch of its own."""
     groups: dict[tuple[str, Span], dict[object, list[Action]]] = {}
     for action in actions:
-        arguments = tuple((local.name, value) for local, value in action.names)
         choices = groups.setdefault((action.name, action.span), {})
-        choices.setdefault(arguments, []).append(action)
+        choices.setdefault(action.choice, []).append(action)
     return [list(choices.values()) for choices in groups.values()]
 
 

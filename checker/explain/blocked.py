@@ -8,14 +8,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
 
 from ...model.semantics import ir
+from ...model.source import Span
 from ...model.structs import replace
 from ..results.check_result import UNNAMED_ACTION
 from ..results.explanation import ActionStatus, FairnessNote
 from .actions import Action, closest_refusals, split, waiting, with_formulas
-from .evaluator import Evaluator, Scope
-from .guards import complete_paths
+from .evaluator import BudgetExhausted, Evaluator, Scope
+from .guards import Condition, Guard, complete_paths, false_guards, latest_guards
 from .operands import binding
 from .predicates import explain
 from .quoting import source_text
@@ -27,6 +29,8 @@ CONDITION_SIZE = 6
 
 Fair = tuple[ir.Fairness, Scope]
 """One instance of WF or SF."""
+Idle = tuple[Action, list[Condition]]
+"""A choice of arguments that changes nothing, and the conditions that cause this."""
 
 
 def blocked_notes(
@@ -39,9 +43,8 @@ def blocked_notes(
     actions = _fair_actions(evaluator, conditions, loop)
     actions.sort(key=lambda action: not any(binding("", value).text in focus for _, value in action.names))
     refusals = with_formulas(evaluator, closest_refusals(evaluator, actions))
-    if len(loop) == 1:
-        for status in _idle_statuses(evaluator, refusals.unexplained, loop[0]):
-            yield _note(status, "is fair, but changes nothing")
+    for status in _idle_statuses(evaluator, _idle_choices(evaluator, actions, refusals.unexplained)):
+        yield _note(status, "is fair, but changes nothing")
     for status in blocking_guards(evaluator, refusals.refused):
         yield _note(status, "is fair, but is never enabled in the loop")
 
@@ -71,16 +74,50 @@ def _named(action: Action, condition: ir.Fairness, scope: Scope, evaluator: Eval
     return action._replace(name=source_text(condition.span), names=names + action.names)
 
 
-def _idle_statuses(evaluator: Evaluator, enabled: Sequence[Action], last: Scope) -> Iterator[ActionStatus]:
+def _idle_choices(evaluator: Evaluator, actions: Sequence[Action], enabled: Sequence[Action]) -> list[Idle]:
+    """Find the enabled choices that change nothing in any state of the loop, with half of the budget."""
+    branches: dict[object, list[Action]] = {}
+    for action in actions:
+        branches.setdefault(action.choice, []).append(action)
+    idle: list[Idle] = []
+    with suppress(BudgetExhausted), evaluator.half_budget():
+        for action in enabled:
+            if (conditions := _idle_conditions(evaluator, branches[action.choice])) is not None:
+                idle.append((action, conditions))
+    return idle
+
+
+def _idle_conditions(evaluator: Evaluator, branches: Sequence[Action]) -> list[Condition] | None:
+    """Return the conditions under which a choice changes nothing, or None if it may change something.
+
+    A state in which the choice is disabled contributes its guard.
+    """
+    idle: dict[int, Guard] = {}
+    for branch in branches:
+        for path in complete_paths(evaluator, branch.expr, branch.scope):
+            if path.scope.next != branch.scope.current:
+                return None
+            idle.setdefault(path.state, path)
+    if not idle:
+        return None
+
+    # A FALSE condition is the likelier cause, and a later one is the more specific.
+    conditions = [condition for path in idle.values() for condition in reversed(path.conditions)]
+    disabled = (branch for branch in branches if len(branch.scope.history) not in idle)
+    guards = [guard for branch in disabled for guard in false_guards(evaluator, branch.expr, branch.scope) or ()]
+    for guard in latest_guards(guards):
+        if not guard.is_empty_choice:
+            conditions.append(Condition(guard.expr, guard.scope, False))
+    distinct: dict[Span, Condition] = {}
+    for condition in sorted(conditions, key=lambda condition: condition.holds):
+        distinct.setdefault(condition.expr.span, condition)
+    return list(distinct.values())[:MAX_CONDITIONS]
+
+
+def _idle_statuses(evaluator: Evaluator, idle: Sequence[Idle]) -> Iterator[ActionStatus]:
     """Explain the actions that are enabled but change nothing, as busy waiting does, by the conditions of their IFs."""
     statuses: dict[object, ActionStatus] = {}
-    for action in enabled:
-        paths = complete_paths(evaluator, action.expr, action.scope)
-        if not paths or any(path.scope.next != last.current for path in paths):
-            continue
-        # A FALSE condition is the likelier cause, and a later one is the more specific.
-        latest_first = paths[0].conditions[::-1]
-        conditions = sorted(latest_first, key=lambda condition: condition.holds)[:MAX_CONDITIONS]
+    for action, conditions in idle:
         guard = frozenset(condition.expr.span for condition in conditions)
         bindings = tuple(binding(local.name, value) for local, value in action.names)
         key = action.span, frozenset((expr.span, holds) for expr, _, holds in conditions)
@@ -88,7 +125,7 @@ def _idle_statuses(evaluator: Evaluator, enabled: Sequence[Action], last: Scope)
             statuses[key] = replace(first, peers=first.peers + bindings[:1])
             continue
         reasons = [
-            replace(reason, is_conjunct=True, state=len(last.history))
+            replace(reason, is_conjunct=True, state=len(scope.history))
             for expr, scope, holds in conditions
             for reason in explain(evaluator, expr, scope, holds, CONDITION_SIZE)
         ]

@@ -64,6 +64,8 @@ class Scope(NamedTuple):
     """The calls that lead to the expression, outermost first, if they were recorded with `Entered.within`."""
     from_next: frozenset[ir.Local] = frozenset()
     """The local names whose values depend on the next state, as `b` does in the call `Grows(x, x')`."""
+    arguments: Mapping[ir.Local, tuple[ir.Expr, Scope]] = {}
+    """For each parameter among `values`: the argument that gave the value, and the scope of the call."""
 
     @staticmethod
     def at(steps: Sequence[Step], successor: State | None = None) -> Scope:
@@ -268,7 +270,8 @@ class Evaluator:
         bound = {fresh[param]: value for param, value in values.items()}
         arguments = tuple((fresh[param], expression(passed[param])) for param in values)
         from_next = [local for local, argument in arguments if self.reads_next(argument, scope)]
-        return Entered(definition, body, scope.bind(bound, from_next), arguments)
+        origins = {**scope.arguments, **{local: (argument, scope) for local, argument in arguments}}
+        return Entered(definition, body, scope.bind(bound, from_next)._replace(arguments=origins), arguments)
 
     def _argument_values(
         self, definition: ir.Definition, passed: Mapping[ir.Local, ir.Argument], scope: Scope

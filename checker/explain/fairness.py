@@ -21,6 +21,7 @@ from ..results.explanation import FairnessNote
 from .actions import interleaved
 from .blocked import blocked_notes
 from .evaluator import Scope, attempt, operands_of
+from .jumps import has_same_view
 from .quoting import source_text
 from .temporal import Behaviour, disjoin, is_universal
 
@@ -180,14 +181,23 @@ def _find_untaken_actions(lasso: Behaviour, relation: ir.Expr, loop: Sequence[Sc
     for scope in loop:
         generated: list[tuple[State, int, tuple[object, ...]]] = []
         attempt(partial(successors, scope.current, generated.append))
+        matching = _matching_successors(lasso, [successor for successor, _, _ in generated], scope)
         for successor, label, arguments in generated:
             lasso.evaluator.spend()
             call = _Call(program.labels[label].name or "Next", tuple(map(brief, arguments)))
             if successor != scope.current:
                 steps.setdefault(call, []).append(_Exit(len(scope.history), scope.current, successor))
-                if successor == scope.next:
+                if successor in matching:
                     taken.add(call)
     return {call: exits for call, exits in steps.items() if call not in taken}
+
+
+def _matching_successors(lasso: Behaviour, successors: Sequence[State], step: Scope) -> Collection[State]:
+    """Return the successors for which a step of the loop may stand. See `jumps` for a step that has none exactly."""
+    assert step.next is not None
+    if step.next == step.current or step.next in successors:
+        return {step.next}
+    return {state for state in successors if has_same_view(lasso.evaluator, state, step.next)} or set(successors)
 
 
 def _untaken_note(

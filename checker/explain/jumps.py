@@ -6,11 +6,13 @@ another state than the one at which the step before has ended.
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import pairwise
 
 from ...model.structs import replace
+from ..interpreted.program import State
 from ..results.explanation import Explanation
-from .evaluator import Scope
+from .evaluator import Evaluator, Scope, attempt
 from .temporal import Behaviour
 
 
@@ -23,15 +25,40 @@ def with_jumps(explanation: Explanation, behaviour: Behaviour) -> Explanation:
         return explanation
 
     closing = [] if behaviour.loop is None else [behaviour.states[behaviour.loop]]
+    steps = list(pairwise([*behaviour.states, *closing]))
     jumps = tuple(
         index
-        for index, (before, after) in enumerate(pairwise([*behaviour.states, *closing]), start=1)
+        for index, (before, after) in enumerate(steps, start=1)
         if before != after and evaluator.truth(problem.next, Scope(before, after)) is False
     )
     if not jumps:
         return explanation
-    hint = (
-        f"the specification does not allow step {jumps[0] + 1} as shown, because the {reductions} has merged different "
-        f"states; check without the {reductions} to confirm the violation"
-    )
+    number = jumps[0] + 1
+    if differing := _hidden_difference(evaluator, *steps[jumps[0] - 1]):
+        finding = f"allows step {number} only with another value of {', '.join(differing)}, which the VIEW ignores"
+    else:
+        finding = f"does not allow step {number} as shown, because the {reductions} has merged different states"
+    hint = f"the specification {finding}; check without the {reductions} to confirm the violation"
     return replace(explanation, jumps=jumps, hints=(*explanation.hints, hint))
+
+
+def has_same_view(evaluator: Evaluator, state: State, other: State) -> bool:
+    view = evaluator.problem.view
+    value = None if view is None else evaluator.value(view.expr, Scope(state))
+    return view is not None and value is not None and value == evaluator.value(view.expr, Scope(other))
+
+
+def _hidden_difference(evaluator: Evaluator, before: State, after: State) -> list[str]:
+    """Name the variables in which `after` differs from the nearest successor with its VIEW, if there is one."""
+    problem = evaluator.problem
+    assert problem.next is not None
+    if problem.view is None:
+        return []
+    generated: list[tuple[State, int, tuple[object, ...]]] = []
+    attempt(partial(evaluator.program.compile_steps(problem.next), before, generated.append))
+    differences = (
+        [variable.name for variable in problem.module.variables if successor[variable.index] != after[variable.index]]
+        for successor, _, _ in generated
+        if has_same_view(evaluator, successor, after)
+    )
+    return min(differences, key=len, default=[])

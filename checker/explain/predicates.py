@@ -22,7 +22,7 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ..results.explanation import Binding, Form, Reason
 from .evaluator import Evaluator, Scope, operands_of
-from .operands import chosen, observed, quoted, values_read
+from .operands import chosen, observed, quoted, used_names, values_read
 from .quoting import comment_above, comment_on_conjunct, quantifier_text, source_text
 from .ranking import closest, closest_first
 from .relations import broken_part
@@ -184,6 +184,8 @@ class _Explainer:
             return self._explain_call(expr, scope, holds, depth)
         if isinstance(expr, ir.Quantifier):
             return self._explain_quantifier(expr, scope, holds, depth)
+        if isinstance(expr, ir.LocalRef) and not holds and expr.local in scope.arguments:
+            return self._explain_parameter(expr, scope, depth)
 
         if negated := operands_of(expr, r"\lnot"):
             return self._explain_negation(expr, negated[0], scope, holds, depth)
@@ -219,6 +221,14 @@ class _Explainer:
             because=tuple(self.reasons(entered.body, entered.scope, holds, depth)),
             comment=comment_above(entered.definition.span),
         )
+
+    def _explain_parameter(self, expr: ir.LocalRef, scope: Scope, depth: int) -> Reason | None:
+        """Explain a FALSE parameter by its argument, unless that is a literal or was evaluated in another state."""
+        argument, caller = scope.arguments[expr.local]
+        if isinstance(argument, ir.Literal) or caller.current != scope.current:
+            return None
+        because = tuple(self.reasons(argument, caller, False, depth))
+        return self._node(expr, scope, False, bindings=used_names(self.evaluator, argument, caller), because=because)
 
     def _explain_quantifier(self, expr: ir.Quantifier, scope: Scope, holds: bool, depth: int) -> Reason | None:
         """Explain a quantifier by one instance: the one that decides it, or the one that comes closest."""

@@ -110,6 +110,8 @@ def _part(evaluator: Evaluator, expr: ir.Expr, scope: Scope, keys: Keys) -> Conj
             return _part(evaluator, expr.body, scope.bind({local: key}), rest)
         case ir.If() if (truth := evaluator.truth(expr.condition, scope)) is not None:
             return _part(evaluator, expr.then if truth else expr.otherwise, scope, keys)
+        case ir.LocalRef() if expr.local in scope.arguments:
+            return _part(evaluator, *scope.arguments[expr.local], keys)
         case ir.Except():
             return _updated_part(evaluator, expr, scope, keys)
         case _:

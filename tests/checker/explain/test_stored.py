@@ -44,6 +44,24 @@ def test_an_entry_is_explained_with_its_own_index_and_old_value(report):
     assert "step 3 stored FALSE in checks[2], for i = 2" in lines and any("3 - i = 1" in line for line in lines)
 
 
+@pytest.mark.parametrize(
+    ("initial", "stored", "argument", "invariant"),
+    [
+        ("TRUE", "(ok /\\ c)", "n' < 2", "ok"),
+        ("TRUE", "Both(ok, c)", "n' < 2", "ok"),
+        ("<<TRUE>>", "c", "<<n' < 2>>", "ok[1]"),
+    ],
+)
+def test_a_parameter_is_explained_by_its_argument(report, initial, stored, argument, invariant):
+    body = rf"""VARIABLES n, ok
+Init == n = 0 /\ ok = {initial}
+Both(a, b) == a /\ b
+Check(c) == ok' = {stored}
+Next == n < 5 /\ n' = n + 1 /\ Check({argument})
+Inv == {invariant}"""
+    assert "FALSE n' < 2, from state 2 to 3" in report(body, "INVARIANT Inv")
+
+
 @pytest.mark.parametrize(("initial", "stored"), [("TRUE", "FALSE"), ("FALSE", "Small(n)")])
 def test_a_literal_or_an_initial_value_needs_no_explanation(report, initial, stored):
     lines = report(MODULE.format(initial=initial, stored=stored, invariant="checks"), "INVARIANT Inv")

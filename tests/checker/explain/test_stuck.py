@@ -74,6 +74,25 @@ Live == <>(x = 9)"""
     assert "Touch is fair, but changes nothing" in lines
 
 
+@pytest.mark.parametrize(
+    ("branch", "facts"),
+    [
+        ("x > 5 THEN x' = 9", ["FALSE x > 5, in state 1"]),
+        ("t = 1 THEN x > 5 /\\ x' = 9", ["FALSE t = 1, in state 1", "FALSE x > 5, in state 2"]),
+        ("t = 1 THEN x' = 9", []),
+    ],
+)
+def test_a_fair_action_that_changes_nothing_is_explained_while_a_timer_runs(report, branch, facts):
+    body = rf"""VARIABLES x, t
+Tick == t' = 1 - t /\ UNCHANGED x
+Retry == IF {branch} /\ t' = t ELSE UNCHANGED <<x, t>>
+Spec == x = 0 /\ t = 0 /\ [][Tick \/ Retry]_<<x, t>> /\ WF_t(Tick) /\ WF_x(Retry)
+Live == <>(x = 9)"""
+    lines = report(body, LIVE)
+    assert ("Retry; its step changes nothing" in lines) == bool(facts)
+    assert [line for line in lines if line.startswith("FALSE") and ", in state" in line] == facts
+
+
 @pytest.mark.parametrize("first", ['clock = "zero"', 'clock # "one"'])
 def test_guards_that_never_hold_together_are_each_shown_in_their_own_state(report, tmp_path, first):
     body = rf"""VARIABLES clock, up
@@ -124,7 +143,20 @@ Live == <>(x = 2)"""
     lines = report(body, f"{LIVE} {view}", width=200)
     marked = [line[0] for line in lines if line.endswith("<- impossible step")]
     assert marked == (["3"] if view else [])
-    assert any("does not allow step 3" in line for line in lines) == bool(view)
+    hint = "allows step 3 only with another value of laps, which the VIEW ignores"
+    assert any(hint in line for line in lines) == bool(view)
+
+
+def test_the_action_that_closes_a_loop_under_a_view_counts_as_taken(report):
+    body = r"""VARIABLES x, last
+Up == x = 0 /\ x' = 1 /\ last' = "up"
+Reset == x = 1 /\ x' = 0 /\ last' = "reset"
+Win == x = 1 /\ x' = 2 /\ last' = "win"
+Spec == x = 0 /\ last = "init" /\ [][Up \/ Reset \/ Win]_<<x, last>> /\ WF_x(Up) /\ WF_x(Reset)
+View == x
+Live == <>(x = 2)"""
+    lines = report(body, f"{LIVE} VIEW View", width=200)
+    assert [line.split()[0] for line in lines if "never taken" in line] == ["Win"]
 
 
 def test_a_warning_that_two_conjuncts_give_is_printed_once(report):
