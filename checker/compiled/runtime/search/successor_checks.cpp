@@ -90,8 +90,8 @@ struct Pending {
     u32 checked_steps[1 << CHECKED_STEP_BITS];  // see `repeats_step`
     u64 capacity;
     // The following arrays each have room for all successors of the batch.
-    u8* parents;        // for each successor, the index of its parent in `states`
-    u32* unknown;       // the indices of the successors that no filter has dropped yet
+    u8* parents;   // for each successor, the index of its parent in `states`
+    u32* unknown;  // the indices of the successors that no filter has dropped yet
     Candidate* candidates;
     StateId* ids;       // for the graph: the id of each successor, or NO_ID if it violates a constraint
     u32* recent_slots;  // for the graph: each successor's slot in `recent`, or NO_SLOT

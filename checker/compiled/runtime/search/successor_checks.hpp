@@ -29,7 +29,7 @@ struct Finding {
 
 constexpr Finding NOTHING_FOUND{};
 
-extern bool are_all_packed;          // true if all variables are packed, so that states have nothing to intern
+extern bool are_all_packed;           // true if all variables are packed, so that states have nothing to intern
 extern bool interns_new_states_only;  // true if no predicate reads a duplicate state, so duplicates need no interning
 
 // True while this worker interns only the states that satisfy the constraints.

@@ -38,7 +38,7 @@ COLD static void grow_successors() {
     epoch++;  // memo tables may point into the old buffer
 }
 
-constexpr u32 MOST_INLINED_WORDS = 8;  // `copy_values` needs no call for so many
+constexpr u32 MOST_INLINED_WORDS = 8;                      // `copy_values` needs no call for so many
 enum StepColumn { LABEL_AT, HIT_AT, COUNT_AT, WORDS_AT };  // the entries of the array that describes a step
 
 INLINED static bool is_never_counted(u32 hit) { return hit != NO_HIT && hits[hit] == 0; }
