@@ -277,7 +277,7 @@ def _outside_domain(function: Value, argument: Value) -> NoReturn:
             got=f"`{argument}`",
             hint=did_you_mean(argument, fields),
         )
-    if function[0].is_sequence and (type(argument) is int or len(function) > 1):
+    if function[0].is_sequence and (type(argument) is int or (is_set(argument) and len(function) > 1)):
         count = len(function) - 1
         raise EvaluationError(
             f"the sequence {brief(function)} has no element {shown}",
