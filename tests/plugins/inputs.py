@@ -17,6 +17,7 @@ from comitia.checker.targets.catalog import bundled_protocols, catalog, proofs
 from comitia.model.caching import CACHE_VARIABLE
 
 from ..tools.runner import project_files
+from .times import TABLE
 
 CODE = "code"
 SETTINGS = (
@@ -36,7 +37,7 @@ SETTINGS = (
 """The options that change what a test does."""
 TEMPORARY_PATHS = (CACHE_VARIABLE, "COMITIA_WINDOWS_PYTHON")
 """These variables differ in each run."""
-SERVICES = ("impl/runtime", "tests/impl/runtime")
+SERVICES = ("impl/runtime", "tests/impl/runtime", "checker/processes", "tests/checker/processes")
 """No test of a protocol's job imports these folders, as `test_inputs.py` checks."""
 
 
@@ -84,7 +85,8 @@ def is_input(name, job):
         return True
     is_page = name.endswith(".md") and not name.startswith(("specs/", "tests/testdata/"))
     is_test_module = name.startswith("tests/") and Path(name).match("test_*.py")  # nothing imports one
-    return not (is_page or is_test_module or name.startswith(unrelated_folders(job)))
+    # The times decide to which job a case belongs, but not its result.
+    return not (is_page or is_test_module or name == TABLE or name.startswith(unrelated_folders(job)))
 
 
 class Inputs:

@@ -22,6 +22,8 @@ from .inputs import CODE, is_input
         ("pyproject.toml", True),
         ("specs/raft/Raft.tla", False),
         ("impl/runtime/replica.py", False),
+        ("checker/processes/run.py", False),
+        ("tests/times.json", False),
         ("tests/test_manual.py", False),
         ("CHANGELOG.md", False),
     ],
@@ -47,7 +49,9 @@ def test_no_job_of_a_protocol_uses_the_services():
         seen |= pending
         pending = {helper for path in pending for helper in imported_helpers(path)} - seen
     imports = [(path, ast.unparse(node)) for path in seen for node in import_statements(path)]
-    assert [(path, text) for path, text in imports if re.search(r"(impl|\s)\.+runtime|impl import runtime", text)] == []
+    services = re.compile(r"(impl|\s)\.+runtime|impl import runtime|checker(\.| import )processes")
+    assert [(path, text) for path, text in imports if services.search(text)] == []
+    assert [path for path in seen if re.search(r"\bProcesses\b", path.read_text("utf-8"))] == []
 
 
 def test_the_workflow_runs_every_job():
