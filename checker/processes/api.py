@@ -15,13 +15,13 @@ from ..conformance.batch import Judge
 from ..hosts.failures import TOO_LITTLE, RunFailed, seed_list
 from ..hosts.plan import KINDS
 from ..results.exercised import Exercised
-from .capacity import find_key_limit
+from .capacity import ExaminedRun
 from .clients import CAS, FUNCTIONS, READ, WRITE, ClientFunction, ReadyFunction
 from .evidence import WarnedRuns
 from .nodes import CommandLine, Node, node_names
 from .own_schedule import Schedule, is_blocking, read_schedule
 from .reports import failure, give_warnings, success_lines, warning_lines
-from .run import NAMESPACES, NETWORKS, RELAY, Run
+from .run import NAMESPACES, NETWORKS, RELAY
 from .schedule import ALL_KINDS, NAMESPACE_KINDS, PARTIAL, PARTITIONS, Round, draw_schedule, group_rounds
 from .sockets import can_look_up_sockets
 from .verdicts import RunResult, judge_run
@@ -132,7 +132,7 @@ class Processes:
         """Run one seed. Repeat it with fewer keys if the closing writes have filled the store."""
         __tracebackhide__ = True
         with ExitStack() as resources:
-            run = Run(self, seed, resources, key_limit)
+            run = ExaminedRun(self, seed, resources, key_limit)
             run.play(self._rounds(seed))
             result = judge_run(self, run, judge)
             if not result.findings:
@@ -140,8 +140,7 @@ class Processes:
                 return result
             error = failure(run, result, judge)
 
-        may_be_full = run.has_write_stall and run.clients.closed_count > 0 and not result.violations
-        if not may_be_full or (key_limit := find_key_limit(self, run)) is None:
+        if result.violations or (key_limit := run.find_key_limit()) is None:
             raise error
         return self._check_seed(seed, judge, warned_runs, key_limit)
 

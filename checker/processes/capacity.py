@@ -1,71 +1,201 @@
-"""Finds out whether a run has stalled only because the store is full.
+"""Finds out whether a run has failed only because the store is full.
 
 Closing writes take several times as many keys as the other writes, and a correct store may hold only a few. But a fault
-can also leave a store unable to write. So a store counts as full only if it stops at the same size without any fault,
-and then still returns each value. Whether it refuses updates too, as under a quota, says nothing about a bug.
+can also leave a store unable to write, or end a node. So a new cluster gets the same keys and values without any fault.
+The store counts as full only if that cluster then fails the same calls in the same way. In doubt, the failure stands.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
-from contextlib import ExitStack
-from typing import TYPE_CHECKING
+import json
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import ExitStack, suppress
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from ...model.diagnostics import quantity
-from .keys import Purpose
-from .reports import failure
-from .run import MAX_OUTAGES, Run
+from ..hosts.failures import HISTORY, TOO_LITTLE
+from .clients import CAS, READ
+from .probe import Probe
+from .run import MAX_OUTAGES, Abandoned, Run
 from .schedule import Round
-from .verdicts import judge_run
 
 if TYPE_CHECKING:
-    from .api import Processes
+    pass
 
-TOLERANCE = 1.2
-"""Under a limit in bytes, the number of keys that fit depends on the lengths of the values."""
+T = TypeVar("T")
 
 
-class _FillingRun(Run):
-    """Inserts keys without faults, until the store has more than `most` keys or takes no more."""
+class _Call(NamedTuple):
+    """A finished call. `value` is what it has read, or has tried to write."""
 
-    def __init__(self, settings: Processes, seed: int, resources: ExitStack, most: float) -> None:
-        super().__init__(settings, seed, resources)
-        self._most = most
-        self.is_full = False
+    node: str
+    is_read: bool
+    key: int
+    value: str | None
+    outcome: str
+    ended: float
+
+
+class _Stall(NamedTuple):
+    """The state of a stalled cluster. The probes write `value`, which is as long as the clients' latest one."""
+
+    contents: dict[int, str]
+    value: str
+    refused_keys: Sequence[int]
+    """A key that the cluster has not taken, and an unused one."""
+    takes_update: bool
+
+
+class _ProbedRun(Run):
+    @property
+    def _retry_seconds(self) -> float:
+        return MAX_OUTAGES * self._settings.outage
+
+    def _perform(self, work: Callable[[Probe], T]) -> T:
+        """Run `work` in a thread that reaches the nodes, and watch the nodes meanwhile."""
+        probe = Probe(self._settings.call, self._nodes, self._settings.interval)
+        result = self.clients.start_task("probe", partial(work, probe))
+        try:
+            while not result.done():
+                self._await_call(probe, result.done)
+        finally:
+            probe.cancelled.set()
+        return result.result()
+
+    def _await_call(self, probe: Probe, is_done: Callable[[], bool]) -> None:
+        count = probe.call_count
+        if not self._wait(lambda: is_done() or probe.call_count > count, self._settings.patience):
+            raise Abandoned(TOO_LITTLE, "the probe is stuck in a call")
+
+    def _read_calls(self) -> list[_Call]:
+        calls: list[_Call] = []
+        for entry in map(json.loads, (self.folder / HISTORY).read_bytes().splitlines()):
+            if "key" in entry and entry["type"] != "invoke":
+                function, key = entry["f"], int(entry["key"].removeprefix("k"))
+                value = entry["value"][1] if function == CAS else entry["value"]
+                calls.append(_Call(entry["node"], function == READ, key, value, entry["type"], entry["seconds"]))
+        return calls
+
+
+class ExaminedRun(_ProbedRun):
+    """A run that examines a stalled cluster before it ends the nodes."""
+
+    _stall: _Stall | None = None
+    _calls_before_exit: Sequence[_Call] = ()
+
+    def play(self, schedule: Sequence[Round]) -> None:
+        super().play(schedule)
+        if self.exit_code is not None and self.clients.closed_count and not self.has_write_stall:
+            self._calls_before_exit = self._read_calls()
+
+    def find_key_limit(self) -> str | None:
+        """Describe the store's limit, if that explains why this finished run has failed."""
+        stall, calls = self._stall, self._calls_before_exit
+        with ExitStack() as resources:
+            if stall and _Replay(self._settings, self.seed, resources).stalls_like(stall):
+                size = quantity(len(stall.contents), "key")
+                return f"seed {self.seed} has stalled with {size}, and without faults the store stops there too"
+            if calls and _Replay(self._settings, self.seed, resources).ends_like(calls, self.exit_code):
+                size = f"{quantity(len(_contents(calls)), 'key')}, up to k{max(call.key for call in calls)}"
+                return f"a node has ended in seed {self.seed} with {size}, and without faults one ends there too"
+        return None
 
     def _follow(self, schedule: Sequence[Round]) -> None:
-        clients = self.clients
-        self._start()
-        clients.stop_sharing(0)
-        while (count := len(clients.written_keys())) <= self._most:
-            clients.prompt_closing_write(Purpose.INSERT, clients.idle_writers(), 0, ())
-            if not self._wait(lambda: len(clients.written_keys()) > count, MAX_OUTAGES * self._settings.outage):
-                self._read_all_keys()
-                self.is_full = True
-                return
+        try:
+            super()._follow(schedule)
+        except Abandoned:
+            if self.has_write_stall and self.clients.closed_count:
+                with suppress(Abandoned):  # Such a cluster is not merely full, so the run reports its stall.
+                    self._examine()
+            raise
 
+    def _examine(self) -> None:
+        self._read_all_keys()
+        if not self.clients.stop(self._settings.patience):
+            self._history.close()
+            self._mark("writes have stalled, and further calls test whether the store is full")
+            self._stall = self._perform(self._fill_gaps)
 
-def find_key_limit(settings: Processes, stalled: Run) -> str | None:
-    """Fill a new cluster, and describe its limit if that explains the stall. Raise RunFailed for a wrong answer."""
-    __tracebackhide__ = True
-    stalled_keys = stalled.clients.written_keys()
-    with ExitStack() as resources:
-        run = _FillingRun(settings, stalled.seed, resources, _most_stored(stalled_keys, settings))
-        run.play([])
-        # The log of such a run shows nothing that the repeated seed would not.
-        result = judge_run(settings, run, None)
-        if result.violations:
-            result.gaps.clear()
-            raise failure(run, result, None)
-    keys = run.clients.written_keys()
-    if not run.is_full or len(stalled_keys) > _most_stored(keys, settings):
+    def _fill_gaps(self, probe: Probe) -> _Stall | None:
+        """Insert the absent keys from the lowest on, since a table by index still takes these when it has stalled."""
+        calls = self._read_calls()
+        contents = _contents(calls)
+        value = str(max(int(call.value or 0) for call in calls if not call.is_read) + 1)
+        unused_key = max(call.key for call in calls) + 1
+        for key in sorted({call.key for call in calls if call.outcome == "info"} - contents.keys()):
+            if isinstance(found := probe.read(key, 0), str):
+                contents[key] = found
+        for key in sorted(set(range(unused_key)) - contents.keys()):
+            if not probe.write(key, value, self._retry_seconds):
+                takes_update = probe.write(max(contents), value, self._retry_seconds)
+                return _Stall(contents, value, [key, unused_key], takes_update)
+            contents[key] = value
         return None
-    return (
-        f"seed {stalled.seed} has stalled with {quantity(len(stalled_keys), 'key')}, "
-        f"and without faults the store takes only {len(keys):,}, up to k{max(keys)}"
-    )
 
 
-def _most_stored(written: Collection[int], settings: Processes) -> float:
-    """Bound the keys of a full store. Each lower key may be there too, and so may one unanswered write of each node."""
-    return TOLERANCE * (max(written) + 1) + settings.count
+class _Replay(_ProbedRun):
+    """A cluster without faults, for one comparison."""
+
+    _is_alike = False
+    _work: Callable[[Probe], None]
+
+    def stalls_like(self, stall: _Stall) -> bool:
+        self._play(partial(self._compare_stall, stall))
+        return self._is_alike and self.finding is None
+
+    def ends_like(self, calls: Sequence[_Call], exit_code: int | None) -> bool:
+        self._play(partial(self._repeat_last_calls, calls))
+        return self._is_alike and self.exit_code == exit_code
+
+    def _play(self, work: Callable[[Probe], None]) -> None:
+        self._work = work
+        self.play([])
+
+    def _follow(self, schedule: Sequence[Round]) -> None:
+        self._start_nodes()
+        self._perform(self._work)
+        self._sleep(self._settings.outage)
+
+    def _compare_stall(self, stall: _Stall, probe: Probe) -> None:
+        taken = self._insert(probe, stall.contents | dict.fromkeys(stall.refused_keys, stall.value))
+        if not taken or not self._returns(probe, taken):
+            return
+        takes_update = probe.write(max(stall.contents.keys() & taken), stall.value, self._retry_seconds)
+        # Whether the last key fits under a quota depends on the order of the writes. A quota also stops updates.
+        difference = abs(len(taken) - len(stall.contents))
+        self._is_alike = (stall.takes_update and difference == 0) if takes_update else difference <= 1
+
+    def _repeat_last_calls(self, calls: Sequence[_Call], probe: Probe) -> None:
+        """Repeat the successful calls, and of each client the unanswered call with the highest key."""
+        since = calls[-1].ended - self._settings.outage
+        earlier = _contents(call for call in calls if call.ended < since)
+        if self._insert(probe, earlier) != earlier or not self._returns(probe, earlier) or probe.cancelled.is_set():
+            return
+        self._is_alike = True  # An earlier end would be no consequence of the size.
+        last_calls = [call for call in calls if call.ended >= since]
+        self._insert(probe, _contents(last_calls))
+        failed = [call for call in last_calls if call.outcome == ("fail" if call.is_read else "info")]
+        for call in {(call.node, call.is_read): call for call in sorted(failed, key=lambda call: call.key)}.values():
+            if call.value is None:
+                probe.read(call.key, 0)
+            else:
+                probe.write(call.key, call.value, 0)
+
+    def _insert(self, probe: Probe, contents: dict[int, str]) -> dict[int, str]:
+        """Write these values until one fails. Return the others."""
+        taken: dict[int, str] = {}
+        for key, value in contents.items():
+            seconds = self._retry_seconds if probe.call_count else self._settings.patience  # for the first election
+            if not probe.write(key, value, seconds):
+                break
+            taken[key] = value
+        return taken
+
+    def _returns(self, probe: Probe, contents: dict[int, str]) -> bool:
+        return all(probe.read(key, self._retry_seconds) == value for key, value in contents.items())
+
+
+def _contents(calls: Iterable[_Call]) -> dict[int, str]:
+    """Return the latest value of each key that these calls have certainly written, or have seen."""
+    return {call.key: call.value for call in calls if call.outcome == "ok" and call.value is not None}

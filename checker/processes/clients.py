@@ -17,7 +17,7 @@ from concurrent.futures import Future
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from ...model.diagnostics import ConfigError
 from ..histories.recorder import Recorder
@@ -35,6 +35,7 @@ SUCCEEDED, REFUSED, UNANSWERED = ANSWERS = "succeeded", "refused", "unanswered"
 MISTAKES = NameError, ImportError
 """No fault causes these exceptions, so they end the test."""
 
+T = TypeVar("T")
 ClientFunction = Callable[[Node, str, str, Any], object]
 ReadyFunction = Callable[[Sequence[Node]], bool | None]
 
@@ -127,10 +128,6 @@ class Clients:
         """Return the number of acknowledged closing writes."""
         return len(self._keys.closed)
 
-    def written_keys(self) -> frozenset[int]:
-        with self._lock:
-            return frozenset(self._keys.written)
-
     def start_setup(self, ready: ReadyFunction, nodes: Sequence[Node]) -> None:
         """Call `ready` until it returns True."""
         self.ready_began = time.monotonic()
@@ -138,10 +135,14 @@ class Clients:
 
     def start_step(self, step: UserStep, nodes: Sequence[Node]) -> Future[list[str]]:
         """Call a function of the schedule while it returns False. The result has the lines of its failure, if any."""
-        failure = Future[list[str]]()
-        self._start_thread(f"step `{step.name}`", lambda: failure.set_result(self._take_step(step, nodes)))
-        failure.add_done_callback(lambda _: self._news.set())
-        return failure
+        return self.start_task(f"step `{step.name}`", partial(self._take_step, step, nodes))
+
+    def start_task(self, name: str, work: Callable[[], T]) -> Future[T]:
+        """Run `work` in a thread that reaches the nodes. An exception there becomes the `mistake`."""
+        result = Future[T]()
+        self._start_thread(name, lambda: result.set_result(work()))
+        result.add_done_callback(lambda _: self._news.set())
+        return result
 
     def start(self, nodes: Sequence[Node], seed: int) -> None:
         self._names = [node.name for node in nodes]

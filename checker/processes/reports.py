@@ -98,7 +98,7 @@ def _advisory_lines(settings: Processes, results: Sequence[RunResult]) -> Iterat
     """List the warnings that never fail a test."""
     if key_limit := next((result.key_limit for result in results if result.key_limit), None):
         yield f"warning: {key_limit}; so the test has used fewer keys, and a lost write may go unnoticed"
-        yield f"hint: if the store should hold more, see the stalled run in {failure_folder()}; otherwise enlarge it"
+        yield f"hint: if the store should hold more, see the failed run in {failure_folder()}; otherwise enlarge it"
     lone = next((strike for result in results for strike in result.strikes if strike.has_lone_writes), None)
     if lone is not None:
         yield f"warning: during the {lone.fault}, only that side has completed writes, which a failover could lose"

@@ -48,7 +48,7 @@ RELAY_HINT = "hint: nodes must reach their peers over TCP, at `node.addresses` o
 CLOSED_HINT = "hint: a node that closes its connections right after sending needs `node.addresses`"
 
 
-class _Abandoned(Exception):
+class Abandoned(Exception):
     """The run cannot go on."""
 
     def __init__(self, rule: str, *lines: str) -> None:
@@ -90,6 +90,8 @@ class Run:
         self.key_limit = key_limit
         self.has_write_stall = False
         """True if the run has ended because no write has succeeded."""
+        self.exit_code: int | None = None
+        """The exit code of a node that has ended by itself."""
         self.rounds: list[Round] = []
         """The part of the schedule that has begun."""
         self.strikes: list[Strike] = []
@@ -135,7 +137,7 @@ class Run:
         with self.network.running() if isinstance(self.network, Relay) else nullcontext():
             try:
                 self._follow(schedule)
-            except _Abandoned as abandoned:
+            except Abandoned as abandoned:
                 self.finding = abandoned.finding
             finally:
                 self.clients.stop(0)
@@ -148,16 +150,16 @@ class Run:
         if hung and self.finding is None:
             self.finding = Finding(TOO_LITTLE, f"the {hung[0]} is stuck in a call\nhint: give `call` a timeout")
 
-    def _start(self) -> None:
+    def _start_nodes(self) -> None:
         self._mark("the run begins")
         for process in self.processes:
             process.start()
         self._await_cluster()
-        self.clients.start(self._nodes, self.seed)
-        self._await_write(0)
 
     def _follow(self, schedule: Sequence[Round]) -> None:
-        self._start()
+        self._start_nodes()
+        self.clients.start(self._nodes, self.seed)
+        self._await_write(0)
         # The first write may precede the other nodes' first calls, which show whether they answer.
         self._sleep(min(FIRST_INTERVALS * self._settings.interval, self._settings.outage))
         for steps in schedule:
@@ -244,11 +246,11 @@ class Run:
         failure = self.clients.start_step(step, list(self._nodes))
         if not self._wait(failure.done, patience):
             problem = f"the step `{name}` has not ended within {patience:g} s, or keeps returning False"
-            raise _Abandoned(STEP_FAILED, problem, "hint: give each of its requests a timeout, or raise `patience`")
+            raise Abandoned(STEP_FAILED, problem, "hint: give each of its requests a timeout, or raise `patience`")
         if lines := failure.result():
             if not is_listening:
                 lines.append("hint: not all restarted nodes were listening when the step began")
-            raise _Abandoned(STEP_FAILED, *map(printable, lines))
+            raise Abandoned(STEP_FAILED, *map(printable, lines))
         self.clients.resume_sharing()
 
     # --- faults -------------------------------------------------------------------------------------------------------
@@ -312,7 +314,7 @@ class Run:
         self._require_no_bypass()
         if not self._wait(lambda: relay.held > held_before, self._settings.patience):
             hints = [RELAY_HINT, CLOSED_HINT] if relay.has_unknown_callers else [RELAY_HINT]
-            raise _Abandoned(TOO_LITTLE, f"the {fault} has held nothing back", *hints, NAMESPACES_HINT)
+            raise Abandoned(TOO_LITTLE, f"the {fault} has held nothing back", *hints, NAMESPACES_HINT)
 
     @contextmanager
     def _paused(self, victims: Sequence[NodeProcess]) -> Generator[None]:
@@ -337,7 +339,7 @@ class Run:
         if isinstance(self.network, Relay) and (bypass := self.network.find_bypass()):
             caller, callee = bypass
             problem = f"{caller} is connected to the `listen` address of {callee}, where no partition can cut it off"
-            raise _Abandoned(TOO_LITTLE, problem, RELAY_HINT, NAMESPACES_HINT)
+            raise Abandoned(TOO_LITTLE, problem, RELAY_HINT, NAMESPACES_HINT)
 
     def _require_dropped_packets(self) -> None:
         partitions = [strike.fault for strike in self.strikes if strike.fault.kind in PARTITIONS]
@@ -346,7 +348,7 @@ class Run:
         problem = "no partition has dropped a packet"
         hint = "hint: nodes must reach their peers at each peer's `host`; Unix sockets and files are not affected"
         if any(fault.cut_off for fault in partitions):
-            raise _Abandoned(TOO_LITTLE, problem, hint)
+            raise Abandoned(TOO_LITTLE, problem, hint)
         # Partial partitions may have cut only links that a correct protocol does not use.
         self.remarks.append(f"in seed {self.seed}, {problem}\n{hint}")
 
@@ -385,7 +387,7 @@ class Run:
             return
         self.clients.start_setup(ready, list(self._nodes))
         if not self._wait(lambda: bool(self.clients.is_ready), patience):
-            raise _Abandoned(NO_PROGRESS, *never_ready_lines(self, patience))
+            raise Abandoned(NO_PROGRESS, *never_ready_lines(self, patience))
 
     def _have_restarted(self) -> bool:
         return all(self.network.is_listening(process.node) for process in self._restarting)
@@ -412,7 +414,7 @@ class Run:
             hints.append("hint: the relay needs TCP at `node.listen` or `node.client`, and cannot carry UDP")
             hints.append(NAMESPACES_HINT)
         problem = f"{node.name} does not listen at {place} after {patience:g} s"
-        raise _Abandoned(NODE_FAILED, problem, *process.describe(), *hints)
+        raise Abandoned(NODE_FAILED, problem, *process.describe(), *hints)
 
     def _await_write(self, backoff_seconds: float) -> None:
         since = time.monotonic()
@@ -479,8 +481,8 @@ class Run:
         self._wait(is_decided, self._settings.patience)
         return clients.unread_keys != before
 
-    def _no_progress(self, function: str, seconds: float) -> _Abandoned:
-        return _Abandoned(NO_PROGRESS, *no_progress_lines(self, function, seconds))
+    def _no_progress(self, function: str, seconds: float) -> Abandoned:
+        return Abandoned(NO_PROGRESS, *no_progress_lines(self, function, seconds))
 
     def _sleep(self, seconds: float) -> None:
         self._wait(lambda: False, seconds)
@@ -493,7 +495,7 @@ class Run:
             self._require_running()
             if self.clients.has_wrong_answer:
                 # The check of the history gives the verdict. This rule shows only if that check is undecided.
-                raise _Abandoned(
+                raise Abandoned(
                     INCONCLUSIVE, f"The run has ended at its first wrong answer, after {self._now():.1f} s."
                 )
             if self._next_bypass_poll is not None and self._now() >= self._next_bypass_poll:
@@ -511,8 +513,9 @@ class Run:
             raise self.clients.mistake
         for process in self.processes:
             if (code := process.exit_code) is not None:
+                self.exit_code = code
                 problem = f"{process.node.name} has ended by itself at {self._now():.2f} s, with the exit code {code}"
-                raise _Abandoned(NODE_FAILED, problem, *process.describe())
+                raise Abandoned(NODE_FAILED, problem, *process.describe())
 
     def _mark(self, text: str) -> None:
         """Relate the run's seconds to the time of day, by which servers log."""

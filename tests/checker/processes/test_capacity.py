@@ -32,9 +32,9 @@ class Store:
             values[key] = value
         return values.get(key)
 
-    def check(self, seeds=1, schedule=CRASHES):
+    def check(self, seeds=1, schedule=CRASHES, **changes):
         settings = {"count": 1, "faults": ["crash"], "interval": 0.1, "outage": 0.5, "patience": 5}
-        return replace(STORE, call=self.call, schedule=schedule, **settings).check(seeds)
+        return replace(STORE, call=self.call, schedule=schedule, **settings, **changes).check(seeds)
 
 
 def limit_count(node, values, key):
@@ -63,9 +63,9 @@ def test_a_small_store_passes_with_a_warning_even_if_warnings_are_errors(admit):
     store = Store(admit)
     with warnings.catch_warnings(record=True, action="error") as caught:
         report = store.check(2)
-    assert f"without faults the store takes only {SLOTS}, up to k" in str(caught[0].message)
+    assert f"has stalled with {SLOTS} keys, and without faults the store stops there too" in str(caught[0].message)
     assert "read back in the end: 0 writes" in report
-    assert len(store.runs) == 4  # the stall, the filling, and the two seeds
+    assert len(store.runs) == 4  # the stall, its replay, and the two seeds
     assert "no progress" in next(Path().glob("**/seed-1/report.txt")).read_text()
 
 
@@ -85,11 +85,11 @@ def test_a_store_that_is_too_small_for_any_run_fails_with_its_size():
         if key not in values and len(values) == 5:
             raise Refused("full")
 
-    with pytest.raises(RunFailed, match="without faults the store takes only 5,"):
+    with pytest.raises(RunFailed, match="has stalled with 5 keys, and without faults"):
         Store(hold_five).check(schedule=CRASHES * 5)
 
 
-@pytest.mark.parametrize("sizes", [(SLOTS, math.inf), (SLOTS, 1.5 * SLOTS), (SLOTS, SLOTS / 2)])
+@pytest.mark.parametrize("sizes", [(SLOTS, math.inf), (SLOTS, SLOTS + 1), (SLOTS, SLOTS - 1)])
 def test_a_stall_fails_unless_the_store_stops_at_the_same_size_without_faults(sizes):
     def limit_by_run(node, values, key):
         if key not in values and len(values) >= sizes[len(store.runs) - 1]:
@@ -110,6 +110,75 @@ def test_a_store_that_answers_nothing_once_it_has_grown_fails():
 
     store = Deadlocking(limit_count)
     with pytest.raises(RunFailed, match="no progress"):
+        store.check()
+    assert len(store.runs) == 1
+
+
+@pytest.mark.parametrize("limit", [limit_count, limit_index])
+def test_a_small_store_that_turns_read_only_once_fails(limit):
+    """The unanswered writes of the stall reach keys beyond the limit."""
+
+    def turn_read_only(node, values, key):
+        if len(store.runs) == 1 and len(values) >= SLOTS - 10:
+            raise OSError("read-only")
+        limit(node, values, key)
+
+    store = Store(turn_read_only)
+    with pytest.raises(RunFailed, match="no progress"):
+        store.check()
+    assert len(store.runs) == 2
+
+
+def test_a_full_store_that_refuses_updates_only_after_faults_fails():
+    def limit_by_run(node, values, key):
+        limit = limit_all_writes if len(store.runs) == 1 else limit_count
+        limit(node, values, key)
+
+    store = Store(limit_by_run)
+    with pytest.raises(RunFailed, match="no progress"):
+        store.check()
+    assert len(store.runs) == 2
+
+
+class EndingStore(Store):
+    """Ends the node's process with the code 1 if `must_end` holds for a write."""
+
+    def __init__(self, must_end):
+        super().__init__(self._end)
+        self._must_end = must_end
+
+    def _end(self, node, values, key):
+        if self._must_end(values, key):
+            (node.folder / "end").touch()
+            time.sleep(0.3)
+            raise ConnectionResetError
+
+    def check(self):
+        def command(node):
+            return ["sh", "-c", '"$@" & while [ ! -e end ]; do sleep 0.05; done; exit 1', "sh", *STORE.command(node)]
+
+        return super().check(command=command)
+
+
+def exceeds_index(values, key):
+    return int(key[1:]) >= SLOTS
+
+
+def exceeds_count(values, key):
+    return key not in values and len(values) == SLOTS
+
+
+@pytest.mark.parametrize("is_full", [exceeds_index, exceeds_count])
+def test_a_small_store_whose_node_ends_passes_with_a_warning(is_full):
+    with pytest.warns(UserWarning, match="a node has ended in seed 1 with .* without faults one ends there too"):
+        EndingStore(is_full).check()
+    assert "has ended by itself" in next(Path().glob("**/seed-1/report.txt")).read_text()
+
+
+@pytest.mark.parametrize("sizes", [(SLOTS - 2, SLOTS), (SLOTS, 5)])
+def test_the_end_of_a_node_fails_unless_one_ends_at_the_same_size_without_faults(sizes):
+    store = EndingStore(lambda values, key: key not in values and len(values) == sizes[len(store.runs) - 1])
+    with pytest.raises(RunFailed, match="has ended by itself"):
         store.check()
     assert len(store.runs) == 2
 
