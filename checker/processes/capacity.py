@@ -1,8 +1,8 @@
 """Finds out whether a run has failed only because the store is full.
 
-Closing writes take several times as many keys as the other writes, and a correct store may hold only a few. But a fault
-can also leave a store unable to write, or end a node. So a new cluster gets the same keys and values without any fault.
-The store counts as full only if that cluster then fails the same calls in the same way. In doubt, the failure stands.
+Closing writes multiply the keys and the writes of a run, and a correct store may have room for only a few. But a fault
+can also leave a store unable to write, or end a node. So a new cluster gets the same writes without any fault. The
+store counts as full only if that cluster then fails at the same point, and in the same way.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 from ...model.diagnostics import quantity
 from ..hosts.failures import HISTORY, TOO_LITTLE
 from .clients import CAS, READ
+from .nodes import Ending
 from .probe import Probe
 from .run import MAX_OUTAGES, Abandoned, Run
 from .schedule import Round
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     pass
 
 T = TypeVar("T")
+_Write = tuple[int, str]
 
 
 class _Call(NamedTuple):
@@ -40,6 +42,7 @@ class _Call(NamedTuple):
 class _Stall(NamedTuple):
     """The state of a stalled cluster. The probes write `value`, which is as long as the clients' latest one."""
 
+    calls: Sequence[_Call]
     contents: dict[int, str]
     value: str
     refused_keys: Sequence[int]
@@ -86,7 +89,7 @@ class ExaminedRun(_ProbedRun):
 
     def play(self, schedule: Sequence[Round]) -> None:
         super().play(schedule)
-        if self.exit_code is not None and self.clients.closed_count and not self.has_write_stall:
+        if self.ending is not None and self.clients.closed_count and not self.has_write_stall:
             self._calls_before_exit = self._read_calls()
 
     def find_key_limit(self) -> str | None:
@@ -96,7 +99,7 @@ class ExaminedRun(_ProbedRun):
             if stall and _Replay(self._settings, self.seed, resources).stalls_like(stall):
                 size = quantity(len(stall.contents), "key")
                 return f"seed {self.seed} has stalled with {size}, and without faults the store stops there too"
-            if calls and _Replay(self._settings, self.seed, resources).ends_like(calls, self.exit_code):
+            if calls and _Replay(self._settings, self.seed, resources).ends_like(calls, self.ending):
                 size = f"{quantity(len(_contents(calls)), 'key')}, up to k{max(call.key for call in calls)}"
                 return f"a node has ended in seed {self.seed} with {size}, and without faults one ends there too"
         return None
@@ -129,7 +132,7 @@ class ExaminedRun(_ProbedRun):
         for key in sorted(set(range(unused_key)) - contents.keys()):
             if not probe.write(key, value, self._retry_seconds):
                 takes_update = probe.write(max(contents), value, self._retry_seconds)
-                return _Stall(contents, value, [key, unused_key], takes_update)
+                return _Stall(calls, contents, value, [key, unused_key], takes_update)
             contents[key] = value
         return None
 
@@ -144,9 +147,9 @@ class _Replay(_ProbedRun):
         self._play(partial(self._compare_stall, stall))
         return self._is_alike and self.finding is None
 
-    def ends_like(self, calls: Sequence[_Call], exit_code: int | None) -> bool:
-        self._play(partial(self._repeat_last_calls, calls))
-        return self._is_alike and self.exit_code == exit_code
+    def ends_like(self, calls: Sequence[_Call], ending: Ending | None) -> bool:
+        self._play(partial(self._repeat_calls, calls))
+        return self._is_alike and self.ending == ending
 
     def _play(self, work: Callable[[Probe], None]) -> None:
         self._work = work
@@ -158,39 +161,39 @@ class _Replay(_ProbedRun):
         self._sleep(self._settings.outage)
 
     def _compare_stall(self, stall: _Stall, probe: Probe) -> None:
-        taken = self._insert(probe, stall.contents | dict.fromkeys(stall.refused_keys, stall.value))
-        if not taken or not self._returns(probe, taken):
-            return
-        takes_update = probe.write(max(stall.contents.keys() & taken), stall.value, self._retry_seconds)
-        # Whether the last key fits under a quota depends on the order of the writes. A quota also stops updates.
-        difference = abs(len(taken) - len(stall.contents))
-        self._is_alike = (stall.takes_update and difference == 0) if takes_update else difference <= 1
+        certain = _certain_writes(stall.calls, stall.contents)
+        update = max(stall.contents), stall.value
+        # An unanswered write that was overwritten may have taken room in a log. These updates take no other room.
+        doubtful = [(call.key, stall.contents[call.key]) for call in _overwritten_calls(stall)]
+        inserts = [(key, stall.value) for key in stall.refused_keys]
+        writes = certain + doubtful + inserts
+        count = self._write_in_order(probe, writes)
+        # Whether the last write fits under a quota depends on the order of the writes. A quota also stops updates.
+        if len(certain) - 1 <= count < len(writes) and self._returns(probe, dict(writes[:count])):
+            is_exact = stall.takes_update and count == len(certain + doubtful)
+            self._is_alike = is_exact or not probe.write(*update, self._retry_seconds)
 
-    def _repeat_last_calls(self, calls: Sequence[_Call], probe: Probe) -> None:
-        """Repeat the successful calls, and of each client the unanswered call with the highest key."""
+    def _repeat_calls(self, calls: Sequence[_Call], probe: Probe) -> None:
+        """Repeat each write that may have had an effect, since the ended node cannot tell which ones it has taken."""
         since = calls[-1].ended - self._settings.outage
-        earlier = _contents(call for call in calls if call.ended < since)
-        if self._insert(probe, earlier) != earlier or not self._returns(probe, earlier) or probe.cancelled.is_set():
+        earlier_calls = [call for call in calls if call.ended < since]
+        earlier = _certain_writes(earlier_calls, _contents(earlier_calls))
+        if self._write_in_order(probe, earlier) < len(earlier) or not self._returns(probe, dict(earlier)):
             return
         self._is_alike = True  # An earlier end would be no consequence of the size.
-        last_calls = [call for call in calls if call.ended >= since]
-        self._insert(probe, _contents(last_calls))
-        failed = [call for call in last_calls if call.outcome == ("fail" if call.is_read else "info")]
-        for call in {(call.node, call.is_read): call for call in sorted(failed, key=lambda call: call.key)}.values():
-            if call.value is None:
-                probe.read(call.key, 0)
-            else:
-                probe.write(call.key, call.value, 0)
+        possible = [(call.key, call.value) for call in calls if call.value is not None and call.outcome != "fail"]
+        for key, value in dict.fromkeys(write for write in possible if write not in earlier):
+            probe.write(key, value, 0)
+        for key in {call.key for call in calls if call.is_read and call.outcome == "fail" and call.ended >= since}:
+            probe.read(key, 0)
 
-    def _insert(self, probe: Probe, contents: dict[int, str]) -> dict[int, str]:
-        """Write these values until one fails. Return the others."""
-        taken: dict[int, str] = {}
-        for key, value in contents.items():
-            seconds = self._retry_seconds if probe.call_count else self._settings.patience  # for the first election
+    def _write_in_order(self, probe: Probe, writes: Sequence[_Write]) -> int:
+        """Make these writes until one fails. Return the number that has succeeded."""
+        for count, (key, value) in enumerate(writes):
+            seconds = self._retry_seconds if count else self._settings.patience  # The first may await an election.
             if not probe.write(key, value, seconds):
-                break
-            taken[key] = value
-        return taken
+                return count
+        return len(writes)
 
     def _returns(self, probe: Probe, contents: dict[int, str]) -> bool:
         return all(probe.read(key, self._retry_seconds) == value for key, value in contents.items())
@@ -199,3 +202,17 @@ class _Replay(_ProbedRun):
 def _contents(calls: Iterable[_Call]) -> dict[int, str]:
     """Return the latest value of each key that these calls have certainly written, or have seen."""
     return {call.key: call.value for call in calls if call.outcome == "ok" and call.value is not None}
+
+
+def _certain_writes(calls: Iterable[_Call], contents: dict[int, str]) -> list[_Write]:
+    """List the writes that have had an effect, in an order that leads to `contents`."""
+    seen = dict.fromkeys((call.key, call.value) for call in calls if call.outcome == "ok" and call.value is not None)
+    return [*(write for write in seen if write not in contents.items()), *contents.items()]
+
+
+def _overwritten_calls(stall: _Stall) -> list[_Call]:
+    """List the unanswered writes whose value nobody has seen, and which a later write may have replaced."""
+    seen = set(_certain_writes(stall.calls, stall.contents))
+    last_end = max(call.ended for call in stall.calls if call.outcome == "ok" and not call.is_read)
+    unseen = [call for call in stall.calls if call.outcome == "info" and (call.key, call.value) not in seen]
+    return [call for call in unseen if not call.is_read and call.key in stall.contents and call.ended < last_end]

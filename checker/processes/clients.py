@@ -128,6 +128,11 @@ class Clients:
         """Return the number of acknowledged closing writes."""
         return len(self._keys.closed)
 
+    @property
+    def key_count(self) -> int:
+        """Return the number of keys that are known to have a value."""
+        return len(self._keys.written)
+
     def start_setup(self, ready: ReadyFunction, nodes: Sequence[Node]) -> None:
         """Call `ready` until it returns True."""
         self.ready_began = time.monotonic()

@@ -21,12 +21,12 @@ from ..hosts.plan import CRASH, PARTITION, PAUSE
 from ..results.escaping import printable
 from .clients import Clients
 from .keys import Purpose
-from .nodes import NodeProcess, create_nodes, node_names, own_addresses, reserved_addresses
+from .nodes import Ending, NodeProcess, create_nodes, node_names, own_addresses, reserved_addresses
 from .own_schedule import fault_kinds
 from .relay import Relay, raise_descriptor_limit
 from .router import Router
 from .schedule import PARTITIONS, Fault, Round, Step, UserStep, faults_in
-from .stalls import NO_PROGRESS, never_ready_lines, no_progress_lines
+from .stalls import NO_PROGRESS, never_ready_lines, no_progress_lines, size_hints
 from .workspace import create_workspace
 
 if TYPE_CHECKING:
@@ -90,8 +90,8 @@ class Run:
         self.key_limit = key_limit
         self.has_write_stall = False
         """True if the run has ended because no write has succeeded."""
-        self.exit_code: int | None = None
-        """The exit code of a node that has ended by itself."""
+        self.ending: Ending | None = None
+        """Set if a node has ended by itself."""
         self.rounds: list[Round] = []
         """The part of the schedule that has begun."""
         self.strikes: list[Strike] = []
@@ -513,9 +513,9 @@ class Run:
             raise self.clients.mistake
         for process in self.processes:
             if (code := process.exit_code) is not None:
-                self.exit_code = code
+                self.ending = process.ending(code)
                 problem = f"{process.node.name} has ended by itself at {self._now():.2f} s, with the exit code {code}"
-                raise Abandoned(NODE_FAILED, problem, *process.describe())
+                raise Abandoned(NODE_FAILED, problem, *process.describe(), *size_hints(self))
 
     def _mark(self, text: str) -> None:
         """Relate the run's seconds to the time of day, by which servers log."""

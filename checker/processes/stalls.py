@@ -7,9 +7,10 @@ import time
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from ...model.diagnostics import quantity
 from ..results.escaping import printable
 from . import PRIVATE_NETWORK_OPTION
-from .clients import READY_SECONDS
+from .clients import CAS, READY_SECONDS, WRITE
 from .namespaces import adopted_threads
 from .router import NETWORKS, Router
 from .schedule import Fault, Round, faults_in
@@ -52,11 +53,20 @@ def no_progress_lines(run: Run, function: str, seconds: float) -> list[str]:
     if run.clients.outcomes[function, "ok"]:
         lines.append(f"hint: earlier {function}s have succeeded, so the nodes may be stuck; read their output")
         lines.append("hint: if they need an operator now, put a function after that fault in `schedule`")
+        lines += size_hints(run)
     else:
         lines.append(f"hint: no {function} has ever succeeded, so look for a mistake in `call` or `command`")
         lines += _network_hints(run)
     lines.append("hint: on a slow machine, raise `patience`, `interval` and the timeout in `call`")
     return list(map(printable, lines))
+
+
+def size_hints(run: Run) -> list[str]:
+    """Name the load that the store has taken, since not every kind of limit can be told from a bug."""
+    clients = run.clients
+    if not (writes := clients.outcomes[WRITE, "ok"] + clients.outcomes[CAS, "ok"]):
+        return []
+    return [f"hint: if {quantity(writes, 'write')} to {quantity(clients.key_count, 'key')} fill the store, enlarge it"]
 
 
 def _round_name(steps: Round) -> str:

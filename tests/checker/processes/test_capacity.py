@@ -4,6 +4,7 @@ import math
 import sys
 import time
 import warnings
+from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
@@ -67,6 +68,21 @@ def test_a_small_store_passes_with_a_warning_even_if_warnings_are_errors(admit):
     assert "read back in the end: 0 writes" in report
     assert len(store.runs) == 4  # the stall, its replay, and the two seeds
     assert "no progress" in next(Path().glob("**/seed-1/report.txt")).read_text()
+
+
+def test_a_store_with_a_short_log_passes_although_unanswered_writes_have_taken_room():
+    lengths = Counter()
+
+    def limit_log(node, values, key):
+        if lengths[node.folder] == 2 * SLOTS:
+            raise Refused("the log is full")
+        lengths[node.folder] += 1
+        if len(store.runs) == 1 and key in values and lengths[node.folder] % 2:
+            raise TimeoutError
+
+    store = Store(limit_log)
+    with pytest.warns(UserWarning, match="without faults the store stops there too"):
+        store.check()
 
 
 def test_a_small_store_still_fails_for_a_wrong_answer():
@@ -141,31 +157,29 @@ def test_a_full_store_that_refuses_updates_only_after_faults_fails():
 
 
 class EndingStore(Store):
-    """Ends the node's process with the code 1 if `must_end` holds for a write."""
+    """Ends the node's process with the code 1 if `last_line` returns a text for a write."""
 
-    def __init__(self, must_end):
+    def __init__(self, last_line):
         super().__init__(self._end)
-        self._must_end = must_end
+        self._last_line = last_line
 
     def _end(self, node, values, key):
-        if self._must_end(values, key):
-            (node.folder / "end").touch()
-            time.sleep(0.3)
+        if line := self._last_line(values, key):
+            (node.folder / "end").write_text(f"{time.time()} {node.folder}: {line}\n")
+            time.sleep(1)
             raise ConnectionResetError
 
     def check(self):
-        def command(node):
-            return ["sh", "-c", '"$@" & while [ ! -e end ]; do sleep 0.05; done; exit 1', "sh", *STORE.command(node)]
-
-        return super().check(command=command)
+        script = '"$@" & while [ ! -s end ]; do sleep 0.05; done; cat end; exit 1'
+        return super().check(command=lambda node: ["sh", "-c", script, "sh", *STORE.command(node)])
 
 
 def exceeds_index(values, key):
-    return int(key[1:]) >= SLOTS
+    return int(key[1:]) >= SLOTS and f"{key} is out of range"
 
 
 def exceeds_count(values, key):
-    return key not in values and len(values) == SLOTS
+    return key not in values and len(values) == SLOTS and "full"
 
 
 @pytest.mark.parametrize("is_full", [exceeds_index, exceeds_count])
@@ -175,10 +189,31 @@ def test_a_small_store_whose_node_ends_passes_with_a_warning(is_full):
     assert "has ended by itself" in next(Path().glob("**/seed-1/report.txt")).read_text()
 
 
-@pytest.mark.parametrize("sizes", [(SLOTS - 2, SLOTS), (SLOTS, 5)])
-def test_the_end_of_a_node_fails_unless_one_ends_at_the_same_size_without_faults(sizes):
-    store = EndingStore(lambda values, key: key not in values and len(values) == sizes[len(store.runs) - 1])
-    with pytest.raises(RunFailed, match="has ended by itself"):
+def test_a_node_that_ends_when_full_passes_although_unanswered_writes_have_taken_room():
+    class Hiding(EndingStore):
+        def call(self, node, function, key, value):
+            is_hidden = len(self.runs) == 1 and key in {"k8", "k9", "k10", "k11"}
+            result = super().call(node, function, key, value)
+            if is_hidden:
+                raise TimeoutError
+            return result
+
+    with pytest.warns(UserWarning, match="without faults one ends there too"):
+        Hiding(exceeds_count).check()
+
+
+@pytest.mark.parametrize(
+    "ends",
+    [[(10, "full"), (SLOTS, "full")], [(SLOTS, "full"), (5, "full")], [(SLOTS, "bad checksum"), (SLOTS, "full")]],
+    ids=["earlier", "later", "otherwise"],
+)
+def test_the_end_of_a_node_fails_unless_one_ends_alike_without_faults(ends):
+    def last_line(values, key):
+        size, line = ends[len(store.runs) - 1]
+        return key not in values and len(values) == size and line
+
+    store = EndingStore(last_line)
+    with pytest.raises(RunFailed, match=r"(?s)has ended by itself.*writes to \d+ keys fill the store"):
         store.check()
     assert len(store.runs) == 2
 
