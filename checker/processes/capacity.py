@@ -7,47 +7,32 @@ store counts as full only if that cluster then fails at the same point, and in t
 
 from __future__ import annotations
 
-import json
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar
 
 from ...model.diagnostics import quantity
 from ..hosts.failures import HISTORY, TOO_LITTLE
-from .clients import CAS, READ
+from .calls import Call, Write, certain_writes, contents_after, read_calls
 from .nodes import Ending
 from .probe import Probe
 from .run import MAX_OUTAGES, Abandoned, Run
 from .schedule import Round
 
-if TYPE_CHECKING:
-    pass
-
 T = TypeVar("T")
-_Write = tuple[int, str]
-
-
-class _Call(NamedTuple):
-    """A finished call. `value` is what it has read, or has tried to write."""
-
-    node: str
-    is_read: bool
-    key: int
-    value: str | None
-    outcome: str
-    ended: float
 
 
 class _Stall(NamedTuple):
     """The state of a stalled cluster. The probes write `value`, which is as long as the clients' latest one."""
 
-    calls: Sequence[_Call]
+    calls: Sequence[Call]
     contents: dict[int, str]
     value: str
     refused_keys: Sequence[int]
     """A key that the cluster has not taken, and an unused one."""
     takes_update: bool
+    """True if the cluster has then taken an update of its oldest key."""
 
 
 class _ProbedRun(Run):
@@ -71,26 +56,17 @@ class _ProbedRun(Run):
         if not self._wait(lambda: is_done() or probe.call_count > count, self._settings.patience):
             raise Abandoned(TOO_LITTLE, "the probe is stuck in a call")
 
-    def _read_calls(self) -> list[_Call]:
-        calls: list[_Call] = []
-        for entry in map(json.loads, (self.folder / HISTORY).read_bytes().splitlines()):
-            if "key" in entry and entry["type"] != "invoke":
-                function, key = entry["f"], int(entry["key"].removeprefix("k"))
-                value = entry["value"][1] if function == CAS else entry["value"]
-                calls.append(_Call(entry["node"], function == READ, key, value, entry["type"], entry["seconds"]))
-        return calls
-
 
 class ExaminedRun(_ProbedRun):
     """A run that examines a stalled cluster before it ends the nodes."""
 
     _stall: _Stall | None = None
-    _calls_before_exit: Sequence[_Call] = ()
+    _calls_before_exit: Sequence[Call] = ()
 
     def play(self, schedule: Sequence[Round]) -> None:
         super().play(schedule)
         if self.ending is not None and self.clients.closed_count and not self.has_write_stall:
-            self._calls_before_exit = self._read_calls()
+            self._calls_before_exit = read_calls(self.folder / HISTORY)
 
     def find_key_limit(self) -> str | None:
         """Describe the store's limit, if that explains why this finished run has failed."""
@@ -100,7 +76,7 @@ class ExaminedRun(_ProbedRun):
                 size = quantity(len(stall.contents), "key")
                 return f"seed {self.seed} has stalled with {size}, and without faults the store stops there too"
             if calls and _Replay(self._settings, self.seed, resources).ends_like(calls, self.ending):
-                size = f"{quantity(len(_contents(calls)), 'key')}, up to k{max(call.key for call in calls)}"
+                size = f"{quantity(len(contents_after(calls)), 'key')}, up to k{max(call.key for call in calls)}"
                 return f"a node has ended in seed {self.seed} with {size}, and without faults one ends there too"
         return None
 
@@ -122,8 +98,8 @@ class ExaminedRun(_ProbedRun):
 
     def _fill_gaps(self, probe: Probe) -> _Stall | None:
         """Insert the absent keys from the lowest on, since a table by index still takes these when it has stalled."""
-        calls = self._read_calls()
-        contents = _contents(calls)
+        calls = read_calls(self.folder / HISTORY)
+        contents = contents_after(calls)
         value = str(max(int(call.value or 0) for call in calls if not call.is_read) + 1)
         unused_key = max(call.key for call in calls) + 1
         for key in sorted({call.key for call in calls if call.outcome == "info"} - contents.keys()):
@@ -131,7 +107,7 @@ class ExaminedRun(_ProbedRun):
                 contents[key] = found
         for key in sorted(set(range(unused_key)) - contents.keys()):
             if not probe.write(key, value, self._retry_seconds):
-                takes_update = probe.write(max(contents), value, self._retry_seconds)
+                takes_update = probe.write(next(iter(contents)), value, self._retry_seconds)
                 return _Stall(calls, contents, value, [key, unused_key], takes_update)
             contents[key] = value
         return None
@@ -147,7 +123,7 @@ class _Replay(_ProbedRun):
         self._play(partial(self._compare_stall, stall))
         return self._is_alike and self.finding is None
 
-    def ends_like(self, calls: Sequence[_Call], ending: Ending | None) -> bool:
+    def ends_like(self, calls: Sequence[Call], ending: Ending | None) -> bool:
         self._play(partial(self._repeat_calls, calls))
         return self._is_alike and self.ending == ending
 
@@ -161,33 +137,35 @@ class _Replay(_ProbedRun):
         self._sleep(self._settings.outage)
 
     def _compare_stall(self, stall: _Stall, probe: Probe) -> None:
-        certain = _certain_writes(stall.calls, stall.contents)
-        update = max(stall.contents), stall.value
-        # An unanswered write that was overwritten may have taken room in a log. These updates take no other room.
-        doubtful = [(call.key, stall.contents[call.key]) for call in _overwritten_calls(stall)]
+        certain = certain_writes(stall.calls, stall.contents)
+        update = next(iter(stall.contents)), stall.value
+        doubtful = _doubtful_updates(stall)
         inserts = [(key, stall.value) for key in stall.refused_keys]
         writes = certain + doubtful + inserts
         count = self._write_in_order(probe, writes)
         # Whether the last write fits under a quota depends on the order of the writes. A quota also stops updates.
-        if len(certain) - 1 <= count < len(writes) and self._returns(probe, dict(writes[:count])):
+        if max(1, len(certain) - 1) <= count < len(writes) and self._returns(probe, dict(writes[:count])):
             is_exact = stall.takes_update and count == len(certain + doubtful)
             self._is_alike = is_exact or not probe.write(*update, self._retry_seconds)
 
-    def _repeat_calls(self, calls: Sequence[_Call], probe: Probe) -> None:
+    def _repeat_calls(self, calls: Sequence[Call], probe: Probe) -> None:
         """Repeat each write that may have had an effect, since the ended node cannot tell which ones it has taken."""
         since = calls[-1].ended - self._settings.outage
         earlier_calls = [call for call in calls if call.ended < since]
-        earlier = _certain_writes(earlier_calls, _contents(earlier_calls))
+        earlier = certain_writes(earlier_calls, contents_after(earlier_calls))
         if self._write_in_order(probe, earlier) < len(earlier) or not self._returns(probe, dict(earlier)):
             return
         self._is_alike = True  # An earlier end would be no consequence of the size.
-        possible = [(call.key, call.value) for call in calls if call.value is not None and call.outcome != "fail"]
-        for key, value in dict.fromkeys(write for write in possible if write not in earlier):
-            probe.write(key, value, 0)
-        for key in {call.key for call in calls if call.is_read and call.outcome == "fail" and call.ended >= since}:
+        last_calls = [call for call in calls if call.ended >= since]
+        possible = [call for call in earlier_calls if call.is_doubtful]
+        possible += [call for call in last_calls if call.outcome != "fail"]
+        for key, value in dict.fromkeys((call.key, call.value) for call in possible):
+            if value is not None and (key, value) not in earlier:
+                probe.write(key, value, 0)
+        for key in {call.key for call in last_calls if call.is_read and call.outcome == "fail"}:
             probe.read(key, 0)
 
-    def _write_in_order(self, probe: Probe, writes: Sequence[_Write]) -> int:
+    def _write_in_order(self, probe: Probe, writes: Sequence[Write]) -> int:
         """Make these writes until one fails. Return the number that has succeeded."""
         for count, (key, value) in enumerate(writes):
             seconds = self._retry_seconds if count else self._settings.patience  # The first may await an election.
@@ -199,20 +177,9 @@ class _Replay(_ProbedRun):
         return all(probe.read(key, self._retry_seconds) == value for key, value in contents.items())
 
 
-def _contents(calls: Iterable[_Call]) -> dict[int, str]:
-    """Return the latest value of each key that these calls have certainly written, or have seen."""
-    return {call.key: call.value for call in calls if call.outcome == "ok" and call.value is not None}
-
-
-def _certain_writes(calls: Iterable[_Call], contents: dict[int, str]) -> list[_Write]:
-    """List the writes that have had an effect, in an order that leads to `contents`."""
-    seen = dict.fromkeys((call.key, call.value) for call in calls if call.outcome == "ok" and call.value is not None)
-    return [*(write for write in seen if write not in contents.items()), *contents.items()]
-
-
-def _overwritten_calls(stall: _Stall) -> list[_Call]:
-    """List the unanswered writes whose value nobody has seen, and which a later write may have replaced."""
-    seen = set(_certain_writes(stall.calls, stall.contents))
+def _doubtful_updates(stall: _Stall) -> list[Write]:
+    """Stand in for the unanswered writes that later ones may have replaced. These updates take room only in a log."""
+    certain = set(certain_writes(stall.calls, stall.contents))
     last_end = max(call.ended for call in stall.calls if call.outcome == "ok" and not call.is_read)
-    unseen = [call for call in stall.calls if call.outcome == "info" and (call.key, call.value) not in seen]
-    return [call for call in unseen if not call.is_read and call.key in stall.contents and call.ended < last_end]
+    calls = [call for call in stall.calls if call.is_doubtful and call.ended < last_end and call.key in stall.contents]
+    return [(call.key, stall.contents[call.key]) for call in calls if (call.key, call.value) not in certain]

@@ -1,5 +1,6 @@
 """Tests `comitia.Processes` on stores that hold too few keys for its closing writes."""
 
+import json
 import math
 import sys
 import time
@@ -10,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from comitia import Refused, RunFailed
+from comitia.checker.processes.calls import PROMPT_SECONDS, read_calls
 
 from .support import STORE
 
@@ -195,6 +197,7 @@ def test_a_node_that_ends_when_full_passes_although_unanswered_writes_have_taken
             is_hidden = len(self.runs) == 1 and key in {"k8", "k9", "k10", "k11"}
             result = super().call(node, function, key, value)
             if is_hidden:
+                time.sleep(2 * PROMPT_SECONDS)
                 raise TimeoutError
             return result
 
@@ -226,3 +229,14 @@ def test_a_full_store_that_damages_an_old_key_fails():
 
     with pytest.raises(RunFailed, match="not linearizable"):
         Store(overflow).check()
+
+
+def test_the_prompt_errors_of_a_follower_cannot_explain_a_full_store(tmp_path):
+    """Otherwise their many keys would excuse a store that leaks room at each restart."""
+    entries = []
+    for start, (outcome, seconds) in enumerate([("info", 0), ("ok", 0), ("info", 0), ("info", 0), ("info", 0.5)]):
+        call = {"process": "n0 writer", "node": "n0", "f": "write", "key": f"k{start}", "value": "1"}
+        entries += [call | {"type": "invoke", "seconds": start}, call | {"type": outcome, "seconds": start + seconds}]
+    history = tmp_path / "history.jsonl"
+    history.write_text("\n".join(map(json.dumps, entries)))
+    assert [call.key for call in read_calls(history) if call.is_doubtful] == [2, 4]
