@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
+from ..histories.recorder import Invocation
 from .clients import CAS, READ
 
 PROMPT_SECONDS = 0.1
@@ -32,17 +33,18 @@ class Call(NamedTuple):
 
 def read_calls(history: Path) -> list[Call]:
     calls: list[Call] = []
-    starts: dict[str, float] = {}
+    invocations: dict[str, Invocation] = {}
     writing_nodes: set[str] = set()
     for entry in map(json.loads, history.read_bytes().splitlines()):
         if entry["type"] == "invoke":
-            starts[entry["process"]] = entry["seconds"]
+            invocations[entry["process"]] = entry
         elif "key" in entry:
             node, outcome, ended = entry["node"], entry["type"], entry["seconds"]
             is_read = entry["f"] == READ
-            is_prompt = ended - starts[entry["process"]] < PROMPT_SECONDS
+            invocation = invocations[entry["process"]]
+            is_prompt = ended - invocation["seconds"] < PROMPT_SECONDS
             is_doubtful = not is_read and outcome == "info" and (node in writing_nodes or not is_prompt)
-            value = entry["value"][1] if entry["f"] == CAS else entry["value"]
+            value = invocation["value"][1] if entry["f"] == CAS else (entry if is_read else invocation)["value"]
             calls.append(Call(is_read, int(entry["key"].removeprefix("k")), value, outcome, ended, is_doubtful))
             if not is_read and outcome == "ok":
                 writing_nodes.add(node)

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from comitia import Refused, RunFailed
+from comitia.checker.histories.recorder import Recorder
 from comitia.checker.processes.calls import PROMPT_SECONDS, read_calls
 
 from .support import STORE
@@ -240,3 +241,12 @@ def test_the_prompt_errors_of_a_follower_cannot_explain_a_full_store(tmp_path):
     history = tmp_path / "history.jsonl"
     history.write_text("\n".join(map(json.dumps, entries)))
     assert [call.key for call in read_calls(history) if call.is_doubtful] == [2, 4]
+
+
+def test_a_call_that_outlasts_the_run_keeps_its_value(tmp_path):
+    history = tmp_path / "history.jsonl"
+    with history.open("wb") as file:
+        recorder = Recorder(file, time.monotonic)
+        recorder.invoke("n0 writer", "n0", "cas", ("1", "2"), "k0")
+        recorder.close()
+    assert [(call.value, call.outcome) for call in read_calls(history)] == [("2", "info")]
