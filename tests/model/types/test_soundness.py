@@ -156,12 +156,15 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if "public" not in metafunc.fixturenames:
         return
     given = metafunc.config.getoption("--examples")
-    found = [] if given is None else list(examples(Path(given)))
+    found = [] if given is None else list(examples(Path(given).resolve()))
     found = [pytest.param(e, id="/".join(e.config.parts[-2:])) for e in found]
     metafunc.parametrize("public", found or [pytest.param(None, marks=pytest.mark.skip(reason="no --examples DIR"))])
 
 
-def test_a_public_model(public: Example, record_property: Callable[[str, object], None]) -> None:
+def test_a_public_model(
+    public: Example, record_property: Callable[[str, object], None], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)  # some models write files
     problem = load_problem(Target(public.config.stem, public.module, public.config))
     if problem.init is None:
         pytest.skip("no initial predicate")
