@@ -1,6 +1,6 @@
 """Tests soundness: every computed value belongs to its inferred type, in expressions and in models.
 
-To also check the first states of every public model, run:
+To also check the first states of the public models, run:
 
     pytest tests/model/types/test_soundness.py --examples ../Examples -rA
 """
@@ -152,8 +152,16 @@ def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     assert states > 1
 
 
-TOO_SLOW = {"SpanTreeTest5Nodes.cfg"}
-"""Public models whose first states are out of reach. The initial predicate of this model filters 2^32 sets."""
+TOO_SLOW = {
+    "MCInnerSerial.cfg",  # each step filters all relations on the operations
+    "SpanTreeTest5Nodes.cfg",  # the initial predicate filters 2^32 sets
+}
+"""Public models whose first states the interpreter does not reach within the time limit of a test."""
+
+
+def can_search(example: Example) -> bool:
+    needs_java = any(example.module.parent.glob("*.class"))
+    return not needs_java and example.config.name not in TOO_SLOW
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -161,7 +169,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         return
     given = metafunc.config.getoption("--examples")
     found = [] if given is None else list(examples(Path(given).resolve()))
-    found = [pytest.param(e, id="/".join(e.config.parts[-2:])) for e in found if e.config.name not in TOO_SLOW]
+    found = [pytest.param(e, id="/".join(e.config.parts[-2:])) for e in found if can_search(e)]
     metafunc.parametrize("public", found or [pytest.param(None, marks=pytest.mark.skip(reason="no --examples DIR"))])
 
 
