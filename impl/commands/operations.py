@@ -174,12 +174,12 @@ def replace(
 
 
 def _print_steps_after_loss(file: Path, new: Cluster) -> None:
-    from ..runtime.coordination import LEAST_GRACE_SECONDS
+    from ..runtime.grace import RESUME_LOCKS
 
     _print_next_steps(file, new, "start all members", "Those that are running must connect again.")
     click.echo(
-        f"No lock is granted for {LEAST_GRACE_SECONDS:g} s, or for the longest ttl that the backup or a folder has"
-        " recorded. Stop any client that may hold a lock with a longer one."
+        "No lock is granted until the old ones must have ended. The members know when that is only if all have kept"
+        f" their folders. Otherwise {RESUME_LOCKS}."
     )
 
 

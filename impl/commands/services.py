@@ -500,6 +500,18 @@ def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float, wa
     ctx.exit(_call_store(ctx, run_locked))
 
 
+@client.command("resume-locks")
+@click.pass_context
+def resume_locks(ctx: click.Context) -> None:
+    """Grant locks again after a restore or recovery.
+
+    First stop every client that may hold a lock of the old cluster.
+    """
+    were_withheld = _call_store(ctx, lambda store: store.resume_locks())
+    record(were_withheld=were_withheld)
+    click.echo("Locks are granted again." if were_withheld else "No lock was withheld.")
+
+
 @client.command()
 @click.pass_context
 def status(ctx: click.Context) -> None:

@@ -213,6 +213,7 @@ class Store(Connection):
     grant = _blocking(AsyncStore.grant)
     renew = _blocking(AsyncStore.renew)
     revoke = _blocking(AsyncStore.revoke)
+    resume_locks = _blocking(AsyncStore.resume_locks)
 
     def holds(self, number: int, seconds: float = 0) -> bool:
         """Return True if the block with this token or lease still holds; see `AsyncStore.holds`."""

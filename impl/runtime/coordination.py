@@ -35,8 +35,6 @@ PAGE_BYTES = 30_000
 """A page ends at this size, and larger values are fetched singly, so that each fits into a signed reply."""
 REVISION_GAP = 2**40
 """Tokens follow the old cluster's clock in microseconds, so this gap allows for a clock that was 12 days ahead."""
-LEAST_GRACE_SECONDS = 10.0
-"""The default time to live of a lock. No backup or folder knows of a first lock among the lost writes."""
 GRACE_LEASE = 0
 """The lease that holds every lock after a loss of writes, until those of the earlier cluster must have ended."""
 # The bytes that a change and a key are assumed to take in addition to their text.
@@ -304,7 +302,7 @@ class Coordination:
         self._history_bytes = 0
         self._last_number = max(self._last_number, first_revision)
         if lock_seconds is not None:
-            self._leases[GRACE_LEASE] = _Lease(max(LEAST_GRACE_SECONDS, lock_seconds, *ttls), 0.0)
+            self._leases[GRACE_LEASE] = _Lease(max(MIN_TTL_SECONDS, lock_seconds, *ttls), 0.0)
             self._renew(GRACE_LEASE)
 
     def skip_ahead(self, lock_seconds: float | None) -> None:

@@ -1,14 +1,19 @@
 """Keeps a lock from getting a second holder after a restore or recovery, even if the lost writes have granted it.
 
 The new cluster grants no lock until `coordination.GRACE_LEASE` has ended. The replicated time to live of that lease
-comes from the backup, which cannot know of later locks. So each member also notes the longest time to live under which
-it has seen a lock. That note stays in the folder when the cluster is replaced, and reports pass it on to empty folders.
-A member does not let the lease end until it has run for that long.
+comes from the backup, which cannot know of later locks. So each member also keeps a *record*: the longest time to live
+under which it has seen a lock. That note stays in the folder when the cluster is replaced, and reports pass it on.
+
+Only the member that has answered a holder is sure to have seen its lock. So a member lets the lease end only once all
+founders have a record of the old cluster, and it has run for the longest time in them. Otherwise nobody knows how long
+a lock may last, and the operator must end the lease.
 """
 
 from __future__ import annotations
 
+import math
 import time
+from collections.abc import Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -18,23 +23,33 @@ from .storage.metadata import read_json_note
 from .timers import MAX_RATE_RATIO
 
 FORMAT = 1
+RESUME_LOCKS = "stop every client that may hold a lock of the old cluster, and run `comitia client resume-locks`"
 
 
-class _Note(msgspec.Struct):
+class Record(msgspec.Struct, frozen=True):
+    """The longest time to live of a lock that a member knows of."""
+
     lock_seconds: float = 0.0
+    has_served: bool = False
+    """True if the folder has run in a cluster that granted locks. Any other has only heard of `lock_seconds`."""
     format: int = FORMAT
 
 
 class Grace:
-    """The longest time to live, `lock_seconds`, of a lock of `store` or its predecessors. Raises ServiceError."""
+    """The `record` of a member with `store` and the founders `others` beside it. Raises ServiceError.
 
-    def __init__(self, store: KeyValueStore | None, notebook: Notebook | None) -> None:
-        note = None if notebook is None else read_json_note(notebook, LOCKS, _Note, FORMAT)
-        self.lock_seconds = (note or _Note()).lock_seconds
+    The store has begun its grace, if it has one, once it has reached `first_revision`.
+    """
+
+    def __init__(
+        self, store: KeyValueStore | None, notebook: Notebook | None, others: Collection[str], first_revision: int
+    ) -> None:
+        self.record = (None if notebook is None else read_json_note(notebook, LOCKS, Record, FORMAT)) or Record()
         self._store = store
         self._notebook = notebook
+        self._first_revision = first_revision
         self._started_at = time.monotonic()
-        self._claims: dict[str, float] = {}
+        self._others: dict[str, Record | None] = dict.fromkeys(others)
         self._prolong()
 
     @property
@@ -42,25 +57,47 @@ class Grace:
         """True while the store grants no lock."""
         return self._store is not None and self._store.coordination is not None and self._store.coordination.is_in_grace
 
-    def hear(self, peer: str, lock_seconds: float, liars: int) -> None:
+    @property
+    def seconds(self) -> float | None:
+        """The time for which a lock of the old cluster may last, or None if some founder cannot tell."""
+        is_known = all(record is not None and record.has_served for record in (self.record, *self._others.values()))
+        return self.record.lock_seconds if is_known else None
+
+    def status(self, least_seconds: float) -> dict[str, object]:
+        """Return the fields of a member's status. The grace lasts for `least_seconds`, whatever the records say."""
+        seconds = self.record.lock_seconds
+        if not self.is_running:
+            return {"lock_seconds": seconds} if seconds else {}
+        until = "resume-locks" if self.seconds is None else "lock_seconds"
+        return {"lock_seconds": max(seconds, least_seconds), "withholds_locks_until": until}
+
+    def hear(self, peer: str, record: Record | None, liars: int) -> None:
         """Take over the time that more members report than may lie. Raises StorageFailed."""
-        self._claims[peer] = lock_seconds
-        self._raise_to(max(sorted(self._claims.values(), reverse=True)[liars:], default=0.0))
+        if peer in self._others:
+            self._others[peer] = record
+        claims = sorted((record.lock_seconds for record in self._others.values() if record is not None), reverse=True)
+        self._note(max(claims[liars:], default=0.0), has_served=False)
+        self._prolong()
 
     def follow_store(self) -> None:
         """Note the locks that the store has granted since the last call. Raises StorageFailed."""
-        coordination = None if self._store is None else self._store.coordination
-        # Those who queue during the grace must not prolong it.
-        if coordination is not None and not coordination.is_in_grace:
-            self._raise_to(coordination.lock_seconds)
+        if self._store is None or self.is_running:  # Those who queue during the grace must not prolong it.
+            return
+        coordination = self._store.coordination
+        if coordination is None:
+            self._note(0.0, has_served=not self._first_revision)
+        else:
+            self._note(coordination.lock_seconds, has_served=coordination.revision >= self._first_revision)
 
-    def _raise_to(self, lock_seconds: float) -> None:
-        if lock_seconds > self.lock_seconds:
-            self.lock_seconds = lock_seconds
+    def _note(self, lock_seconds: float, *, has_served: bool) -> None:
+        own = self.record
+        if lock_seconds > own.lock_seconds or (has_served and not own.has_served):
+            self.record = Record(max(lock_seconds, own.lock_seconds), has_served or own.has_served)
             self._prolong()
             if self._notebook is not None:
-                self._notebook.write_note(LOCKS, msgspec.json.encode(_Note(lock_seconds)) + b"\n")
+                self._notebook.write_note(LOCKS, msgspec.json.encode(self.record) + b"\n")
 
     def _prolong(self) -> None:
         if self._store is not None:
-            self._store.grace_ends_at = self._started_at + MAX_RATE_RATIO * self.lock_seconds
+            seconds = self.seconds
+            self._store.grace_ends_at = math.inf if seconds is None else self._started_at + MAX_RATE_RATIO * seconds

@@ -26,7 +26,7 @@ from .keyvalue import KeyValueStore
 from .legacy.sets import last_unsorted_version
 from .limits import Limit
 from .logs import Log
-from .machine import CheckedMachine, Resumable, StateMachine
+from .machine import UNKNOWN_SAVES, CheckedMachine, Resumable, Saves, StateMachine
 from .members.member import Member
 from .parting import Parting
 from .protocol import Consensus
@@ -43,7 +43,7 @@ class Beginning:
     first_revision: int
     is_successor: bool
     lock_seconds: float | None = None
-    saved_by: str = ""
+    saved_by: Saves = UNKNOWN_SAVES
 
 
 class GuardedMachine:

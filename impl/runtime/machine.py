@@ -98,6 +98,16 @@ class Likeness(NamedTuple):
         return self.checksum == other.checksum if self.digest is None else self.digest == other.digest
 
 
+class Saves(NamedTuple):
+    """Some `states` that the source text with the digest `program` has saved; see `reproduction`."""
+
+    program: str = ""
+    states: tuple[Likeness, ...] = ()
+
+
+UNKNOWN_SAVES = Saves()
+
+
 class CheckedMachine:
     """Wraps `machine`, so that failures of `save`, `load` and `state_digest` raise MachineFailed.
 
@@ -109,8 +119,8 @@ class CheckedMachine:
     def __init__(self, machine: StateMachine, limit: Limit, files: StateFiles | None = None) -> None:
         self.files = files or StateFiles()
         self.saved_bytes = 0
-        self.load_at_start: Callable[[bytes], None] | None = None
-        """Takes the place of `load_unchecked` until the member runs. For this and `note_save`, see `reproduction`."""
+        self.load_checked: Callable[[bytes], None] | None = None
+        """Takes the place of `load_unchecked`. For this and `note_save`, see `reproduction`."""
         self.note_save: Callable[[Likeness], None] | None = None
         self.check_result: ResultCheck | None = None
         self.marker_reached: Callable[[bytes], None] = lambda marker: None
@@ -184,6 +194,11 @@ class CheckedMachine:
         """Raise SaveFailed if the machine cannot save its state."""
         _bytes_from("save", self._machine.save)
 
+    def sample(self) -> tuple[bytes, Likeness]:
+        """Return the saved bytes and their description, and count them as no checkpoint. Raises MachineFailed."""
+        state = _bytes_from("save", self._machine.save)
+        return state, Likeness(hashlib.sha256(state).hexdigest(), self._hash_digest())
+
     def likeness(self, wanted: str) -> Likeness:
         """Describe the machine's state, by `save_in_parts` if that has the `wanted` checksum. Raises MachineFailed."""
         checksum = hashlib.sha256(_bytes_from("save", self._machine.save)).hexdigest()
@@ -201,7 +216,7 @@ class CheckedMachine:
         if large is not None:
             state = large
         self.saved_bytes = len(state)
-        (self.load_at_start or self.load_unchecked)(state)
+        (self.load_checked or self.load_unchecked)(state)
 
     def load_unchecked(self, state: bytes) -> None:
         """Call the machine's `load` with the bytes that its `save` has returned."""

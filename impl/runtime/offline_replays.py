@@ -113,6 +113,8 @@ class OfflineReplays:
         """Apply a log up to `position`, for its effects outside the saved state. Return True if a command follows."""
         history = self._guarded.history
         has_unapplied = False
+        if self._guarded.reproduction is not None:
+            self._guarded.reproduction.begin_replay()
         try:
             with nullcontext() if history is None else history.trial():
                 self._replay(data, position)
@@ -132,7 +134,7 @@ class OfflineReplays:
         # A member cannot be told where to stop, so it gets a wrapper of its own whose `apply` raises there.
         checked = self._guarded.wrap(self._guarded.machine)
         if self._guarded.reproduction is not None:
-            checked.load_at_start = self._guarded.reproduction.load_for_replay
+            checked.load_checked = self._guarded.reproduction.load_for_replay
         apply = checked.apply
         member: Member | None = None
 

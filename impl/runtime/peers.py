@@ -29,11 +29,13 @@ from .classes.rollout import Offer, Rollout
 from .clock import wall_clock
 from .edits import Edition, Edits
 from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
-from .grace import Grace
+from .grace import Grace, Record
 from .logs import Log
+from .machine import Saves
 from .members.member import Member
 from .members.results import Checksums, Mismatch
 from .releases import WIRE_PROTOCOL
+from .reproduction import Reproduction
 from .seal import Seal
 from .storage.interface import REPLACED, STOPPED
 from .storage.lineage import Lineage, Sighting
@@ -60,8 +62,10 @@ class _Report(msgspec.Struct, frozen=True):
     common: int = WIRE_PROTOCOL
     native: int = WIRE_PROTOCOL
     """Unused. Without these two numbers, a member of 0.9.0 or earlier would fall back to weaker checks."""
-    lock_seconds: float = 0.0
+    locks: Record | None = None
     """See `grace`."""
+    saves: Saves | None = None
+    """Only in the first report of a connection, and after a change. See `reproduction`."""
     edition: Edition | None = None
     """Only in the first report of a connection, since it does not change."""
 
@@ -96,7 +100,10 @@ class Peers:
         rollout: Rollout | None,
         edits: Edits | None,
         grace: Grace,
+        reproduction: Reproduction | None,
     ) -> None:
+        # A liar could describe its states falsely, and so stop this member.
+        self._reproduction = reproduction if member.faults.trusts_peers else None
         self._grace = grace
         self.mismatch: Mismatch | None = None
         self._seal = seal
@@ -128,11 +135,20 @@ class Peers:
         # The content of the last `next_report`.
         self._reported_lineage: Lineage | None = None
         self._reported_offer: Offer | None = None
+        self._reported_saves = self._saves
 
     @property
     def must_report(self) -> bool:
-        """True if an offer is due, and `next_report` has not been called since."""
-        return self._rollout is not None and self._rollout.must_report
+        """True if an offer or the description of a new state is due, and `next_report` has not been called since."""
+        return (self._rollout is not None and self._rollout.must_report) or self._has_new_saves
+
+    @property
+    def _saves(self) -> Saves | None:
+        return None if self._reproduction is None else self._reproduction.saves
+
+    @property
+    def _has_new_saves(self) -> bool:
+        return self._saves != self._reported_saves
 
     # This member's standing ------------------------------------------------------------------------------------------
 
@@ -208,7 +224,7 @@ class Peers:
     def first_report(self) -> bytes:
         """Return the report for a new connection."""
         edition = None if self._edits is None else self._edits.edition
-        return self._make_report(self._member.results.recent, edition)
+        return self._make_report(self._member.results.recent, self._saves, edition)
 
     def next_report(self, *, is_replaying: bool) -> bytes | None:
         """Compare results, and return a report if there is progress to report. Called between rounds."""
@@ -221,14 +237,16 @@ class Peers:
             self._compare_results()
         is_urgent = self._member.local_clock.has_stepped() or self.must_report or self._member.successors
         has_changed = lineage != self._reported_lineage or offer != self._reported_offer
-        if not (fresh or has_changed or is_urgent):
+        saves = self._saves if self._has_new_saves else None
+        if not (fresh or has_changed or is_urgent or saves):
             return None
 
         self._reported_lineage = lineage
         self._reported_offer = offer
+        self._reported_saves = saves or self._reported_saves
         if self._rollout is not None:
             self._rollout.must_report = False
-        return self._make_report(fresh)
+        return self._make_report(fresh, saves)
 
     def report_received(self, sender: str, data: bytes) -> None:
         """Handle a report. Raises ValueError if the connection must end."""
@@ -276,7 +294,9 @@ class Peers:
             self._store_sighting(sender, report.lineage)
         if report.sightings.keys() >= self._metadata.origin.founders.keys() - {sender}:
             self._guarantors.add(sender)
-        self._grace.hear(sender, report.lock_seconds, self._liars)
+        self._grace.hear(sender, report.locks, self._liars)
+        if self._reproduction is not None and report.saves is not None:
+            self._reproduction.hear(sender, report.saves)
         if self._faults.trusts_peers:
             self._members_of[sender] = report.members
         if self._rollout is not None and report.offer is not None:
@@ -313,7 +333,7 @@ class Peers:
             with suppress(StorageFailed):  # The member stops anyway, and is told again at its next start.
                 self._stop_for_good(StorageRefused(reason), REPLACED)
 
-    def _make_report(self, results: Checksums, edition: Edition | None = None) -> bytes:
+    def _make_report(self, results: Checksums, saves: Saves | None, edition: Edition | None = None) -> bytes:
         metadata = self._metadata
         offer = None if self._rollout is None else self._rollout.offer()
         content = _Report(
@@ -327,7 +347,8 @@ class Peers:
             successors=self._member.successors,
             offer=offer,
             wire_protocol=WIRE_PROTOCOL,
-            lock_seconds=self._grace.lock_seconds,
+            locks=self._grace.record,
+            saves=saves,
             edition=edition,
         )
         report = _encode(content)

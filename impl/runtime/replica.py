@@ -37,10 +37,10 @@ from .classes.rollout import Rollout
 from .client import TIMEOUT_SECONDS
 from .errors import Diverged, MachineFailed, SaveFailed, ServiceError, StorageDamaged, WrongCode
 from .exports import Exports
-from .grace import Grace
+from .grace import RESUME_LOCKS, Grace
 from .guarded_machine import Beginning, GuardedMachine
 from .logs import Log, failure_fields
-from .machine import StateMachine
+from .machine import UNKNOWN_SAVES, Saves, StateMachine
 from .members.member import Letter
 from .metrics import Counters
 from .network.exposure import require_loopback
@@ -106,8 +106,8 @@ class Replica(Receiver):
     may have taken the place of others, which it `replaces`: it then stops their members when they connect, and moves
     their data in `folder` to a subfolder. If the initial state of a key-value store lacks writes of an earlier cluster,
     `first_revision` exceeds all of its revisions and tokens. The store's locks end, unless the cluster replaces another
-    and has no `first_revision`. With `lock_seconds`, it then grants none for at least that long. `saved_by` is the
-    `program` in the status of the machine of bytes that has saved the initial state.
+    and has no `first_revision`. With `lock_seconds`, it then grants none for at least that long. `saved_by` describes
+    the initial state of a machine of bytes.
 
     Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
     folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
@@ -133,7 +133,7 @@ class Replica(Receiver):
         replaces: Collection[str] = (),
         first_revision: int = 0,
         lock_seconds: float | None = None,
-        saved_by: str = "",
+        saved_by: Saves = UNKNOWN_SAVES,
         trusted_network: bool = False,
     ) -> None:
         if name not in nodes:
@@ -300,13 +300,10 @@ class Replica(Receiver):
             status["waits_for"] = self._peers.awaited
         if self._peers.refusals:
             status["refuses"] = self._peers.refusals
-        if self.program:
-            status["program"] = self.program
-        if self._grace.lock_seconds:
-            status["lock_seconds"] = self._grace.lock_seconds
-        if self._grace.is_running:
-            status["lock_seconds"] = max(self._grace.lock_seconds, self._guarded.beginning.lock_seconds or 0.0)
-            status["withholds_locks"] = True
+        if self._guarded.reproduction is not None:
+            # A digest may give away a small state, and a Byzantine member tells its status to strangers.
+            status |= self._guarded.reproduction.status(has_digests=self._member.faults.trusts_peers)
+        status |= self._grace.status(self._guarded.beginning.lock_seconds or 0.0)
         if self._member.is_stranded:
             status["stranded"] = True
         if self._seal.is_set:
@@ -423,9 +420,9 @@ class Replica(Receiver):
         return last.progress.commands, last.state.value[:VALUE_BYTES]
 
     @property
-    def program(self) -> str:
-        """A digest of the source text that saves the state of a machine of bytes, or "" if there is none."""
-        return "" if self._guarded.reproduction is None else self._guarded.reproduction.program
+    def saves(self) -> Saves:
+        """The latest states that a machine of bytes has saved."""
+        return UNKNOWN_SAVES if self._guarded.reproduction is None else self._guarded.reproduction.saves
 
     @property
     def unchecked_calls(self) -> int:
@@ -435,7 +432,8 @@ class Replica(Receiver):
     def _assemble(self, recovered: Recovered) -> None:
         """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
         admission = self._admission
-        self._grace = Grace(admission.checked.coordinated_store, self._guarded.notebook)
+        store, first_revision = admission.checked.coordinated_store, self._guarded.beginning.first_revision
+        self._grace = Grace(store, self._guarded.notebook, self.nodes.keys() - {self.name}, first_revision)
         with admission.noting_refusal():
             member, metadata = admission.admit(recovered, self._seal, self._stop)
         self._member = member
@@ -455,6 +453,7 @@ class Replica(Receiver):
             self._rollout,
             admission.edits,
             self._grace,
+            admission.reproduction,
         )
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
         member.address_in_use = self._transport.address_in_use
@@ -475,6 +474,9 @@ class Replica(Receiver):
             self.log.warning("the code may be edited, so the member waits for all others", extra=fields)
         if founders := self._peers.unmet_founders:
             self.log.info("the folder is empty, so the member waits for all founders", extra={"founders": founders})
+        if self._grace.is_running and not self._grace.record.has_served:
+            advice = f"unless that has been done, {RESUME_LOCKS}"
+            self.log.warning("the folder has no record of the old cluster's locks", extra={"advice": advice})
         if self._peers.missing_confirmers:
             note = self._metadata.location_note
             advice = f"if it is the member's latest data, you may delete {note} and start again"

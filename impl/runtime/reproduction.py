@@ -1,15 +1,16 @@
-"""Keeps a machine of bytes from serving unless it reproduces the saved state that it starts from.
+"""Keeps a machine of bytes from serving unless it reproduces the saved state that it loads.
 
 By its contract, equal states give equal bytes, or an equal `state_digest`. So a machine that has loaded a state must
-save the same bytes again, or have the digest that it had when it saved them. The note `saves` lists the latest states
-that this very program has saved, with those digests.
+save the same bytes again, or have the digest that it had when it saved them. `Saves` lists the latest states that one
+program has saved, with those digests. The note `saves`, the members' reports and backups carry such lists.
 
 Other bytes prove nothing if a state is of another `save`, or of an unknown digest. After a clean stop, the machine must
 then have the same state from its log as from `load`. Without a log to compare with, it must at least describe its state
 in the same way twice. A faulty `load` looks just like another `save`, so that needs evidence: an edit since the last
 stop, a refusal or the backup; or a folder that has passed this check before, and may have got the state from a peer.
 
-Only a start is checked, and a state is loaded at most once: a second `load` could itself damage a faulty machine.
+A `load` may also keep the bytes and still change later commands, as JSON does with integer keys. A log that begins with
+a checkpoint then leads to another state than at the last stop. So does a new setting, which only the operator knows of.
 """
 
 from __future__ import annotations
@@ -23,17 +24,20 @@ from .classes.methods import digest_of
 from .classes.text import text_of
 from .errors import MachineFailed, NotReproduced, SaveFailed, WrongCode
 from .logs import Log
-from .machine import CheckedMachine, Likeness
-from .storage.interface import PARTING, SAVES, Notebook
+from .machine import CheckedMachine, Likeness, Saves
+from .storage.interface import DISPUTED, PARTING, SAVES, Notebook
 from .storage.metadata import read_json_note
 
 FORMAT = 1
 RECORDED_SAVES = 16
+LISTED_DIGESTS = 3
+"""A backup asks for the status right after its export, so its state is among the last few."""
 CURES = (
     "Make `save` give equal bytes for equal states (sort sets, and leave out times), or define `state_digest`. Make"
     " sure that `save` returns the whole state, and that `load` replaces the whole state. Then start again. The folder"
     " is intact; see docs/run/troubleshoot.md"
 )
+_NOT_REPRODUCED = f"the state machine has loaded its saved state, and does not reproduce it. {CURES}"
 
 
 class _Note(msgspec.Struct):
@@ -41,18 +45,20 @@ class _Note(msgspec.Struct):
     saves: list[Likeness] = []
     is_refused: bool = False
     """True if no program has passed the check yet."""
+    disputed: str = ""
+    """The checksum of the saved state that the log has contradicted. It counts once the note `disputed` is deleted."""
     format: int = FORMAT
 
 
 class Reproduction:
-    """Checks each state that `checked` loads, until `end_start`. `machine` is the user's object.
+    """Checks the states that `checked` loads. `machine` is the user's object.
 
-    `program` identifies the source text that may affect `save`, and is empty without a source file. `saved_by` is the
-    program that has saved the cluster's initial state, if that is known.
+    `program` identifies the source text that may affect `save`, and is empty without a source file. `saved_by`
+    describes the cluster's initial state, as far as that is known.
     """
 
     def __init__(
-        self, machine: object, checked: CheckedMachine, notebook: Notebook | None, log: Log, saved_by: str
+        self, machine: object, checked: CheckedMachine, notebook: Notebook | None, log: Log, saved_by: Saves
     ) -> None:
         self.has_replayed = False
         """Set if the machine has applied the log up to the state that it will load next."""
@@ -60,29 +66,54 @@ class Reproduction:
         """True if that log has given another state, so that the saved one has replaced it."""
         text = text_of(type(machine), ["apply", "read", "load", "keys_of"], ["save", "save_in_parts", "state_digest"])
         self.program = digest_of(text) if text else ""
-        self.allows_other_save = saved_by not in ("", self.program)
+        self.allows_other_save = saved_by.program not in ("", self.program)
         """Set if there is evidence that another `save` may have written a state."""
         self._checked = checked
         self._notebook = notebook
         self._log = log
         self._saves: deque[Likeness] = deque(maxlen=RECORDED_SAVES)
+        # The states that others have saved: by their names the peers, and under "" the cluster before this one.
+        self._foreign = {"": saved_by}
         self._stored: _Note | None = None
-        self._is_first_check = False
+        self._disputed = ""
         self._has_replay_loaded = False
-        checked.load_at_start = self._load
+        self._blank: tuple[bytes, Likeness] | None = None
+        checked.load_checked = self._load_at_start
         checked.note_save = self._note_save
+
+    @property
+    def saves(self) -> Saves:
+        """The latest states that this program has saved."""
+        return Saves(self.program, tuple(self._saves))
+
+    def status(self, *, has_digests: bool) -> dict[str, object]:
+        """Return the fields of a member's status from which a backup describes its state."""
+        recent = self.saves.states[-LISTED_DIGESTS:] if has_digests else ()
+        digests = {state.checksum: state.digest for state in recent if state.digest is not None}
+        return {name: value for name, value in (("program", self.program), ("digests", digests)) if value}
+
+    def hear(self, peer: str, saves: Saves) -> None:
+        """Learn which states a trusted peer has saved, since it may send one."""
+        self._foreign[peer] = saves
 
     def read(self) -> None:
         """Read the note of a used folder. Raises ServiceError."""
         if self._notebook is None:
             return
         note = self._stored = read_json_note(self._notebook, SAVES, _Note, FORMAT)
-        self._is_first_check = note is None
         if note is not None:
             self.allows_other_save |= not note.is_refused or note.program != self.program
+            self._disputed = note.disputed
             # Without a source file, a cure could not be told from the program that needs it.
             if self.program and note.program == self.program:
                 self._saves.extend(note.saves)
+
+    def begin_replay(self) -> None:
+        """Keep the state of the new machine, before it applies its log. Raises MachineFailed."""
+        try:
+            self._blank = self._blank or self._checked.sample()
+        except SaveFailed:  # The start reports that, and no state can then be compared.
+            return
 
     def load_for_replay(self, state: bytes) -> None:
         """Load the checkpoint that a log begins with. That log then is no witness against a faulty `load`."""
@@ -90,17 +121,19 @@ class Reproduction:
         self._checked.load_unchecked(state)
 
     def end_start(self) -> None:
-        """Leave the running machine alone from now on."""
-        self._checked.load_at_start = None
+        """Check only the states that peers have described from now on."""
+        self._checked.load_checked = self._load_from_peer
 
     def store(self) -> None:
         """Store which states this program has saved. Raises StorageFailed."""
         self._write(_Note(self.program, list(self._saves)))
 
     def store_refusal(self) -> None:
-        """Store which program is refused, so that a later start can see its cure. Raises StorageFailed."""
-        if self._is_first_check:
-            self._write(_Note(self.program, is_refused=True))
+        """Store what has been refused, so that a later start refuses it too, or sees its cure. Raises StorageFailed."""
+        if self._notebook is not None and self._disputed and not self._is_accepted(self._disputed):
+            self._notebook.write_note(DISPUTED, f"{self._dispute()}\n".encode())
+        note = self._stored or _Note(self.program, is_refused=True)
+        self._write(msgspec.structs.replace(note, disputed=self._disputed))
 
     def _write(self, note: _Note) -> None:
         if self._notebook is not None and note != self._stored:
@@ -111,33 +144,44 @@ class Reproduction:
         if save not in self._saves:
             self._saves.append(save)
 
-    def _load(self, state: bytes) -> None:
+    def _recorded(self, checksum: str) -> Likeness | None:
+        """Return the description of a state that this very program has saved, here or elsewhere."""
+        lists = [saves.states for saves in self._foreign.values() if self.program and saves.program == self.program]
+        saves = (save for states in (self.saves.states, *lists) for save in reversed(states))
+        return next((save for save in saves if save.checksum == checksum), None)
+
+    def _load_from_peer(self, state: bytes) -> None:
+        """Give the running machine a peer's `state`. Raises MachineFailed."""
+        recorded = self._recorded(hashlib.sha256(state).hexdigest())
+        if recorded is not None:
+            # The next start may load this state again, before it has heard from any peer.
+            self._note_save(recorded)
+            self.store()
+        self._checked.load_unchecked(state)
+        if recorded is not None and not self._checked.likeness(recorded.checksum).is_like(recorded):
+            raise NotReproduced(f"the state machine has loaded a peer's state, and does not reproduce it. {CURES}")
+
+    def _load_at_start(self, state: bytes) -> None:
         """Give the machine a saved `state`, unless its log has done so. Raises MachineFailed."""
         checksum = hashlib.sha256(state).hexdigest()
-        own = next((save for save in reversed(self._saves) if save.checksum == checksum), None)
+        recorded = self._recorded(checksum)
         replayed = self._take_replayed(checksum)
-        if replayed is not None and replayed.checksum == checksum and own in (None, replayed):
+        if replayed is not None and replayed.checksum == checksum and recorded in (None, replayed):
             return
 
-        try:
-            self._checked.load_unchecked(state)
-        except WrongCode:
-            raise
-        except MachineFailed as error:
-            if replayed is None:
-                raise
-            raise MachineFailed(f"{error}. {self._advice_on_log()}") from error.__cause__
+        if replayed is not None and recorded is None:
+            self._clear()
+        self._load(state, has_log=replayed is not None)
         loaded = self._checked.likeness(checksum)
-        if loaded.checksum == checksum if own is None else loaded.is_like(own):
+        if loaded.checksum == checksum if recorded is None else loaded.is_like(recorded):
             if replayed is not None and not replayed.is_like(loaded):
-                self.has_left_log = True
-                self._log.warning("the log gives another state than before, so the member has loaded the saved one")
-        elif own is not None or not loaded.is_like(self._checked.likeness(checksum)):
-            raise NotReproduced(f"the state machine has loaded its saved state, and does not reproduce it. {CURES}")
+                self._leave_log(checksum)
+        elif recorded is not None or not loaded.is_like(self._checked.likeness(checksum)):
+            raise NotReproduced(_NOT_REPRODUCED)
         elif (replayed is None or self._has_replay_loaded) and loaded.digest is None and not self.allows_other_save:
             raise NotReproduced(
-                f"the state machine has loaded its saved state, and does not reproduce it. {CURES}. Check `load` first,"
-                " with `comitia.Cluster`: this state has no recorded digest, so a `state_digest` lets it pass unchecked"
+                f"{_NOT_REPRODUCED}. Check `load` first, with `comitia.Cluster`: this state has no recorded digest, so"
+                " a `state_digest` may let it pass unchecked"
             )
         elif replayed is not None and not replayed.is_like(loaded):
             raise NotReproduced(
@@ -145,14 +189,55 @@ class Reproduction:
                 f" reproduce the saved bytes from either. {CURES}. {self._advice_on_log()}"
             )
 
+    def _clear(self) -> None:
+        """Load the new machine's state. Otherwise the log would supply what `load` skips, and so agree with it."""
+        if self._blank is not None:
+            state, likeness = self._blank
+            self._load(state, has_log=True)
+            if not self._checked.likeness(likeness.checksum).is_like(likeness):
+                raise NotReproduced(_NOT_REPRODUCED)
+
+    def _load(self, state: bytes, *, has_log: bool) -> None:
+        try:
+            self._checked.load_unchecked(state)
+        except WrongCode:
+            raise
+        except MachineFailed as error:
+            if not has_log:
+                raise
+            raise MachineFailed(f"{error}. {self._advice_on_log()}") from error.__cause__
+
+    def _leave_log(self, checksum: str) -> None:
+        """Prefer the saved state to that from the log, unless `load` may be the reason why they differ."""
+        if self._has_replay_loaded and not self._is_accepted(checksum):
+            self._disputed = checksum
+            raise NotReproduced(self._dispute())
+        self.has_left_log = True
+        self._log.warning("the log gives another state than before, so the member has loaded the saved one")
+
+    def _is_accepted(self, checksum: str) -> bool:
+        assert self._notebook is not None
+        was_disputed = self._stored is not None and self._stored.disputed == checksum
+        return was_disputed and self._notebook.read_note(DISPUTED) is None
+
+    def _dispute(self) -> str:
+        assert self._notebook is not None
+        return (
+            "the state machine has loaded a snapshot and applied the later commands, and does not reproduce the state"
+            " of its last stop. Make sure that `load` restores exactly what was saved, including the types of keys and"
+            " derived data; `comitia.Cluster` tests that. If you have instead changed a library or a setting that"
+            f" affects commands, delete {self._notebook.path_of_note(DISPUTED)} to go on from the state of that stop."
+            " The folder is intact; see docs/run/troubleshoot.md"
+        )
+
     def _take_replayed(self, checksum: str) -> Likeness | None:
         """Describe the state that the log has given, if there is one."""
         has_replayed = self.has_replayed
         self.has_replayed = False
         try:
             return self._checked.likeness(checksum) if has_replayed else None
-        except SaveFailed:  # A new setting may have given a state that cannot be saved. The loaded one is checked.
-            return None
+        except SaveFailed:  # A new setting or a faulty `load` has given a state that cannot be saved, and so differs.
+            return Likeness("", None)
 
     def _advice_on_log(self) -> str:
         assert self._notebook is not None

@@ -207,6 +207,13 @@ class AsyncStore:
             self._tenures[lease].has_ended = True
         return await self.send(wire.Revoke(lease), bool)
 
+    async def resume_locks(self) -> bool:
+        """Grant locks again after a restore or recovery. Return False if none were withheld.
+
+        First stop every client that may hold a lock of the old cluster.
+        """
+        return await self.revoke(wire.GRACE_LEASE)
+
     def holds(self, number: int, seconds: float = 0) -> bool:
         """Return True if an open `lock` or `lease` block with this token or lease is sure to hold for `seconds` more.
 
@@ -289,7 +296,7 @@ class AsyncStore:
             is_queued = token == 0
             if not is_queued:
                 break
-            wait.require_time(f"the lock {name!r} is held by another")
+            wait.require_time(f"the lock {name!r} is held by another, or withheld after a restore")
             token = await self.news(wire.AwaitTurn(name, lease, wait.next_seconds), int)
             if token:
                 break

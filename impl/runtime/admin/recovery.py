@@ -17,7 +17,7 @@ from ..classes.records import ChangedPast
 from ..cluster import Cluster, read_cluster, replica_of
 from ..errors import MachineFailed, NotReproduced, ServiceError, StorageDamaged, StorageRefused, WrongCode
 from ..keyvalue import KeyValueStore, is_store_command
-from ..machine import StateMachine
+from ..machine import UNKNOWN_SAVES, Saves, StateMachine
 from ..salvage import Replay
 from ..storage.disk import read_owner
 from ..storage.interface import STOPPED
@@ -68,7 +68,7 @@ class Survey:
     chosen: Survivor
     state: bytes = field(repr=False)
     replay: Replay = Replay.CHECKED
-    saved_by: str = field(default="", repr=False)
+    saved_by: Saves = field(default=UNKNOWN_SAVES, repr=False)
 
     def __str__(self) -> str:
         name = self.chosen.name
@@ -164,19 +164,18 @@ class _Surveyor:
         self._make_machine = make_machine or KeyValueStore
         self._replay = replay
         self._is_class = False
-        self._program = ""
         self._has_machine_failed = False
         self._survivors: list[Survivor] = []
         # The members that have stopped in a dispute, by their number of calls and the digest of their state.
         self._disputants: dict[tuple[int, bytes], list[str]] = {}
         self._best: Survivor | None = None
         self._best_state = b""
+        self._saved_by = UNKNOWN_SAVES
 
     async def salvage(self, folder: Path) -> None:
         name = self._member_of(folder)
         replica = replica_of(self._file, self._cluster, name, self._make_machine(), folder)
         self._is_class = is_service(type(replica.machine))
-        self._program = replica.program
         failed: list[bytes] = []
         try:
             position, state, names_machine, members = await replica.salvage(failed.append, replay=self._replay)
@@ -195,6 +194,7 @@ class _Surveyor:
         if self._best is None or _rank(survivor) > _rank(self._best):
             self._best = survivor
             self._best_state = state
+            self._saved_by = replica.saves
 
     def _member_of(self, folder: Path) -> str:
         _, owner = read_owner(folder) or (0, {})
@@ -241,7 +241,7 @@ class _Surveyor:
                     f"edited code would apply commands of {best.name} again that {listed(exact)} may have saved"
                 )
         survivors = tuple(self._survivors)
-        return Survey(self._file, self._cluster, survivors, best, self._best_state, self._replay, self._program)
+        return Survey(self._file, self._cluster, survivors, best, self._best_state, self._replay, self._saved_by)
 
 
 def _reason_for_stopping(folder: Path) -> str:

@@ -166,9 +166,9 @@ async def _move_to_successor(
             raise ServiceError("; ".join(refusals))
 
     try:
-        _, saved_by = await describe_origin(client)
         await seal(is_final=False)
-        backup = make_backup(cluster, await client.export(), saved_by=saved_by)
+        state = await client.export()
+        backup = make_backup(cluster, state, *await describe_origin(client, state))
         with _translate_file_errors(file):
             if cluster.protocol in BYZANTINE:
                 successor = _with_new_key(key, successor, name)

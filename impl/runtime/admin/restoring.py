@@ -46,7 +46,8 @@ async def back_up(
         raise ServiceError(f"{out.parent}: there is no such folder")
     client = client_of(file, cluster, tls, timeout)
     try:
-        backup = make_backup(cluster, await client.export(), *await describe_origin(client))
+        state = await client.export()
+        backup = make_backup(cluster, state, *await describe_origin(client, state))
     finally:
         await client.close()
     await in_thread(write_backup, out, backup)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import hashlib
 from collections import Counter
 from typing import Any
 
 from ...quorum import majority, tolerated_byzantine_faults
 from ..client import Client
 from ..errors import ServiceError
+from ..machine import Likeness, Saves
 from ..protocol import ServiceClient
 
 ANSWER_SECONDS = 2.0
@@ -67,13 +69,20 @@ async def disputes(client: ServiceClient) -> list[str]:
     return sorted(descriptions) if len(descriptions) > _count_liars(client) else []
 
 
-async def describe_origin(client: ServiceClient) -> tuple[float, str]:
-    """Return `lock_seconds` and `saved_by` for a `Backup`, as far as the members know them."""
+async def describe_origin(client: ServiceClient, state: bytes) -> tuple[float, Saves]:
+    """Return `lock_seconds` and `saved_by` for a `Backup` of `state`, as far as the members know them."""
     answers = await asyncio.gather(*[_ask(client, name) for name in client.nodes])
     claims = [status.get("lock_seconds") for status in answers]
     seconds = sorted(claim if isinstance(claim, float) else 0.0 for claim in claims)
+    return seconds[-1 - _count_liars(client)], _saver_of(hashlib.sha256(state).hexdigest(), answers)
+
+
+def _saver_of(checksum: str, answers: list[dict[str, Any]]) -> Saves:
+    for status in answers:
+        if (digest := status.get("digests", {}).get(checksum)) is not None:
+            return Saves(status.get("program", ""), (Likeness(checksum, digest),))
     programs = Counter(str(status["program"]) for status in answers if "program" in status)
-    return seconds[-1 - _count_liars(client)], max(programs, key=programs.__getitem__, default="")
+    return Saves(max(programs, key=programs.__getitem__, default=""))
 
 
 def _count_liars(client: ServiceClient) -> int:

@@ -18,6 +18,7 @@ from ..clock import wall_clock
 from ..cluster import Cluster, write_cluster
 from ..coordination import REVISION_GAP
 from ..errors import ServiceError, StorageDamaged, reason_of
+from ..machine import UNKNOWN_SAVES, Saves
 from ..network.handshake import parse_address
 from ..storage.backups import Backup, write_backup
 from ..storage.disk import fence, file_name, read_owner
@@ -26,7 +27,7 @@ from ..storage.files import copy_access, create
 PROBE_SECONDS = 2.0
 
 
-def make_backup(cluster: Cluster, state: bytes, lock_seconds: float = 0.0, saved_by: str = "") -> Backup:
+def make_backup(cluster: Cluster, state: bytes, lock_seconds: float = 0.0, saved_by: Saves = UNKNOWN_SAVES) -> Backup:
     """Return a backup of `cluster` that is taken now."""
     taken = datetime.fromtimestamp(time.time(), UTC).isoformat(timespec="seconds")
     return Backup(taken, asdict(cluster), state, lock_seconds, saved_by)

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import ServiceError, reason_of
+from ..machine import UNKNOWN_SAVES, Saves
 from .files import create
 
 FORMAT = 4
@@ -34,21 +35,21 @@ class Backup(NamedTuple):
     `lock_seconds` is the longest time to live under which that cluster has granted a lock. It is None in a file of
     format 3 or earlier. A cluster that began with such a file has granted locks at once, and its log must replay so.
 
-    `saved_by` is the program of a machine of bytes, if it is known; see `reproduction`.
+    `saved_by` describes the state of a machine of bytes, as far as it is known.
     """
 
     taken: str
     cluster: dict[str, Any]
     state: bytes
     lock_seconds: float | None = None
-    saved_by: str = ""
+    saved_by: Saves = UNKNOWN_SAVES
 
 
 class _Head(msgspec.Struct):
     taken: str
     cluster: dict[str, Any]
     lock_seconds: float | None = None
-    saved_by: str = ""
+    saved_by: Saves = UNKNOWN_SAVES
 
 
 def write_backup(path: Path, backup: Backup) -> None:

@@ -29,11 +29,11 @@ NOTES = (
     "unsorted",
     "parting",
     "saves",
+    "disputed",
 )
 """The names of the notes that belong to one cluster; see `Notebook`."""
-MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE, BODIES, VERSIONS, RESULTS, UNSORTED, PARTING, SAVES = (
-    NOTES
-)
+MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE, *_NOTES_ON_CODE = NOTES
+BODIES, VERSIONS, RESULTS, UNSORTED, PARTING, SAVES, DISPUTED = _NOTES_ON_CODE
 LOCKS = "locks"
 """The note that a folder passes on to the cluster that replaces its own."""
 

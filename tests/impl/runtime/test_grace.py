@@ -6,12 +6,12 @@ import sys
 import time
 
 import pytest
-from comitia.impl.runtime import back_up, connect_async, coordination, recover, restore, survey
-from comitia.impl.runtime.coordination import GRACE_LEASE, Acquire
+from comitia.impl.runtime import back_up, connect_async, recover, restore, survey
+from comitia.impl.runtime.coordination import Acquire
 from comitia.impl.runtime.keyvalue import KeyValueStore
 
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
-from .sites import LAST_RELEASE, unpack_release
+from .sites import LAST_RELEASE, MAIN, unpack_release
 from .support import run
 
 TTL_SECONDS = 600.0
@@ -74,7 +74,7 @@ async def recovered(cluster, _backup):
 
 async def known_to_nobody(cluster, backup):
     await back_up(cluster.file, backup)
-    await take_lock(cluster, ttl=10)
+    await take_lock(cluster, ttl=TTL_SECONDS)
     await cluster.stop()
     cluster.wipe("n1")
     await restore(backup, cluster.file, in_place=True)
@@ -103,21 +103,54 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, protocol, si
                     async with store.lock("deploy", timeout=1.2):
                         pytest.fail("the lock has a second holder")
                 status = cluster.replicas["n1"].status()
-                assert status["withholds_locks"]
+                has_folders = lose in (after_backup, recovered)
+                assert status["withholds_locks_until"] == ("lock_seconds" if has_folders else "resume-locks")
                 assert status["lock_seconds"] == (0 if lose is known_to_nobody else TTL_SECONDS)
-                assert await store.revoke(GRACE_LEASE)
+                assert await store.resume_locks() and not await store.resume_locks()
                 async with store.lock("deploy", timeout=PATIENCE_SECONDS) as token:
                     assert await store.transaction(put={"by": "second"}, fence=("deploy", token))
 
     run(main)
 
 
-@pytest.mark.parametrize("protocol", ["raft", "pbft", "epaxos"])
-def test_the_wait_ends_by_itself_and_the_old_token_stays_void(tmp_path, monkeypatch, protocol):
-    monkeypatch.setattr(coordination, "LEAST_GRACE_SECONDS", 0.5)
-
+@pytest.mark.pinned
+@pytest.mark.parametrize("loss", ["folder", "record"])
+def test_one_founder_without_a_record_leaves_the_end_of_the_wait_to_the_operator(tmp_path, loss):
     async def main():
-        async with deployed(tmp_path, protocol, size=1, machine=KeyValueStore) as cluster:
+        async with deployed(tmp_path, "raft", size=3, machine=KeyValueStore) as cluster:
+            await cluster.meet()
+            await back_up(cluster.file, tmp_path / "monday.backup")
+            await cluster.stop()
+            if loss == "folder":
+                cluster.wipe("n3")
+            else:  # As in a folder of 0.9.0.
+                (tmp_path / "n3" / "locks").unlink()
+            await restore(tmp_path / "monday.backup", cluster.file, in_place=True)
+            for _ in range(2):
+                await cluster.start()
+                await cluster.meet()
+                async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
+                    with pytest.raises(TimeoutError, match="withheld after a restore"):
+                        async with store.lock("deploy", timeout=1.2):
+                            pytest.fail("the lock may have a second holder")
+                await cluster.stop()
+
+            await cluster.start()
+            line = [sys.executable, "-c", MAIN, "client", "--cluster", cluster.file, "--timeout", "50", "resume-locks"]
+            ended = await asyncio.to_thread(subprocess.run, line, capture_output=True, text=True, check=True)
+            assert ended.stdout == "Locks are granted again.\n"
+            assert (await take_lock(cluster))[1]
+
+    run(main)
+
+
+@pytest.mark.pinned("raft-3")
+@pytest.mark.parametrize(("protocol", "size"), [("raft", 3), ("pbft", 4), ("epaxos", 1)])
+def test_the_wait_ends_by_itself_and_the_old_token_stays_void(tmp_path, protocol, size):
+    async def main():
+        async with deployed(tmp_path, protocol, size=size, machine=KeyValueStore) as cluster:
+            await cluster.client.check_health()
+            await cluster.meet()
             await back_up(cluster.file, tmp_path / "monday.backup")
             _, old = await take_lock(cluster, ttl=1.5)
             await cluster.stop()

@@ -1,12 +1,14 @@
 """A machine of bytes serves only if it reproduces the saved state that it starts from, and a cure loses nothing."""
 
 import asyncio
+import json
 import os
 import shutil
 import sqlite3
 import subprocess
 import sys
 import tempfile
+from functools import partial
 
 import pytest
 from comitia.impl.runtime import MachineFailed, back_up, connect, open_client, recover, restore, survey
@@ -105,15 +107,47 @@ class Forgetting(Jobs):
         self.jobs = state[1:-1]
 
 
+class DigestedForgetting(DigestedJobs, Forgetting):
+    pass
+
+
+class Counters:
+    """Its bytes survive `load`, but its integer keys do not. The setting JOBS_CURED converts them back."""
+
+    def __init__(self):
+        self.counts = {}
+
+    def apply(self, command):
+        self.counts[len(command)] = self.counts.get(len(command), 0) + 1
+        return b""
+
+    def read(self, query):
+        return b"%d" % self.counts.get(1, 0)
+
+    def save(self):
+        return json.dumps(self.counts).encode()
+
+    def load(self, state):
+        kind = int if "JOBS_CURED" in os.environ else str
+        self.counts = {kind(key): count for key, count in json.loads(state).items()}
+
+
 async def add(cluster, job):
     async with open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:
         await client.submit(job)
         return await client.read(b"")
 
 
-async def is_refused(cluster):
+async def add_beyond_a_checkpoint(cluster, name="n1"):
+    """Add jobs until the member has a checkpoint and a log after it, and return the last answer."""
+    while not any((cluster.folder / name).glob("checkpoint-*[0-9]")):
+        await add(cluster, b"a")
+    return await add(cluster, b"a")
+
+
+async def is_refused(cluster, match=r"equal bytes.*`state_digest`.*intact"):
     """Start n1, which must refuse. Some protocols load their state only in their first round."""
-    with pytest.raises(NotReproduced, match=r"equal bytes.*`state_digest`.*intact"):
+    with pytest.raises(NotReproduced, match=match):
         await cluster.start()
         await asyncio.wait_for(cluster.replicas["n1"].run(), PATIENCE_SECONDS)
     await cluster.stop()
@@ -198,9 +232,75 @@ def test_a_load_that_loses_a_part_of_a_checkpoint_is_refused_also_in_a_recovery(
 
 
 @pytest.mark.pinned
-def test_a_load_that_loses_a_part_of_a_backup_is_refused(tmp_path):
+def test_a_load_that_keeps_the_bytes_and_changes_later_commands_is_refused_until_its_cure(tmp_path, monkeypatch):
     async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=Forgetting) as cluster:
+        async with deployed(tmp_path, "raft", size=1, machine=Counters, compact_bytes=1000) as cluster:
+            count = await add_beyond_a_checkpoint(cluster)
+            await cluster.stop()
+            for _ in range(2):
+                await is_refused(cluster, "types of keys.*intact")
+            monkeypatch.setenv("JOBS_CURED", "1")
+            await cluster.start()
+            assert int(await add(cluster, b"a")) == int(count) + 1
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_the_operator_confirms_a_setting_that_changes_the_commands_after_a_checkpoint(tmp_path, monkeypatch):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=Jobs, compact_bytes=1000) as cluster:
+            jobs = await add_beyond_a_checkpoint(cluster)
+            await cluster.stop()
+            monkeypatch.setenv("JOBS_UNIT", "2")
+            await is_refused(cluster, "delete .*disputed")
+            (tmp_path / "n1" / "disputed").unlink()
+            for added in (b"bb", b"bbbb"):
+                await cluster.start()
+                assert await add(cluster, b"b") == jobs + added
+                await cluster.stop()
+
+    run(main)
+
+
+@pytest.mark.pinned("Forgetting", "DigestedJobs")
+@pytest.mark.parametrize("machine", [Forgetting, DigestedForgetting, DigestedJobs])
+def test_a_state_from_a_peer_is_checked_too(tmp_path, machine):
+    def with_a_right_load():
+        instance = machine()
+        instance.load = partial(Jobs.load, instance)
+        return instance
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=3, machine=machine, compact_bytes=1000) as cluster:
+            await cluster.meet()
+            await cluster.stop("n3")
+            await add_beyond_a_checkpoint(cluster)
+            jobs = await add_beyond_a_checkpoint(cluster, "n2")
+            # A running leader keeps the entries before its checkpoint for a while.
+            await cluster.stop(keeps_log=True)
+            await cluster.start("n1", "n2", machine=with_a_right_load)
+            await cluster.start("n3")
+            if machine is DigestedJobs:
+                await until(lambda: cluster.replicas["n3"].machine.jobs == jobs)
+                assert cluster.replicas["n3"].machine.loaded
+                return
+            with pytest.raises(NotReproduced, match="a peer's state"):
+                await asyncio.wait_for(cluster.replicas["n3"].run(), PATIENCE_SECONDS)
+            await cluster.stop("n3")
+            with pytest.raises(NotReproduced):
+                await cluster.start("n3")
+                await asyncio.wait_for(cluster.replicas["n3"].run(), PATIENCE_SECONDS)
+            await cluster.stop("n3")
+
+    run(main)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("machine", [Forgetting, DigestedForgetting])
+def test_a_load_that_loses_a_part_of_a_backup_is_refused(tmp_path, machine):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=machine) as cluster:
             await add(cluster, b"ab")
             await back_up(cluster.file, tmp_path / "monday.backup")
             await cluster.stop()
@@ -352,8 +452,10 @@ def test_what_save_has_omitted_comes_back_from_the_log(tmp_path, released):
     assert node.serve(PROGRAM + SORTED, "d") == b"4 4"
 
 
-@pytest.mark.pinned("skips")
-@pytest.mark.parametrize("faulty", [FORGETFUL, SKIPPING, WITH_TIME], ids=["load", "skips", "save"])
+@pytest.mark.pinned("skips", "skips-with-digest")
+@pytest.mark.parametrize(
+    "faulty", [FORGETFUL, SKIPPING, SKIPPING + DIGEST, WITH_TIME], ids=["load", "skips", "skips-with-digest", "save"]
+)
 def test_a_checkpoint_of_the_last_release_is_refused_until_the_cure(tmp_path, released, faulty):
     node = Node(tmp_path)
     assert node.serve(PROGRAM + faulty, [letter * 200_000 for letter in "abcdefgh"], released) == b"8 8"
