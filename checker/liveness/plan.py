@@ -104,6 +104,9 @@ def rests_on_false_premises(
     evaluated = {atom for atom in atoms([obligation]) if atom.kind is Kind.STATE}
     premises = {_without_modalities(premise.formula) for premise in obligation.premises}
 
+    # The action of a WF or SF that is never enabled is like a premise that never holds.
+    premises |= {Literal(atom.conditions[-1]) for atom in f.atoms(obligation.formula) if atom.on_cycles}
+
     def is_vacuous(formula: f.Formula, holds: Callable[[Atom], bool]) -> bool:
         match formula:
             case Literal(atom, is_positive):
@@ -116,6 +119,21 @@ def rests_on_false_premises(
                 return is_vacuous(formula.body, ever_holds)
 
     return is_vacuous(obligation.formula, holds_initially)
+
+
+def initial_reason(formula: f.Formula) -> f.Formula:
+    """Return a state predicate that makes a temporal formula TRUE if it holds initially, such as the P of `<>P`."""
+    match formula:
+        case Literal():
+            return formula if formula.atom.kind is Kind.STATE else f.FALSE
+        case f.And():
+            return f.conjunction(map(initial_reason, formula.parts))
+        case f.Or():
+            return f.disjunction(map(initial_reason, formula.parts))
+        case f.Eventually():
+            return initial_reason(formula.body)
+        case f.Always():
+            return f.FALSE
 
 
 def _without_modalities(formula: f.Formula) -> f.Formula:

@@ -53,6 +53,7 @@ compiled_search, compiled_simulation, compiled_hunt: the three kinds of compiled
 spilling, disk_search: keep a compiled search within the memory limit; continue it on disk.
 simulating: the steps before and after a simulation.
 child_graph, sampled_steps: give `temporal.py` the graph of a compiled search, or of an interpreted simulation.
+subscripts: the action properties that only stuttering steps have satisfied.
 renamings, reductions: SYMMETRY in temporal checks; the second search, for a violation that a VIEW or SYMMETRY hides.
 doubts: the doubts that the text of a model shows, and a search without a step.
 fairness, growth, processes: warnings about impossible fairness, unbounded variables and PlusCal's identifiers.

@@ -1,11 +1,11 @@
 """Finds the doubts about a check that need no counters: those that its text shows, and a search without a step.
 
-`interpreted/vacuity.py`, `temporal.py` and `reductions.py` have the others.
+`interpreted/vacuity.py`, `temporal.py`, `subscripts.py` and `reductions.py` have the others.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 
 from ...model.diagnostics import SpecError
@@ -98,6 +98,25 @@ def no_step(problem: Problem) -> Iterator[Notice]:
     assert problem.next is not None
     if not _is_false(problem, problem.next):
         yield Notice(WarningKind.EMPTY, "no step was taken", "steps", cure=NO_STEP_CURE)
+
+
+class _Found(Exception):
+    """Ends the enumeration of the initial states."""
+
+
+def initial_states_until(program: Program, is_found: Callable[[State], bool]) -> bool:
+    """Pass the initial states to `is_found`, and return True as soon as that does. Raises as an evaluation does."""
+    assert program.problem.init is not None
+
+    def examine(initial: tuple[State, int]) -> None:
+        if is_found(initial[0]):
+            raise _Found
+
+    try:
+        program.compile_init(program.problem.init)(examine)
+    except _Found:
+        return True
+    return False
 
 
 class _Moves(Exception):

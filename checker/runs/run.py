@@ -144,18 +144,24 @@ class Engine:
         run = Run(problem, observer, options, self.make_search)
         run.before_search = before_search
         result = _conclude(run, partial(run.check, limits))
-        is_reduced = problem.view is not None or problem.symmetry is not None
-        if not (options.seeks_doubts and is_reduced and result.verdict is Verdict.PASS and result.stats.distinct):
+        if not (options.seeks_doubts and result.verdict is Verdict.PASS and result.stats.distinct):
             return result
-        from .reductions import settled
 
-        def search_again(unreduced: Problem, limits: Limits, options: Options) -> CheckResult:
+        def search_again(stage: str, changed: Problem, limits: Limits, options: Options) -> CheckResult:
             run.traversal = None  # frees the states of the first search
             if isinstance(observer, StageObserver):
-                observer.stage("without the reduction")
-            return self.check(unreduced, limits, observer, options)
+                observer.stage(stage)
+            return self.check(changed, limits, observer, options)
 
-        return settled(run, result, search_again)
+        if problem.view is not None or problem.symmetry is not None:
+            from .reductions import settled
+
+            result = settled(run, result, partial(search_again, "without the reduction"))
+        if problem.action_properties and options.vacuity and result.verdict is Verdict.PASS:
+            from .subscripts import with_constant_subscripts
+
+            result = with_constant_subscripts(run, result, partial(search_again, "for a step that a property tests"))
+        return result
 
     def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult:
         shares_code = simulation.shares_code and simulation.behaviours * simulation.depth <= MOST_GENERAL_STEPS

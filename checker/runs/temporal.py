@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import itertools
 import time
-from contextlib import nullcontext
-from functools import partial
+from collections.abc import Callable
+from contextlib import nullcontext, suppress
+from functools import cache, partial
 
 from ...model import exit_codes
 from ...model.config_warnings import repeats_fairness
@@ -17,12 +18,15 @@ from ...model.diagnostics import EvaluationError, SpecError
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..analysis.repeatable import unrepeatable_uses
 from ..control.interface import SearchFailed
+from ..interpreted.program import Program, State
+from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search_record import SearchRecord
 from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violations
 from ..interpreted.untested import FALSE_PREMISE, UNFAIR
-from ..liveness.formula import Atom, Literal
-from ..liveness.plan import Obligation, atoms, rests_on_false_premises, untried_premises
+from ..liveness.formula import FALSE, And, Atom, Formula, Literal, Or
+from ..liveness.plan import Obligation, atoms, initial_reason, rests_on_false_premises, untried_premises
 from ..results.check_result import Violation
+from .doubts import initial_states_until
 from .run import Run
 
 FIRST_BATCH = 100
@@ -178,6 +182,8 @@ class TemporalCheck:
             return FALSE_PREMISE
         if rests_on_false_premises(obligation, graph.ever_holds, partial(_holds_initially, graph)):
             return "its premise is FALSE in each initial state, and without `[]` it is read only there"
+        if _holds_in_each_initial_state(self._run.program, initial_reason(obligation.formula)):
+            return "each initial state satisfies it already"
         return None
 
     def _reliable_violations(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
@@ -245,3 +251,26 @@ def _holds_initially(graph: GraphQueries, atom: Atom) -> bool:
     from ..liveness.branches import branches
 
     return any(map(graph.has_behaviour, branches(Literal(atom))))
+
+
+def _holds_in_each_initial_state(program: Program, predicate: Formula) -> bool:
+    """Evaluate a state predicate until an initial state refutes it, as the first one usually does. False if unknown."""
+    if predicate == FALSE or program.problem.init is None or program.analysis.facts(program.problem.init).impure:
+        return False
+    scratch = Program(program.problem, beside=program)  # it has no coverage counters
+
+    @cache
+    def test_of(atom: Atom) -> Callable[[State], bool] | None:
+        return None if program.analysis.facts(atom.expr).impure else scratch.compile_test(atom.expr, values=atom.values)
+
+    def holds(formula: Formula, state: State) -> bool:
+        if isinstance(formula, And | Or):
+            return (all if isinstance(formula, And) else any)(holds(part, state) for part in formula.parts)
+        assert isinstance(formula, Literal)
+        test = test_of(formula.atom)
+        return test is not None and bool(test(state)) is formula.is_positive
+
+    # The check itself may have had no need to evaluate a predicate that fails.
+    with suppress(SpecError, *EVALUATION_FAILURES):
+        return not initial_states_until(scratch, lambda state: not holds(predicate, state))
+    return False

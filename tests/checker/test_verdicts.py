@@ -13,7 +13,7 @@ import comitia
 import jsonschema
 import pytest
 from comitia.checker.commands import cli
-from comitia.checker.runs import reductions
+from comitia.checker.runs import reductions, subscripts
 from comitia.model.warning_kinds import Doubt
 
 from ..support import needs, run
@@ -53,6 +53,9 @@ Served == x > N ~> x = 0
 Again == WF_vars(Wrap)
 Visible == <<x, r>>
 Stable == x = 1 => [](x = 1)
+Abstract == h = 0 /\ [][h' = h + 1]_h /\ WF_h(h > 0 /\ h' = h + 1)
+Demanded == SF_vars(Stuck)
+Begun == <>(\A k \in 1..h : k > 5)
 Each == \A k \in 1..h : k < x
 ====
 """
@@ -67,6 +70,9 @@ DOUBTS = {
     "untested Stable": "SPECIFICATION Spec PROPERTY Stable",
     "untested Each": "INIT Init NEXT Wrap INVARIANT Each",
     "untested Again": "SPECIFICATION Spec PROPERTY Again",
+    "untested Abstract": "SPECIFICATION Spec PROPERTY Abstract",
+    "untested Demanded": "SPECIFICATION Spec PROPERTY Demanded",
+    "untested Begun": "SPECIFICATION Spec PROPERTY Begun",
     "slip Zero": "INIT Init NEXT Wrap PROPERTY Zero",
     "slip leder": "INIT Init NEXT Wrap INVARIANT Partly",
     "slip Both": f"{SAFETY} WithBoth",
@@ -504,3 +510,25 @@ Inv == leader = "node2" => leader # "node1"
 ====""")
     Path("M.cfg").write_text(f"INIT Init NEXT Next INVARIANT Inv CONSTANT {config}")
     assert comitia.check("M.tla", strict=True)
+
+
+@pytest.mark.parametrize("probe_states", [1, 500])
+@pytest.mark.parametrize(
+    ("formula", "is_doubted"),
+    [
+        (r"\A k \in 1..2 : [][h' > k]_h", True),
+        ("[][x = 1]_(x > 7)", True),
+        ("[][x > 0]_(x = 2)", False),  # it first changes in the second step
+        ("[][FALSE]_h", False),
+        ("[][h' = h]_h", False),
+        ("[][h' > h]_h /\\ []<>(x = 1)", False),
+        ("WF_h(Wrap)", True),
+        ("WF_x(x = 1 /\\ Wrap)", False),
+        ("<>(x = 0) /\\ <>(x = 1)", False),
+    ],
+)
+def test_a_property_that_no_step_can_violate_is_untested(monkeypatch, formula, is_doubted, probe_states):
+    monkeypatch.setattr(subscripts, "PROBE_STATES", probe_states)
+    write("SPECIFICATION Spec PROPERTY Claim")
+    define(f"Claim == {formula}")
+    assert list(comitia.check("M.tla").doubts) == ["untested Claim"] * is_doubted
