@@ -52,8 +52,8 @@ def with_constant_subscripts(run: Run, passed: CheckResult, search: Search) -> C
         except Interrupted as interrupt:
             raise Interrupted(replace(passed, verdict=Verdict.INCOMPLETE)) from interrupt
         if second.verdict is Verdict.PASS:
-            warnings = warning_tuple(*passed.warnings, doubt)
-            passed = replace(passed, warnings=warnings, untested=(*passed.untested, (name, REASON)))
+            untested = (*passed.untested, (name, REASON))
+            passed = replace(passed, warnings=warning_tuple(*passed.warnings, doubt), untested=untested)
     return passed
 
 

@@ -4,9 +4,9 @@ The new cluster grants no lock until `coordination.GRACE_LEASE` has ended. The r
 comes from the backup, which cannot know of later locks. So each member also keeps a *record*: the longest time to live
 under which it has seen a lock. That note stays in the folder when the cluster is replaced, and reports pass it on.
 
-Only the member that has answered a holder is sure to have seen its lock. So a member lets the lease end only once all
-founders have a record of the old cluster, and it has run for the longest time in them. Otherwise nobody knows how long
-a lock may last, and the operator must end the lease.
+Only the member that has answered a holder is sure to have seen its lock. So a member lets the lease end only once it
+has the records of all old members, and has run for the longest time in them. Otherwise nobody knows how long a lock
+may last, and the operator must end the lease.
 """
 
 from __future__ import annotations
@@ -30,26 +30,32 @@ class Record(msgspec.Struct, frozen=True):
     """The longest time to live of a lock that a member knows of."""
 
     lock_seconds: float = 0.0
-    has_served: bool = False
-    """True if the folder has run in a cluster that granted locks. Any other has only heard of `lock_seconds`."""
+    members: frozenset[str] = frozenset()
+    """Those of the last cluster in which the folder has seen locks granted. Any other has only heard of that time."""
     format: int = FORMAT
 
 
 class Grace:
-    """The `record` of a member with `store` and the founders `others` beside it. Raises ServiceError.
+    """The `record` of the member `name`, which has `store` and is one of `founders`. Raises ServiceError.
 
     The store has begun its grace, if it has one, once it has reached `first_revision`.
     """
 
     def __init__(
-        self, store: KeyValueStore | None, notebook: Notebook | None, others: Collection[str], first_revision: int
+        self,
+        name: str,
+        founders: Collection[str],
+        store: KeyValueStore | None,
+        notebook: Notebook | None,
+        first_revision: int,
     ) -> None:
         self.record = (None if notebook is None else read_json_note(notebook, LOCKS, Record, FORMAT)) or Record()
+        self._name = name
         self._store = store
         self._notebook = notebook
         self._first_revision = first_revision
         self._started_at = time.monotonic()
-        self._others: dict[str, Record | None] = dict.fromkeys(others)
+        self._others = {founder: Record() for founder in founders if founder != name}
         self._prolong()
 
     @property
@@ -59,8 +65,9 @@ class Grace:
 
     @property
     def seconds(self) -> float | None:
-        """The time for which a lock of the old cluster may last, or None if some founder cannot tell."""
-        is_known = all(record is not None and record.has_served for record in (self.record, *self._others.values()))
+        """The time for which a lock of the old cluster may last, or None if an old or new member cannot tell."""
+        records = {**self._others, self._name: self.record}
+        is_known = all(record.members and record.members <= records.keys() for record in records.values())
         return self.record.lock_seconds if is_known else None
 
     def status(self, least_seconds: float) -> dict[str, object]:
@@ -71,31 +78,31 @@ class Grace:
         until = "resume-locks" if self.seconds is None else "lock_seconds"
         return {"lock_seconds": max(seconds, least_seconds), "withholds_locks_until": until}
 
-    def hear(self, peer: str, record: Record | None, liars: int) -> None:
+    def hear(self, peer: str, record: Record, liars: int) -> None:
         """Take over the time that more members report than may lie. Raises StorageFailed."""
         if peer in self._others:
             self._others[peer] = record
-        claims = sorted((record.lock_seconds for record in self._others.values() if record is not None), reverse=True)
-        self._note(max(claims[liars:], default=0.0), has_served=False)
+        claims = sorted((record.lock_seconds for record in self._others.values()), reverse=True)
+        self._note(max(claims[liars:], default=0.0), self.record.members)
         self._prolong()
 
-    def follow_store(self) -> None:
-        """Note the locks that the store has granted since the last call. Raises StorageFailed."""
+    def follow_store(self, members: frozenset[str]) -> None:
+        """Note the locks that the store has granted since the last call, and its `members`. Raises StorageFailed."""
         if self._store is None or self.is_running:  # Those who queue during the grace must not prolong it.
             return
         coordination = self._store.coordination
-        if coordination is None:
-            self._note(0.0, has_served=not self._first_revision)
-        else:
-            self._note(coordination.lock_seconds, has_served=coordination.revision >= self._first_revision)
+        revision, lock_seconds = (
+            (0, 0.0) if coordination is None else (coordination.revision, coordination.lock_seconds)
+        )
+        if revision >= self._first_revision:
+            self._note(lock_seconds, members)
 
-    def _note(self, lock_seconds: float, *, has_served: bool) -> None:
-        own = self.record
-        if lock_seconds > own.lock_seconds or (has_served and not own.has_served):
-            self.record = Record(max(lock_seconds, own.lock_seconds), has_served or own.has_served)
+    def _note(self, lock_seconds: float, members: frozenset[str]) -> None:
+        if lock_seconds > self.record.lock_seconds or members != self.record.members:
+            self.record = Record(max(lock_seconds, self.record.lock_seconds), members)
             self._prolong()
             if self._notebook is not None:
-                self._notebook.write_note(LOCKS, msgspec.json.encode(self.record) + b"\n")
+                self._notebook.write_note(LOCKS, msgspec.json.encode(self.record, order="deterministic") + b"\n")
 
     def _prolong(self) -> None:
         if self._store is not None:

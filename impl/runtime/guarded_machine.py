@@ -114,8 +114,8 @@ class GuardedMachine:
             refuse_class_data(self.notebook)
             if self.edits is not None:
                 self.edits.read()
-            if self.reproduction is not None:
-                self.reproduction.read()
+        if self.reproduction is not None:  # A new folder may have refused the cluster's initial state.
+            self.reproduction.read()
 
     def rewind(self, *, is_clean_stop: bool = False) -> None:
         """Give the machine its state at the start of the log. A machine of bytes needs none to resume a clean stop."""

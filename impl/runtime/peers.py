@@ -62,7 +62,7 @@ class _Report(msgspec.Struct, frozen=True):
     common: int = WIRE_PROTOCOL
     native: int = WIRE_PROTOCOL
     """Unused. Without these two numbers, a member of 0.9.0 or earlier would fall back to weaker checks."""
-    locks: Record | None = None
+    locks: Record = msgspec.field(default_factory=Record)
     """See `grace`."""
     saves: Saves | None = None
     """Only in the first report of a connection, and after a change. See `reproduction`."""

@@ -433,7 +433,7 @@ class Replica(Receiver):
         """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
         admission = self._admission
         store, first_revision = admission.checked.coordinated_store, self._guarded.beginning.first_revision
-        self._grace = Grace(store, self._guarded.notebook, self.nodes.keys() - {self.name}, first_revision)
+        self._grace = Grace(self.name, self.nodes, store, self._guarded.notebook, first_revision)
         with admission.noting_refusal():
             member, metadata = admission.admit(recovered, self._seal, self._stop)
         self._member = member
@@ -474,7 +474,7 @@ class Replica(Receiver):
             self.log.warning("the code may be edited, so the member waits for all others", extra=fields)
         if founders := self._peers.unmet_founders:
             self.log.info("the folder is empty, so the member waits for all founders", extra={"founders": founders})
-        if self._grace.is_running and not self._grace.record.has_served:
+        if self._grace.is_running and not self._grace.record.members:
             advice = f"unless that has been done, {RESUME_LOCKS}"
             self.log.warning("the folder has no record of the old cluster's locks", extra={"advice": advice})
         if self._peers.missing_confirmers:
@@ -690,7 +690,7 @@ class Replica(Receiver):
         # Messages and answers leave before the state machine or the disk can delay them.
         self._post(done.early)
         member.apply()
-        self._grace.follow_store()
+        self._grace.follow_store(member.members)
         self._transport.flush()
         await self._checkpoints.store(done)
         self._post(done.send)

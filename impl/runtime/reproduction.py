@@ -10,13 +10,17 @@ in the same way twice. A faulty `load` looks just like another `save`, so that n
 stop, a refusal or the backup; or a folder that has passed this check before, and may have got the state from a peer.
 
 A `load` may also keep the bytes and still change later commands, as JSON does with integer keys. A log that begins with
-a checkpoint then leads to another state than at the last stop. So does a new setting, which only the operator knows of.
+a checkpoint then leads to another state than at the last stop.
+
+A new library or setting looks like either fault, and only the operator knows of it. So a refusal writes the note
+`disputed`, and deleting that accepts the state.
 """
 
 from __future__ import annotations
 
 import hashlib
 from collections import deque
+from typing import NoReturn
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -33,11 +37,25 @@ RECORDED_SAVES = 16
 LISTED_DIGESTS = 3
 """A backup asks for the status right after its export, so its state is among the last few."""
 CURES = (
-    "Make `save` give equal bytes for equal states (sort sets, and leave out times), or define `state_digest`. Make"
-    " sure that `save` returns the whole state, and that `load` replaces the whole state. Then start again. The folder"
-    " is intact; see docs/run/troubleshoot.md"
+    "`load` must restore exactly what was saved, including the types of keys and derived data. `save` must return the"
+    " whole state, with equal bytes for equal states (sort sets, and leave out times) unless you define `state_digest`."
+    " Correct the machine until it passes `comitia.Cluster`, and start again"
 )
-_NOT_REPRODUCED = f"the state machine has loaded its saved state, and does not reproduce it. {CURES}"
+_NOT_REPRODUCED = "the state machine has loaded its saved state, and does not reproduce it"
+_LOG_DIFFERS = (
+    "the state machine has loaded a snapshot and applied the later commands, and does not reproduce the state of its"
+    " last stop"
+)
+
+
+class _Dispute(msgspec.Struct, frozen=True):
+    """The `checksum` of a refused state, and that of the bytes which the machine has saved after loading it.
+
+    The latter is empty if the log has contradicted the state.
+    """
+
+    checksum: str = ""
+    loaded: str = ""
 
 
 class _Note(msgspec.Struct):
@@ -45,8 +63,7 @@ class _Note(msgspec.Struct):
     saves: list[Likeness] = []
     is_refused: bool = False
     """True if no program has passed the check yet."""
-    disputed: str = ""
-    """The checksum of the saved state that the log has contradicted. It counts once the note `disputed` is deleted."""
+    dispute: _Dispute | None = None
     format: int = FORMAT
 
 
@@ -75,7 +92,7 @@ class Reproduction:
         # The states that others have saved: by their names the peers, and under "" the cluster before this one.
         self._foreign = {"": saved_by}
         self._stored: _Note | None = None
-        self._disputed = ""
+        self._refusal: tuple[_Dispute, str] | None = None
         self._has_replay_loaded = False
         self._blank: tuple[bytes, Likeness] | None = None
         checked.load_checked = self._load_at_start
@@ -97,13 +114,12 @@ class Reproduction:
         self._foreign[peer] = saves
 
     def read(self) -> None:
-        """Read the note of a used folder. Raises ServiceError."""
+        """Read the note. Raises ServiceError."""
         if self._notebook is None:
             return
         note = self._stored = read_json_note(self._notebook, SAVES, _Note, FORMAT)
         if note is not None:
             self.allows_other_save |= not note.is_refused or note.program != self.program
-            self._disputed = note.disputed
             # Without a source file, a cure could not be told from the program that needs it.
             if self.program and note.program == self.program:
                 self._saves.extend(note.saves)
@@ -130,10 +146,10 @@ class Reproduction:
 
     def store_refusal(self) -> None:
         """Store what has been refused, so that a later start refuses it too, or sees its cure. Raises StorageFailed."""
-        if self._notebook is not None and self._disputed and not self._is_accepted(self._disputed):
-            self._notebook.write_note(DISPUTED, f"{self._dispute()}\n".encode())
-        note = self._stored or _Note(self.program, is_refused=True)
-        self._write(msgspec.structs.replace(note, disputed=self._disputed))
+        if self._notebook is not None and self._refusal is not None:
+            dispute, message = self._refusal
+            self._notebook.write_note(DISPUTED, f"{message}\n".encode())
+            self._write(msgspec.structs.replace(self._stored or _Note(self.program, is_refused=True), dispute=dispute))
 
     def _write(self, note: _Note) -> None:
         if self._notebook is not None and note != self._stored:
@@ -169,33 +185,63 @@ class Reproduction:
         if replayed is not None and replayed.checksum == checksum and recorded in (None, replayed):
             return
 
-        if replayed is not None and recorded is None:
-            self._clear()
+        earlier = None if self._stored is None else self._stored.dispute
+        if earlier is not None and earlier.checksum != checksum:
+            earlier = None
+        if earlier is not None and self._notebook is not None and self._notebook.read_note(DISPUTED) is None:
+            self._load(state, has_log=replayed is not None)
+            self.has_left_log = replayed is not None
+            self._log.warning("the note on a disputed state has been deleted, so the member has loaded that state")
+            return
+
+        # Otherwise the log would supply what `load` skips, and so agree with it.
+        is_cleared = replayed is None or recorded is not None or self._clear()
         self._load(state, has_log=replayed is not None)
         loaded = self._checked.likeness(checksum)
+        dispute = _Dispute(checksum, loaded.checksum)
+        has_witness = loaded.digest is not None or (replayed is not None and not self._has_replay_loaded)
+        # An edit that leaves the refused bytes as they were has cured nothing.
+        may_differ = recorded is None and (has_witness or (self.allows_other_save and dispute != earlier))
+        if not is_cleared:
+            self._refuse(dispute, _NOT_REPRODUCED)
         if loaded.checksum == checksum if recorded is None else loaded.is_like(recorded):
-            if replayed is not None and not replayed.is_like(loaded):
-                self._leave_log(checksum)
-        elif recorded is not None or not loaded.is_like(self._checked.likeness(checksum)):
-            raise NotReproduced(_NOT_REPRODUCED)
-        elif (replayed is None or self._has_replay_loaded) and loaded.digest is None and not self.allows_other_save:
-            raise NotReproduced(
-                f"{_NOT_REPRODUCED}. Check `load` first, with `comitia.Cluster`: this state has no recorded digest, so"
-                " a `state_digest` may let it pass unchecked"
+            self._compare_with_log(checksum, loaded, replayed)
+        elif not (may_differ and loaded.is_like(self._checked.likeness(checksum))):
+            self._refuse(dispute, _NOT_REPRODUCED)
+        if replayed is not None and not replayed.is_like(loaded) and not self.has_left_log:
+            reason = "the state machine has another state from its log than from loading its saved state"
+            self._refuse(
+                dispute, f"{reason}, and does not reproduce the saved bytes from either", self._advice_on_log()
             )
-        elif replayed is not None and not replayed.is_like(loaded):
-            raise NotReproduced(
-                "the state machine has another state from its log than from loading its saved state, and does not"
-                f" reproduce the saved bytes from either. {CURES}. {self._advice_on_log()}"
-            )
+        if replayed is None and earlier == _Dispute(checksum):
+            self._refuse(earlier, _LOG_DIFFERS, "Only the log can show a cure, so undo any edit that affects `apply`")
 
-    def _clear(self) -> None:
-        """Load the new machine's state. Otherwise the log would supply what `load` skips, and so agree with it."""
-        if self._blank is not None:
-            state, likeness = self._blank
-            self._load(state, has_log=True)
-            if not self._checked.likeness(likeness.checksum).is_like(likeness):
-                raise NotReproduced(_NOT_REPRODUCED)
+    def _compare_with_log(self, checksum: str, loaded: Likeness, replayed: Likeness | None) -> None:
+        """Prefer a reproduced state to that from the log, unless `load` may be the reason why they differ."""
+        if replayed is None or replayed.is_like(loaded):
+            return
+        if self._has_replay_loaded:
+            self._refuse(_Dispute(checksum), _LOG_DIFFERS)
+        self.has_left_log = True
+        self._log.warning("the log gives another state than before, so the member has loaded the saved one")
+
+    def _refuse(self, dispute: _Dispute, reason: str, *advice: str) -> NoReturn:
+        if self._notebook is not None:
+            advice += (
+                "If it passes already, and `save`, a library or a setting has changed since that state was saved,"
+                f" delete {self._notebook.path_of_note(DISPUTED)} to accept the state",
+            )
+        message = ". ".join([reason, CURES, *advice, "The folder is intact; see docs/run/troubleshoot.md"])
+        self._refusal = dispute, message
+        raise NotReproduced(message)
+
+    def _clear(self) -> bool:
+        """Load the new machine's state, and return False unless it is reproduced."""
+        if self._blank is None:
+            return True
+        state, likeness = self._blank
+        self._load(state, has_log=True)
+        return self._checked.likeness(likeness.checksum).is_like(likeness)
 
     def _load(self, state: bytes, *, has_log: bool) -> None:
         try:
@@ -206,29 +252,6 @@ class Reproduction:
             if not has_log:
                 raise
             raise MachineFailed(f"{error}. {self._advice_on_log()}") from error.__cause__
-
-    def _leave_log(self, checksum: str) -> None:
-        """Prefer the saved state to that from the log, unless `load` may be the reason why they differ."""
-        if self._has_replay_loaded and not self._is_accepted(checksum):
-            self._disputed = checksum
-            raise NotReproduced(self._dispute())
-        self.has_left_log = True
-        self._log.warning("the log gives another state than before, so the member has loaded the saved one")
-
-    def _is_accepted(self, checksum: str) -> bool:
-        assert self._notebook is not None
-        was_disputed = self._stored is not None and self._stored.disputed == checksum
-        return was_disputed and self._notebook.read_note(DISPUTED) is None
-
-    def _dispute(self) -> str:
-        assert self._notebook is not None
-        return (
-            "the state machine has loaded a snapshot and applied the later commands, and does not reproduce the state"
-            " of its last stop. Make sure that `load` restores exactly what was saved, including the types of keys and"
-            " derived data; `comitia.Cluster` tests that. If you have instead changed a library or a setting that"
-            f" affects commands, delete {self._notebook.path_of_note(DISPUTED)} to go on from the state of that stop."
-            " The folder is intact; see docs/run/troubleshoot.md"
-        )
 
     def _take_replayed(self, checksum: str) -> Likeness | None:
         """Describe the state that the log has given, if there is one."""

@@ -7,7 +7,7 @@
     versions, results   the history of a service class; see `classes.history`. Release 0.3.0 wrote `bodies` instead
     unsorted      the versions of the class that return sets as release 0.4.0 does; see `legacy.sets`
     saves         checksums of the states that a machine of bytes has saved; see `reproduction`
-    disputed      says that the log contradicts the state of the last stop. The operator deletes it to accept that state
+    disputed      why a saved state has been refused. The operator deletes it to accept that state
     locks         the longest time to live of a lock; see `grace`
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one

@@ -114,7 +114,7 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, protocol, si
 
 
 @pytest.mark.pinned
-@pytest.mark.parametrize("loss", ["folder", "record"])
+@pytest.mark.parametrize("loss", ["folder", "record", "member"])
 def test_one_founder_without_a_record_leaves_the_end_of_the_wait_to_the_operator(tmp_path, loss):
     async def main():
         async with deployed(tmp_path, "raft", size=3, machine=KeyValueStore) as cluster:
@@ -123,6 +123,9 @@ def test_one_founder_without_a_record_leaves_the_end_of_the_wait_to_the_operator
             await cluster.stop()
             if loss == "folder":
                 cluster.wipe("n3")
+            elif loss == "member":
+                cluster.names.remove("n3")
+                cluster.edit(nodes={name: cluster.nodes[name] for name in cluster.names})
             else:  # As in a folder of 0.9.0.
                 (tmp_path / "n3" / "locks").unlink()
             await restore(tmp_path / "monday.backup", cluster.file, in_place=True)

@@ -247,15 +247,16 @@ def test_a_load_that_keeps_the_bytes_and_changes_later_commands_is_refused_until
 
 
 @pytest.mark.pinned
-def test_the_operator_confirms_a_setting_that_changes_the_commands_after_a_checkpoint(tmp_path, monkeypatch):
+@pytest.mark.parametrize(("setting", "job"), [("JOBS_UNIT", b"bb"), ("JOBS_STAMP", b"b")])
+def test_the_operator_confirms_a_setting_that_changes_commands_or_bytes(tmp_path, monkeypatch, setting, job):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Jobs, compact_bytes=1000) as cluster:
             jobs = await add_beyond_a_checkpoint(cluster)
             await cluster.stop()
-            monkeypatch.setenv("JOBS_UNIT", "2")
+            monkeypatch.setenv(setting, "2")
             await is_refused(cluster, "delete .*disputed")
             (tmp_path / "n1" / "disputed").unlink()
-            for added in (b"bb", b"bbbb"):
+            for added in (job, job + job):
                 await cluster.start()
                 assert await add(cluster, b"b") == jobs + added
                 await cluster.stop()
@@ -417,14 +418,19 @@ class Node:
 
     def refusal(self, source):
         """Return the error of a start that must fail, and must leave the saved state alone."""
-        saved = (self.folder / "n1" / "parting").read_bytes()
+        saved = self.parting()
         with self.start(source) as process:
             try:
                 _, error = process.communicate(timeout=PATIENCE_SECONDS)
             finally:
                 process.kill()
-        assert process.returncode == 255 and (self.folder / "n1" / "parting").read_bytes() == saved
+        assert process.returncode == 255 and saved in (None, self.parting())
         return error
+
+    def parting(self):
+        """Return the state of the last stop, unless the cluster has been replaced since."""
+        is_replaced = (self.folder / "monday.backup").exists()
+        return None if is_replaced else (self.folder / "n1" / "parting").read_bytes()
 
 
 @pytest.fixture(scope="module")
@@ -475,16 +481,41 @@ def test_an_edit_of_apply_does_not_excuse_a_faulty_load(tmp_path):
     assert node.serve(edited + SORTED, "d") == b"4 4"
 
 
-def test_a_backup_is_restored_with_an_edited_save(tmp_path):
-    node = Node(tmp_path)
-    with node.start(PROGRAM + SORTED) as process:
+def restored(folder, source):
+    """Return a node that begins with the backup of one order."""
+    node = Node(folder)
+    with node.start(source) as process:
         try:
             with connect(node.file, timeout=PATIENCE_SECONDS) as client:
                 client.submit(b"a")
-            run(lambda: back_up(node.file, tmp_path / "monday.backup"))
+            run(lambda: back_up(node.file, folder / "monday.backup"))
         finally:
             process.terminate()
-    run(lambda: restore(tmp_path / "monday.backup", node.file, in_place=True))
+    run(lambda: restore(folder / "monday.backup", node.file, in_place=True))
+    return node
+
+
+@pytest.mark.pinned
+def test_an_edit_that_changes_no_byte_excuses_no_refused_backup(tmp_path):
+    node = restored(tmp_path, PROGRAM + SKIPPING)
+    for faulty in (SKIPPING, SKIPPING.replace("]).encode()", "], sort_keys=True).encode()")):
+        assert "does not reproduce" in node.refusal(PROGRAM + faulty)
+    assert node.serve(PROGRAM + SORTED, "b") == b"2 2"
+
+
+@pytest.mark.pinned
+def test_an_edit_of_apply_does_not_lift_a_refusal_that_rests_on_the_log(tmp_path):
+    node = Node(tmp_path)
+    counting = PROGRAM.replace("self.paid.add(order.decode())", "self.paid.add(len(order))")
+    as_text = SORTED.replace("sorted(self.paid)", "sorted(map(str, self.paid))")
+    assert node.serve(counting + as_text, [letter * 200_000 for letter in "abcdefgh"]) == b"8 1"
+    assert "applied the later commands" in node.refusal(counting + as_text)
+    assert "undo any edit" in node.refusal(counting.replace('b"ok"', 'b"done"') + as_text)
+    assert node.serve(counting + as_text.replace("set(paid)", "set(map(int, paid))"), ["i" * 200_000]) == b"9 1"
+
+
+def test_a_backup_is_restored_with_an_edited_save(tmp_path):
+    node = restored(tmp_path, PROGRAM + SORTED)
     assert node.serve(PROGRAM + SORTED.replace("[0,", "[1,"), "b") == b"2 2"
 
 

@@ -12,6 +12,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 
 from comitia.impl.runtime import ServiceError, back_up, recover, replace_member, restore, survey
+from comitia.impl.runtime.store import AsyncStore
 
 from .accidents import Accidents
 from .deployment import Deployment
@@ -193,7 +194,7 @@ class Operator:
             await restore(path, cluster.file, in_place=True)
             self._world.count("backup restored")
             cluster.workload.forget_since(began_at)
-            await self._start_successor()
+            await self._start_after_loss()
 
     async def _recover(self) -> None:
         """Lose a majority of the folders. Only the writes that all members had must survive the recovery."""
@@ -209,7 +210,7 @@ class Operator:
             await recover(found)
             self._world.count("majority recovered", found)
             cluster.workload.forget_since(level_at)
-            await self._start_successor()
+            await self._start_after_loss()
 
     async def _lose_majority(self) -> list[Host]:
         """Stop everything, destroy most folders, and return the members that keep theirs."""
@@ -224,6 +225,12 @@ class Operator:
         self._cluster.workload.stop()
         self._accidents.held.update(self._cluster.hosts)
         await asyncio.gather(*[host.stop() for host in self._cluster.hosts.values()])
+
+    async def _start_after_loss(self) -> None:
+        """Start the successor. The old clients have stopped, and the lost folders cannot say so."""
+        await self._start_successor()
+        if (error := await self._cluster.administer(_resume_locks, PATIENCE_SECONDS)) is not None:
+            raise Failure(f"the operator cannot resume the locks: {error}")
 
     async def _start_successor(self) -> None:
         self._accidents.held.clear()
@@ -308,3 +315,7 @@ class Operator:
             self._world.counts["node list refused"] += host.error is not None
             host.file.write_bytes(original)
             host.may_refuse = False
+
+
+async def _resume_locks(client) -> None:
+    await AsyncStore(client).resume_locks()
