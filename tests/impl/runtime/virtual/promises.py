@@ -379,6 +379,8 @@ class Promises:
         await require_refusal(early)
         await require_refusal(late)
         await self._seconds_of(block.__aexit__(None, None, None), LeaseExpired)
+        # The replaced member has no record of the locks before the restore.
+        assert await (await self._store()).resume_locks()
 
     # Members ---------------------------------------------------------------------------------------------------------
 
