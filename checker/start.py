@@ -34,7 +34,7 @@ _with_large_stack.__code__ = _with_large_stack.__code__.replace(co_stacksize=STA
 
 def main() -> None:
     """Run `comitia` with the arguments in `sys.argv`, and exit with its exit code."""
-    _start(".commands.cli", is_check=sys.argv[1:2] in (["check"], ["validate"]))
+    _start(".commands.cli", is_check=sys.argv[1:2] in (["check"], ["validate"], ["linearize"]))
 
 
 def tlc() -> None:

@@ -5,7 +5,8 @@ specification allows the calls in that order. `formats.py` and `history.py` read
 `ordering.py` finds. `events.py` turns each into a trace event, which `effects.py` binds to an action with the code of
 trace validation. `search.py` looks for an order, and sees only numbers of effects and states. If there is none,
 `shrinking.py` finds a few calls that show why. `checking.py` runs these steps, and `pruning.py` drops calls that cannot
-matter. `page.py` prepares the picture, with the faults that `faults.py` reads.
+matter. For the built-in register and store, `zones.py` decides most keys without a search.
+`page.py` prepares the picture, with the faults that `faults.py` reads.
 `recorder.py` writes the histories of `Hosts` and `Processes`.
 
 `mapping.py` reads the file that names each function's action. `edn.py` parses Jepsen's notation, and `values.py`

@@ -9,13 +9,16 @@ from __future__ import annotations
 
 import time
 from collections import Counter, deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, fields, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
 from ...model import exit_codes
 from ...model.diagnostics import TraceError
+from ...model.gc_pause import gc_paused
 from ...model.modules.loader import load_module
 from ...model.warning_kinds import Notice, WarningKind, warning_tuple
 from ..conformance.mapping import Rule
@@ -24,13 +27,14 @@ from ..interpreted.failures import prepared_interpreter
 from ..results.decision import INCONCLUSIVE, Acceptance, Decision, by_argument, decide
 from ..results.escaping import printable
 from ..targets.java_classes import refuse_java_classes
+from . import zones
 from .effects import Effects
 from .history import History, Operation, Rival, read_history
 from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
 from .ordering import is_grouped
 from .pruning import is_prunable, merge_unseen_writes, unseen_writes
 from .search import Call, Outcome, Search
-from .shrinking import minimal_part
+from .shrinking import Decider, minimal_part
 from .values import canonical
 from .wording import MAX_VALUE_CHARACTERS, call_text, shortened, value_text
 
@@ -42,6 +46,8 @@ A key that is not decided in its first turn, and has unknown calls, also gets a 
 """
 MERGED_STEPS = 50_000
 """After its first turn, an undecided key gets one search of this length with merged writes (`pruning.py`)."""
+EXPLAINING_STEPS = 5
+"""If `zones.py` has refuted a key, the search gets this many steps for each call, to find all possible states."""
 MAX_STATES_SHOWN = 5
 
 LINEARIZABLE = "linearizable"
@@ -83,6 +89,8 @@ class HistoryResult:
     decision: Decision = field(default=Decision(exit_codes.SUCCESS), kw_only=True)
     explanation: tuple[str, ...] = field(default=(), kw_only=True)
     """The lines on the warnings that have withheld a pass."""
+    has_one_of_the_states: bool = field(default=False, kw_only=True)
+    """True if `states` has a single possible state, and others were not looked for."""
 
     @property
     def exit_code(self) -> int:
@@ -142,7 +150,8 @@ class HistoryChecker:
         return self.judge(self.read(path))
 
     def read(self, path: Path) -> History:
-        return read_history(path, has_key_pairs=self._has_key_pairs)
+        with gc_paused():
+            return read_history(path, has_key_pairs=self._has_key_pairs)
 
     def judge(self, history: History) -> HistoryResult:
         started = time.perf_counter()
@@ -215,12 +224,66 @@ class HistoryChecker:
         )
 
     def _search(self, history: History, result: HistoryResult) -> HistoryResult:
-        effects = Effects(self._module, self.rules, history, self._constants)
+        by_zones = self._decide_by_zones(history)
+        accepted = {key for key, is_linearizable in by_zones.items() if is_linearizable}
+        rest = replace(history, operations=_without_repeated_forms(history, accepted))
+        effects = Effects(self._module, self.rules, rest, self._constants)
         result = replace(result, warnings=warning_tuple(*result.warnings, *effects.warnings))
         if self.rules.is_independent:
             _require_keys(history)
 
-        objects = self._calls_by_key(history, effects)
+        objects = {key: pairs for key, pairs in self._calls_by_key(rest, effects).items() if key not in accepted}
+        if refuted := [objects[key] for key in by_zones if key not in accepted]:
+            limit = min(self._max_steps, TURN_STEPS + EXPLAINING_STEPS * sum(map(len, objects.values())))
+            searched = self._take_turns(history, result, dict(objects), effects, limit)
+            if searched.verdict == LINEARIZABLE:
+                raise AssertionError("the zone test has refuted a history that the search accepts")
+            if searched.verdict == NOT_LINEARIZABLE:
+                return searched
+            with suppress(zones.NeedsSearch):
+                return self._explain_by_zones(searched, history, refuted, effects)
+        return self._take_turns(history, result, objects, effects, self._max_steps)
+
+    def _decide_by_zones(self, history: History) -> dict[str, bool]:
+        """Return for each key that needs no search whether it is linearizable."""
+        verdicts: dict[str, bool] = {}
+        if not self._is_prunable or self._constants.keys() - {"Initial"}:
+            return verdicts
+        objects: dict[str, list[Operation]] = {}
+        for operation in history.operations:
+            if operation.outcome != "fail":
+                objects.setdefault(canonical(operation.key), []).append(operation)
+        for key, operations in objects.items():
+            with suppress(zones.NeedsSearch), gc_paused():
+                verdicts[key] = zones.linearization(operations, self._constants.get("Initial")) is not None
+        return verdicts
+
+    def _explain_by_zones(
+        self, result: HistoryResult, history: History, refuted: list[ObjectCalls], effects: Effects
+    ) -> HistoryResult:
+        """Explain the earliest violation on the `refuted` keys. Raises NeedsSearch."""
+        initial = self._constants.get("Initial")
+        violations: list[tuple[Operation, list[Operation], ObjectCalls]] = []
+        for pairs in refuted:
+            with suppress(zones.NeedsSearch):
+                violations.append((*zones.first_unexplained([operation for operation, _ in pairs], initial), pairs))
+        if not violations:
+            raise zones.NeedsSearch
+        stuck, order, pairs = min(violations, key=lambda violation: violation[0].returned or 0)
+
+        indices = {operation.called: index for index, (operation, _) in enumerate(pairs)}
+        (state,) = effects.initial
+        for operation in order:
+            _, call = pairs[indices[operation.called]]
+            (state,) = effects.step(call.effect, state)
+        outcome = Outcome(False, result.steps, indices[stuck.called], (state,))
+        trial = partial(zones.Trial, {operation.called: operation for operation, _ in pairs}, initial)
+        return replace(self._explain(result, history, pairs, outcome, effects, trial), has_one_of_the_states=True)
+
+    def _take_turns(
+        self, history: History, result: HistoryResult, objects: dict[str, ObjectCalls], effects: Effects, limit: int
+    ) -> HistoryResult:
+        """Search all keys, for at most `limit` steps. Each key that is linearizable is removed from `objects`."""
         turns: deque[tuple[str, Search]] = deque()
         for key, pairs in objects.items():
             turns.append((key, Search([call for _, call in pairs], effects.initial, effects.step)))
@@ -229,12 +292,12 @@ class HistoryChecker:
             key, search = turns.popleft()
             if key not in objects:  # the other search of this key has found a linearization
                 continue
-            if total >= self._max_steps:
+            if total >= limit:
                 return replace(result, verdict=INCONCLUSIVE, steps=total)
 
             before = search.steps
             calls = [call for _, call in objects[key]]
-            outcome = search.run(min(TURN_STEPS, self._max_steps - total))
+            outcome = search.run(min(TURN_STEPS, limit - total))
             total += outcome.steps - before
             if outcome.is_linearizable is False:
                 return self._explain(replace(result, steps=total), history, objects[key], outcome, effects)
@@ -243,7 +306,7 @@ class HistoryChecker:
                 continue
             was_first_turn = before == 0 and not search.is_frugal
             if was_first_turn and self._is_prunable and (merged := merge_unseen_writes(calls, effects)) != calls:
-                outcome = Search(merged, effects.initial, effects.step).run(min(MERGED_STEPS, self._max_steps - total))
+                outcome = Search(merged, effects.initial, effects.step).run(min(MERGED_STEPS, limit - total))
                 total += outcome.steps
                 if outcome.is_linearizable:
                     del objects[key]
@@ -273,8 +336,12 @@ class HistoryChecker:
         pairs: ObjectCalls,
         outcome: Outcome,
         effects: Effects,
+        trial: Callable[[list[Call]], Decider] | None = None,
     ) -> HistoryResult:
-        """Add the explanation of a violation. Raises TraceError if a truncated value may be its cause."""
+        """Add the explanation of a violation. Raises TraceError if a truncated value may be its cause.
+
+        `trial` decides the parts of the history, in place of the search.
+        """
         assert outcome.stuck is not None
         stuck, _ = pairs[outcome.stuck]
         if stuck.end_line is not None and stuck.end_line == history.doubtful_line:
@@ -291,7 +358,7 @@ class HistoryChecker:
             unseen = unseen_writes(calls, effects) if self._is_prunable else ()
             return Search([call for call in calls if call not in unseen], effects.initial, effects.step, is_frugal=True)
 
-        part = minimal_part([call for _, call in pairs], outcome, search, effects.relaxed)
+        part = minimal_part([call for _, call in pairs], outcome, trial or search, effects.relaxed)
         return replace(
             result,
             verdict=NOT_LINEARIZABLE,
@@ -302,6 +369,26 @@ class HistoryChecker:
             given=len(part.given),
             is_minimal=part.is_minimal,
         )
+
+
+def _without_repeated_forms(history: History, accepted: set[str]) -> list[Operation]:
+    """Keep only the first operation of each form among those on the `accepted` keys.
+
+    `Effects` refuses an operation whose data the mapping misses or leaves unchecked. That depends only on its form.
+    """
+    if not accepted:
+        return history.operations
+    kept: dict[object, Operation] = {}
+    lacking = history.without_value
+    for operation in history.operations:
+        form: object = operation.called
+        if canonical(operation.key) in accepted:
+            is_echo = canonical(operation.input) == canonical(operation.output)
+            types = type(operation.key), type(operation.input), type(operation.output)
+            has_values = operation.called not in lacking, operation.returned not in lacking
+            form = operation.function, operation.outcome, types, is_echo, has_values
+        kept.setdefault(form, operation)
+    return list(kept.values())
 
 
 def _require_keys(history: History) -> None:
@@ -356,7 +443,7 @@ def _report(result: HistoryResult) -> Iterator[str]:
             yield f"      {operation['context']}"
     if not (result.is_minimal or result.given):
         yield "  A smaller part may exist: the search for it reached its limit."
-    yield "\n  Possible states just before that return:"
+    yield f"\n  {'One possible state' if result.has_one_of_the_states else 'Possible states'} just before that return:"
     yield from (f"    {shortened(state, 2 * MAX_VALUE_CHARACTERS)}" for state in result.states[:MAX_STATES_SHOWN])
     if len(result.states) > MAX_STATES_SHOWN:
         yield "    and others"

@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 import re
 from decimal import Context, Decimal
+from functools import lru_cache
 from json import JSONDecodeError
 from typing import Any
 
@@ -22,6 +23,12 @@ ATOM = re.compile(r'\\.[^\s,;"()\[\]{}]*|[^\s,;"()\[\]{}]+')
 INTEGER = re.compile(r"([+-]?(?:0|[1-9][0-9]{0,999}))N?")
 HEXADECIMAL = re.compile(r"([+-]?0[xX][0-9a-fA-F]{1,800})N?")
 FLOAT = re.compile(r"([+-]?[0-9]+(?=[.eEM])(?:\.[0-9]*)?(?:[eE][+-]?[0-9]{1,4})?)M?")
+_SIMPLE = r'[\w:./-]++(?=[ ,\]}])|"[^"\\]*+"'
+_PAIR = rf"[ ,]*+:([\w./-]++) ({_SIMPLE}|\[(?:[ ,]*+(?:{_SIMPLE}))*+\])"
+SIMPLE = re.compile(_SIMPLE)
+PAIR = re.compile(_PAIR)
+FLAT_MAP = re.compile(rf"\{{(?:{_PAIR})*+\}}")
+"""Matches a map from keywords to atoms, plain strings and vectors of these, as nearly all entries are."""
 MAX_DEPTH = 100
 LITERALS = {"nil": None, "true": True, "false": False}
 CLOSERS = {"(": ")", "[": "]", "{": "}", "#{": "}"}
@@ -41,6 +48,14 @@ def parse(text: str, offset: int = 0, depth: int = 0) -> tuple[Any, int]:
     """Parse the element that starts at or after `offset`. Return it with the offset of its end."""
     if depth > MAX_DEPTH:
         raise JSONDecodeError("this is nested too deeply", text, offset)
+    if not depth and (flat := FLAT_MAP.match(text, offset)):
+        pairs = PAIR.findall(text, offset, flat.end())
+        fields = {
+            key: list(map(_parse_simple, SIMPLE.findall(value))) if value[0] == "[" else _parse_simple(value)
+            for key, value in pairs
+        }
+        if len(fields) == len(pairs):  # Otherwise the general case below reports the repeated key.
+            return fields, flat.end()
     offset = skip_space(text, offset)
     opener = "#{" if text.startswith("#{", offset) else text[offset : offset + 1]
     if opener in CLOSERS:
@@ -62,6 +77,11 @@ def parse(text: str, offset: int = 0, depth: int = 0) -> tuple[Any, int]:
         convert = _parse_decimal if word.endswith("M") else read_number
         return convert(number[1]), atom.end()
     return word.removeprefix(":"), atom.end()
+
+
+@lru_cache(4096)
+def _parse_simple(text: str) -> Any:
+    return parse(text)[0]
 
 
 def _parse_decimal(text: str) -> int | float | str:

@@ -41,6 +41,8 @@ class OperationEvents:
         self.events: list[Event] = []
         """The trace event of each effect. An effect's number is its index here."""
         self._numbers: dict[str, int] = {}
+        self._effects: dict[object, int | None] = {}
+        """The effect of each distinct operation."""
         self.relaxed: dict[int, int] = {}
         """The effect of each call that has returned → its relaxed effect."""
 
@@ -57,13 +59,20 @@ class OperationEvents:
 
     def effect_of(self, operation: Operation) -> int | None:
         """Return the number of an operation's effect, or None if it has none. Raises TraceError."""
+        lacking = self._history.without_value
+        data = repr((operation.key, operation.input, operation.output))  # Unlike ==, this tells 1 from True and 1.0.
+        key = operation.function, operation.outcome, data, operation.called in lacking, operation.returned in lacking
+        if key not in self._effects:
+            self._effects[key] = self._new_effect(operation)
+        return self._effects[key]
+
+    def _new_effect(self, operation: Operation) -> int | None:
         events = self._rules.events
         function = operation.function
-        place = self._history.place(operation.line)
         if function not in events:
             raise TraceError(
                 f"the mapping has no function {json.dumps(function)}",
-                place,
+                self._history.place(operation.line),
                 expected=", ".join(events),
                 hint=did_you_mean(function, events),
             )
@@ -76,6 +85,7 @@ class OperationEvents:
                 return None
             if any(reads_output(member.condition) for member in events[function].members):
                 hint = f'add an event "{name}" to the mapping'
+                place = self._history.place(operation.line)
                 raise TraceError("`where` reads the output, but this operation has none", place, hint=hint)
             name = function + RELAXED
 

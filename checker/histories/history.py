@@ -106,7 +106,10 @@ def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
             history.ignored[NEMESIS] += 1
             continue
         recording.check_encoding(entry.line)
-        _add_entry(history, pending, position, entry, has_key_pairs)
+        try:
+            _add_entry(history, pending, position, entry, has_key_pairs)
+        except TraceError as error:
+            raise error.located(history.place(entry.line)) from None
     history.faults = _faults(entries)
 
     if entries and entries[-1].is_open_ended and entries[-1].line == recording.last_line:
@@ -166,25 +169,27 @@ def _reordered(history: History, order: list[int]) -> History:
 def _add_entry(
     history: History, pending: dict[int | str, Operation], position: int, entry: Entry, is_pair: bool
 ) -> None:
-    """Start an operation, or complete the pending operation of the entry's process."""
-    place = history.place(entry.line)
-    process, kind, function = _required_fields(entry.fields, place)
-    key, value = _key_and_value(entry, kind, place, is_pair)
+    """Start an operation, or complete the pending operation of the entry's process. The caller locates errors."""
+    fields = entry.fields
+    process, kind, function = fields.get("process"), fields.get("type"), fields.get("f")
+    if not (type(process) is int and kind in TYPES and type(function) is str and function[:1] != ":"):
+        process, kind, function = _required_fields(fields)
+    key, value = _key_and_value(entry, kind) if is_pair else (fields.get("key"), fields.get("value"))
     if "value" not in entry.fields:
         history.without_value.add(position)
 
     operation = pending.pop(process, None)
     if kind == "invoke":
         if operation is not None:
-            raise TraceError(f"process {process} calls again, but its call in line {operation.line} is pending", place)
+            raise TraceError(f"process {process} calls again, but its call in line {operation.line} is pending")
         pending[process] = Operation(process, function, key, value, position, entry.line)
         history.operations.append(pending[process])
         return
 
     if operation is None:
-        raise TraceError(f"process {process} has no pending call to complete", place)
+        raise TraceError(f"process {process} has no pending call to complete")
     if function != operation.function or (key is not None and canonical(key) != canonical(operation.key)):
-        raise TraceError(f"the function or key differs from that of the call in line {operation.line}", place)
+        raise TraceError(f"the function or key differs from that of the call in line {operation.line}")
     operation.outcome = kind
     operation.end_line = entry.line
     operation.ended = position
@@ -193,28 +198,28 @@ def _add_entry(
         operation.returned = position
 
 
-def _key_and_value(entry: Entry, kind: str, place: Span, is_pair: bool) -> tuple[Any, Any]:
-    """Return an entry's key, or None, and its value. With `is_pair`, both are in the field `value`."""
+def _key_and_value(entry: Entry, kind: str) -> tuple[Any, Any]:
+    """Return the key and the value of an entry that has both in the field `value`."""
     key = entry.fields.get("key")
     value: Any = entry.fields.get("value")
     looks_like_pair = isinstance(value, list) and len(value) == 2 and key is None
-    if is_pair and kind in ("invoke", "ok"):
+    if kind in ("invoke", "ok"):
         if not looks_like_pair:
-            raise TraceError("with --independent, each value must be a pair", place, expected="[key value], no `key`")
+            raise TraceError("with --independent, each value must be a pair", expected="[key value], no `key`")
         key, value = value
-    elif is_pair and kind == "fail" and looks_like_pair:
+    elif kind == "fail" and looks_like_pair:
         key, value = value  # a failure may also have a plain value, such as a reason
     return key, value
 
 
-def _required_fields(fields: dict[str, Any], place: Span) -> tuple[int | str, str, str]:
+def _required_fields(fields: dict[str, Any]) -> tuple[int | str, str, str]:
     for name in ("process", "type", "f"):
         value = fields.get(name)
         if not (isinstance(value, str) or (name == "process" and type(value) is int)):
             expected = "an integer or a name" if name == "process" else "a name"
             got = json.dumps(fields[name]) if name in fields else f"only the fields {json.dumps(list(fields))}"
-            raise TraceError(f"this entry has no valid `{name}`", place, expected=expected, got=got)
+            raise TraceError(f"this entry has no valid `{name}`", expected=expected, got=got)
     kind = fields["type"].removeprefix(":")
     if kind not in TYPES:
-        raise TraceError("unknown type of entry", place, expected=", ".join(TYPES), got=json.dumps(kind))
+        raise TraceError("unknown type of entry", expected=", ".join(TYPES), got=json.dumps(kind))
     return fields["process"], kind, fields["f"].removeprefix(":")

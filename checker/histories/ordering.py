@@ -17,8 +17,9 @@ from typing import NamedTuple
 from ...model.diagnostics import TraceError
 from ...model.source import Source
 from ...model.warning_kinds import Notice, WarningKind
+from ..conformance.logs.docker import DOCKER
 from ..conformance.logs.times import NUMERAL, Times
-from ..conformance.logs.unnamed_times import EPOCH_SECONDS, seeming_times, setback
+from ..conformance.logs.unnamed_times import EPOCH_SECONDS, TIME_NAME, seeming_times, setback
 from .formats import Entry, is_nemesis, line_place
 
 TIME_FIELDS = ("time", "seconds")
@@ -54,9 +55,11 @@ def index_gaps(source: Source, entries: list[Entry]) -> Iterator[Notice]:
 
 def orders_by_time(entries: list[Entry]) -> Orders:
     """Compare the lines with their times. The calls' entries must be valid."""
-    name = next((name for name in TIME_FIELDS if any(_logged(entry, name) is not None for entry in entries)), None)
+    names = set[str]().union(*(entry.fields for entry in entries))
+    logged = (name for name in TIME_FIELDS if name in names and any(_logged(one, name) is not None for one in entries))
+    name = next(logged, None)
     if name is None:
-        return _unnamed_time(entries)
+        return _unnamed_time(entries) if DOCKER in names or any(map(TIME_NAME.fullmatch, names)) else Orders()
     try:
         times = _read_times(entries, name)
     except ValueError as problem:
@@ -105,8 +108,8 @@ def is_grouped(entries: list[Entry]) -> bool:
 
 def _unnamed_time(entries: list[Entry]) -> Orders:
     """Cast a doubt if another field that seems to be a time contradicts the lines."""
-    for earlier, later in pairwise(entries):
-        if back := setback(seeming_times(earlier.fields), seeming_times(later.fields)):
+    for (_, earlier_times), (later, later_times) in pairwise((entry, seeming_times(entry.fields)) for entry in entries):
+        if back := setback(earlier_times, later_times):
             text = (
                 f"`{back.name}` goes back in line {later.line}, but the entries were taken in the order of their lines"
             )

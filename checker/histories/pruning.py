@@ -31,7 +31,7 @@ PRUNABLE = {
     "register": "ce0c7efbcd231544d58318f3000d190743315f85d61d531d0f5f521d5d8661ab",
     "kv": "46ac8923b2ff8d73c4f674e717dfe715e38a4bd67c810767d43cf2c18667d6d4",
 }
-"""The digests of the files for which the argument above holds. After editing one, check the argument again."""
+"""The digests of the files for which the arguments above and in `zones.py` hold. After an edit, check them again."""
 
 
 def object_digest(module: Path, mapping: Path) -> str:

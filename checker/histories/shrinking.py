@@ -8,9 +8,9 @@ inconsistent whatever the others did. A "trial" searches the history with some o
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
-from .search import Call, Outcome, Search
+from .search import Call, Outcome
 
 MIN_TRIAL_STEPS = 5_000
 TRIAL_FACTOR = 5
@@ -22,6 +22,12 @@ WINDOW = 8
 """If the whole history cannot be shrunk within the limit, only this many of its last calls are."""
 
 
+class Decider(Protocol):
+    """A search of some calls, or the test of `zones.py`."""
+
+    def run(self, max_steps: int) -> Outcome: ...
+
+
 class Part(NamedTuple):
     """The indices of `calls` that cannot be linearized together with the earlier calls in `given`."""
 
@@ -31,7 +37,7 @@ class Part(NamedTuple):
 
 
 def minimal_part(
-    calls: Sequence[Call], refusal: Outcome, search: Callable[[list[Call]], Search], relaxed: Callable[[int], int]
+    calls: Sequence[Call], refusal: Outcome, search: Callable[[list[Call]], Decider], relaxed: Callable[[int], int]
 ) -> Part:
     """Shrink a history that a search has refused. `relaxed` maps an effect to the same effect with any output."""
     assert refusal.stuck is not None

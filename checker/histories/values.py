@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Iterator
+from json.encoder import encode_basestring_ascii
 from typing import Any
 
 from ...model.values import model_value
@@ -17,6 +18,12 @@ Parts = Collection[tuple[str, ...]]
 
 def canonical(data: Any) -> str:
     """Return JSON text that does not depend on the order of the keys of a map or the elements of a set."""
+    if data is None:
+        return "null"
+    if type(data) is int:
+        return str(data)
+    if type(data) is str:
+        return encode_basestring_ascii(data)
     if isinstance(data, list):
         return f"[{', '.join(map(canonical, data))}]"
     if not isinstance(data, dict):
@@ -29,7 +36,7 @@ def canonical(data: Any) -> str:
             texts[key] = f"[{', '.join(elements)}]"
         else:
             texts[key] = canonical(value)
-    return "{" + ", ".join(f"{json.dumps(key)}: {texts[key]}" for key in sorted(texts)) + "}"
+    return "{" + ", ".join(f"{canonical(key)}: {texts[key]}" for key in sorted(texts)) + "}"
 
 
 def below(parts: Parts, key: object) -> Parts:
