@@ -22,6 +22,9 @@ from ...model.values.text import brief
 class InternTable(dict[Value, Value]):
     """Maps each value to its canonical object. The table keeps that object alive, so its id stays valid."""
 
+    has_tables = False
+    """Set by trace validation once a step has updated a large function in place."""
+
     def __missing__(self, value: Value) -> Value:
         result = self.normalised(value)
         canonical = self.setdefault(result, result)

@@ -22,10 +22,12 @@ from types import CellType, FunctionType
 from typing import Any, NoReturn, Self, TypeVar
 
 from ...model.diagnostics import ErrorTag, EvaluationError, did_you_mean, tagged
+from ...model.values import core
 from ...model.values.base import FALSE, TRUE, Bool, Value, expanded, kind_of
 from ...model.values.core import LazyFunction, as_frozenset, differ, domain_of, sequence_domain
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import ordered, ranked
+from ...model.values.persistent_functions import PersistentFunction
 from ...model.values.persistent_sequences import PersistentSequence
 from ...model.values.sets import (
     Interval,
@@ -219,8 +221,22 @@ def as_updated(value: Value) -> Value:
     return value if isinstance(value, LazyFunction) and not is_finite(value.domain_set) else as_function(value)
 
 
+def replaced(function: LazyFunction, position: Any, entry: Value) -> Value:
+    """Finish an EXCEPT of a function that `as_updated` has left lazy."""
+    return function.replaced(position, entry)
+
+
+def merge(a: Value, b: Value) -> Value:
+    """Return `a @@ b`. Where the domains overlap, `a` wins."""
+    return core.function({**dict(pairs_of(b)), **dict(pairs_of(a))})
+
+
 def apply(function: Value, argument: Value) -> Value:
     """Evaluate `function[argument]` with type and domain checks."""
+    if type(function) is PersistentFunction:
+        if function.domain_set.get(argument) is None:
+            _outside_domain(function.expand(), argument)
+        return function.apply(argument)
     if isinstance(function, LazyFunction):
         if not is_member(argument, function.domain_set):
             _outside_domain(function, argument)
@@ -239,7 +255,10 @@ def absent(argument: Value, function: Value) -> None:
 
     Do nothing, but raise an error if TLC could not compare the key with the elements of the domain.
     """
-    not_member(argument, function[0].as_set)
+    if type(function) is PersistentFunction:
+        function.domain_set.contains(argument)
+    elif type(function) is not PersistentSequence or type(argument) is not int:
+        not_member(argument, function[0].as_set)
 
 
 def absent_index(argument: Value, value: Value) -> None:
@@ -306,6 +325,8 @@ def require_member(argument: Value, domain: Value) -> None:
 
 def domain_set(function: Value) -> Value:
     """Return `DOMAIN function`."""
+    if type(function) is PersistentFunction:
+        return function.domain_set
     if isinstance(function, LazyFunction):
         # Return the domain in the same representation that it would have if the lazy function had already been computed
         # in full. The result is then the same before and after that computation.

@@ -100,7 +100,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "Assert": Row(INLINE, "bool", cpp=INLINE),
         "TLCSet": Row("registers.set", "bool", effect=Effect.FULL, traits=Trait.OUTPUT, fast_path="set_register"),
         ":>": Row("tlc.single", cpp="single"),
-        "@@": Row("tlc.merge", cpp="merge", traits=Trait.ALLOCATES),
+        "@@": Row("runtime.merge", cpp="merge", traits=Trait.ALLOCATES),
         "SortSeq": Row("tlc.sort_sequence", "seq", cpp="sort_sequence"),
     },
     "TLCExt": {

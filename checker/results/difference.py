@@ -12,6 +12,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from ...model import values
 from ...model.structs import Struct
 from ...model.values import Value
+from ...model.values.order import sort
+from ...model.values.persistent_functions import PersistentFunction
+from ...model.values.persistent_sequences import PersistentSequence
 from ...model.values.persistent_sets import written_out
 from .explicit_values import entries
 from .python_values import PythonValue
@@ -68,6 +71,10 @@ def changes(
         yield from _python_changes(path, before, after)
         return
 
+    if not is_brief and (keys := _changed_keys(before, after)) is not None:
+        yield from _table_changes(path, before, after, keys, finds_moves)
+        return
+
     before = written_out(before)
     after = written_out(after)
     if values.is_function(before) and values.is_function(after) and len(before) > 1 and len(after) > 1:
@@ -121,6 +128,29 @@ def _function_changes(path: str, before: Value, after: Value, finds_moves: bool,
     for key, position in new_domain.items():
         if key not in old_domain:
             yield Change(path + step(key), None, after[position])
+
+
+def _changed_keys(before: Value, after: Value) -> list[Value] | None:
+    """Return the keys at which two versions of a table may differ, or None if they must be compared in full."""
+    if type(before) is not type(after) or not isinstance(after, PersistentFunction | PersistentSequence):
+        return None
+    may_be_sequence = after[0].get(1) is not None and after[0].get(len(after) - 1) is not None
+    return None if may_be_sequence and len(before) != len(after) else after.changed_keys(before)
+
+
+def _table_changes(path: str, before: Value, after: Value, keys: list[Value], finds_moves: bool) -> Iterator[Change]:
+    """Yield what `_function_changes` would for two versions of a table, which agree outside `keys`."""
+    added: list[Change] = []
+    for key in sort(keys):
+        here = path + step(key)
+        old, new = (None if table[0].get(key) is None else table.apply(key) for table in (before, after))
+        if old is None:
+            added.append(Change(here, None, new))
+        elif new is None:
+            yield Change(here, old, None)
+        else:
+            yield from changes(here, old, new, finds_moves=finds_moves)
+    yield from added
 
 
 def _python_changes(path: str, before: PythonValue, after: PythonValue) -> Iterator[Change]:

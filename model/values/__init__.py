@@ -7,9 +7,9 @@ record or sequence is the tuple `(domain, v1, …, vn)`. And as in TLC, comparin
 - `base` has the atomic values, and `order` sorts all values as TLC does.
 - `sets` has the lazy sets, such as Nat and `SUBSET S`, and `set_operators` combines sets.
 - `text` and `notation` print values, `natural` orders them for a reader, and `itf` converts them to and from JSON.
-- `persistent_sets` and `persistent_sequences` share storage between large values that change little in each step.
-  `set_family` stores the sets, `groups` indexes their records, `kinds` proves them comparable, and `set_archive` moves
-  old ones to disk.
+- `persistent_sets`, `persistent_sequences` and `persistent_functions` share storage between large values that change
+  little in each step. `set_family` stores the sets, `groups` indexes their records, `kinds` proves them comparable, and
+  `set_archive` moves old ones to disk. `vectors` stores the functions, and `lineage` remembers their type checks.
 - `steps` and `enumeration` let a caller abandon a costly evaluation.
 
 Most operators are in `checker/interpreted/`. The compiled engine has its own values, in

@@ -6,7 +6,7 @@ of this module.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any, Final
 
 Value = Any
@@ -105,6 +105,13 @@ class LazyFunctionBase:
     def expand(self) -> Value:
         """Evaluate the function on its whole domain and return it as a flat tuple."""
         raise NotImplementedError
+
+    def entries_to_test(self, values: Value) -> Iterable[Value]:
+        """Return the entries that are not yet known to be in the set `values`, in the order of their keys.
+
+        The caller must stop at the first that is not in it. Otherwise they all count as known from then on.
+        """
+        return self.expand()[1:]
 
 
 class LazySetBase:

@@ -111,6 +111,22 @@ class _LongDomain(Domain):
         return LONG_DOMAIN_HASH
 
 
+LARGE_FUNCTION: Final = 64
+"""The size from which a function that is no sequence has a `_LargeDomain`, and may share storage with others."""
+MAX_HELD_KEYS: Final = 100_000
+"""Large domains are kept alive until they have this many keys in all. A growing function would keep all its past."""
+_held_keys = 0
+
+
+class _LargeDomain(Domain):
+    """The domain of a large function. It may be freed and built again, so its hash is that of its keys."""
+
+    __slots__ = ("__weakref__",)
+
+    def __hash__(self) -> int:
+        return hash(self.as_set)
+
+
 _sequence_domains: dict[int, Domain] = {}
 _long_domains: WeakValueDictionary[int, Domain] = WeakValueDictionary()
 """The domains of long sequences, held weakly. Keeping them all would take space quadratic in the longest length."""
@@ -138,10 +154,28 @@ def domain_of(keys: frozenset[Value]) -> Domain:
             domain = sequence_domain(size)
             if size >= LONG_SEQUENCE:
                 return domain
+        elif size >= LARGE_FUNCTION:
+            domain = _large_domain(keys)
         else:
             domain = Domain(tuple(map(written_out, ordered(keys))), False)
             domain.order_key = tuple(map(sort_key, domain.keys_in_order))
         order.interned_domains[keys] = domain
+    return domain
+
+
+def _large_domain(keys: frozenset[Value]) -> Domain:
+    """Return the domain with these keys, which `order.interned_domains` lacks, and make room for it there."""
+    global _held_keys
+    domain = order.large_domains.get(keys)
+    if domain is None:
+        # `ordered` would keep the keys in its cache.
+        domain = order.large_domains[keys] = _LargeDomain(tuple(map(written_out, order.sort(keys))), False)
+        domain.order_key = tuple(map(sort_key, domain.keys_in_order))
+    _held_keys += len(keys)
+    if _held_keys > MAX_HELD_KEYS:
+        _held_keys = 0
+        for held in list(order.large_domains):
+            order.interned_domains.pop(held, None)
     return domain
 
 

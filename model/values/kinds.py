@@ -11,12 +11,12 @@ from __future__ import annotations
 
 from weakref import WeakKeyDictionary
 
-from .base import ATOMIC, Bool, ModelValue, Value
+from .base import ATOMIC, Bool, LazySetBase, ModelValue, Value
 from .core import LazyFunction
 
 
 def python_type(value: Value) -> type:
-    """Return the Python type of a value. A `PersistentSequence` (one with shared storage) counts as a tuple."""
+    """Return the Python type of a value. A function or sequence with shared storage counts as a tuple."""
     kind = type(value)
     return tuple if isinstance(value, LazyFunction) and value.is_written_out else kind
 
@@ -82,6 +82,8 @@ class Kinds:
 
     def _admit_function(self, value: Value) -> bool:
         domain = value[0]
+        if isinstance(domain, LazySetBase):  # a `PersistentFunction`
+            return self.admit(value.expand())
         if len(value) == 1:  # the empty function
             return True
         key_type = int if domain.is_sequence else type(domain.keys_in_order[0])

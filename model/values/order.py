@@ -21,6 +21,7 @@ from contextvars import ContextVar
 from functools import cmp_to_key
 from threading import RLock
 from typing import Any, NamedTuple
+from weakref import WeakValueDictionary
 
 from ..diagnostics import ErrorTag, EvaluationError, tagged
 from .base import (
@@ -84,6 +85,8 @@ _keys: dict[Value, object] = {}
 """Caches the `sort_key` of functions."""
 interned_domains: dict[frozenset[Value], Any] = {}
 """The interned function domains, by key set. They store their keys sorted, so each string order has its own table."""
+large_domains: WeakValueDictionary[frozenset[Value], Any] = WeakValueDictionary()
+"""All large domains that are in use. `interned_domains` has only the recent ones."""
 CACHE_LIMIT = 200_000
 """A cache is emptied when it reaches this many entries."""
 ORDER_LOCK = RLock()
@@ -93,8 +96,8 @@ ORDER_LOCK = RLock()
 class StringOrder:
     """The order of strings of one model, with the caches that depend on it."""
 
-    def __init__(self, tables: tuple[dict[Any, Any], ...] = ()) -> None:
-        self._tables = tables or ({}, {}, {}, {}, {})
+    def __init__(self, tables: tuple[Any, ...] = ()) -> None:
+        self._tables = tables or ({}, {}, {}, {}, {}, WeakValueDictionary())
         """The dictionaries that `select` installs as this module's globals, in the order that it names them."""
 
     def reset(self, names: Iterable[str]) -> None:
@@ -106,16 +109,16 @@ class StringOrder:
 
     def trim(self, limit: int) -> None:
         """Empty each cache of sorted sets or sort keys that has more than `limit` entries."""
-        _ranks, *caches, _domains = self._tables
+        _ranks, *caches, _domains, _large_domains = self._tables
         for cache in caches:
             if len(cache) > limit:
                 cache.clear()
 
     def select(self) -> None:
         """Make this the current order."""
-        global _rank, _sorted, _orders, _keys, interned_domains
+        global _rank, _sorted, _orders, _keys, interned_domains, large_domains
         with ORDER_LOCK:
-            _rank, _sorted, _orders, _keys, interned_domains = self._tables
+            _rank, _sorted, _orders, _keys, interned_domains, large_domains = self._tables
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -131,7 +134,7 @@ class StringOrder:
 
 def current_order() -> StringOrder:
     """Return the order that is selected."""
-    return StringOrder((_rank, _sorted, _orders, _keys, interned_domains))
+    return StringOrder((_rank, _sorted, _orders, _keys, interned_domains, large_domains))
 
 
 def set_string_order(names: Iterable[str]) -> StringOrder:

@@ -3,6 +3,8 @@
 A tuple would be copied at each step, and rehashed in full wherever a message contains it. A `PersistentSequence` is
 instead a prefix of a `Buffer` that it shares with related sequences. Its hash equals that of the equivalent tuple.
 
+An EXCEPT gives the sequence a new buffer. That holds a `Vector` instead of a list, to share the other entries.
+
 That tuple is `(domain, v1, …, vn)`; see `core`. The class imitates it: item 0 is the domain, and `len` is n + 1.
 `_mix` and `_finish_hash` repeat CPython's hash of a tuple, with its constants, so that a hash can continue from a
 prefix.
@@ -11,13 +13,15 @@ prefix.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from .base import Value, expanded
 from .core import LONG_DOMAIN_HASH, LONG_SEQUENCE, LazyFunction, sequence, sequence_domain
 from .groups import Group, Test
+from .lineage import Lineage
 from .sets import Interval
+from .vectors import Vector
 
 COMPARED_AT_ONCE = 256
 """The number of entries that `Buffer.shared_size` compares as one slice."""
@@ -48,10 +52,10 @@ def _finish_hash(state: int, size: int) -> int:
 class Buffer:
     """The append-only storage shared by sequences that are prefixes of one another."""
 
-    __slots__ = ("__weakref__", "groups", "hash_states", "indexed", "items", "places")
+    __slots__ = ("__weakref__", "groups", "hash_states", "indexed", "items", "lineage", "places", "totals")
 
-    def __init__(self, items: Iterable[Value]) -> None:
-        self.items: list[Value] = [None, *items]
+    def __init__(self, items: list[Value] | Vector, lineage: Lineage | None = None) -> None:
+        self.items = items
         """The sequence entries, indexed from 1 as in TLA+. Item 0 is unused."""
         self.hash_states = [_mix(_PRIME_5, LONG_DOMAIN_HASH)]
         """Item n is the running state of Python's tuple hash after the first n sequence entries. Filled on demand."""
@@ -60,6 +64,9 @@ class Buffer:
         self.groups = Group()
         """An index that finds the buffer's distinct entries by the values of their record fields."""
         self.indexed = 0
+        self.lineage = lineage or Lineage()
+        self.totals = [0]
+        """Item n is `total` of the first n entries of a list. Filled on demand."""
 
     def __len__(self) -> int:
         return len(self.items)
@@ -71,10 +78,32 @@ class Buffer:
             states.append(_mix(states[-1], hash(entry)))
         return states[size]
 
+    def total(self, size: int, weight: Callable[[int, Value], int]) -> int:
+        """Sum `weight(index, entry)` over the first `size` entries. The function must always be the same."""
+        if isinstance(self.items, Vector):
+            return self.items.prefix(size + 1).total(weight) - weight(0, None)
+        totals = self.totals
+        for index in range(len(totals), size + 1):
+            totals.append(totals[-1] + weight(index, self.items[index]))
+        return totals[size]
+
+    def with_entry(self, size: int, index: int, entry: Value) -> Buffer:
+        """Return a new buffer with the first `size` entries, and then `entry` at `index`, which may be `size + 1`."""
+        if isinstance(self.items, Vector):
+            return Buffer(self.items.prefix(size + 1).with_item(index, entry), self.lineage)
+        if index <= size:
+            return Buffer(Vector.of(self.items[: size + 1]).with_item(index, entry))
+        buffer = Buffer([*self.items[: size + 1], entry])
+        buffer.hash_states = self.hash_states[: size + 1]
+        return buffer
+
     def shared_size(self, other: Buffer, limit: int) -> int:
         """Return the number of leading entries, up to `limit`, that both buffers have in common."""
         if other is self:
             return limit
+        if other.lineage is self.lineage:
+            indices = _differences(self.items, other.items, limit, limit)
+            return next((index - 1 for index in indices if self.items[index] != other.items[index]), limit)
         for start in range(1, limit + 1, COMPARED_AT_ONCE):
             part = slice(start, min(start + COMPARED_AT_ONCE, limit + 1))
             if self.items[part] != other.items[part]:
@@ -97,6 +126,15 @@ class Buffer:
         return self.groups.passing(tests)
 
 
+def _differences(a: list[Value] | Vector, b: list[Value] | Vector, a_size: int, b_size: int) -> Iterator[int]:
+    """Yield the indices at which two sequences of one lineage may differ, in ascending order."""
+    if a is not b:
+        assert isinstance(a, Vector) and isinstance(b, Vector)
+        common = min(a_size, b_size) + 1
+        yield from a.prefix(common).differences(b.prefix(common))
+    yield from range(min(a_size, b_size) + 1, max(a_size, b_size) + 1)
+
+
 class PersistentSequence(LazyFunction):
     """A long sequence that shares storage with its prefixes and extensions. It is indexed like the equivalent tuple."""
 
@@ -113,7 +151,7 @@ class PersistentSequence(LazyFunction):
     @classmethod
     def of(cls, value: Value) -> PersistentSequence:
         """Build a sequence with shared storage from one in tuple form, of at least LONG_SEQUENCE entries."""
-        return cls(Buffer(value[1:]), len(value) - 1)
+        return cls(Buffer([None, *value[1:]]), len(value) - 1)
 
     def with_items(self, items: Iterable[Value]) -> PersistentSequence:
         """Return this sequence with `items` appended."""
@@ -125,10 +163,25 @@ class PersistentSequence(LazyFunction):
                 buffer.items.append(entry)
             elif buffer.items[size] is not entry and buffer.items[size] != entry:
                 # Another sequence has continued this prefix differently, so this one needs a buffer of its own.
-                states = buffer.hash_states[:size]
-                buffer = Buffer([*buffer.items[1:size], entry])
-                buffer.hash_states = states
+                buffer = buffer.with_entry(size - 1, size, entry)
         return self if size == self.size else PersistentSequence(buffer, size)
+
+    def replaced(self, index: Any, new: Value) -> PersistentSequence:
+        old = self.buffer.items[index]
+        if new is old or (type(new) is type(old) is int and new == old):
+            return self
+        return PersistentSequence(self.buffer.with_entry(self.size, index, new), self.size)
+
+    @property
+    def lineage(self) -> Lineage | None:
+        """The lineage of a sequence that an EXCEPT has changed. Otherwise None."""
+        return self.buffer.lineage if isinstance(self.buffer.items, Vector) else None
+
+    def changed_keys(self, other: Value) -> list[Value] | None:
+        """Return the indices at which `other` may differ from this sequence, or None unless they share storage."""
+        if type(other) is not PersistentSequence or other.buffer.lineage is not self.buffer.lineage:
+            return None
+        return list(_differences(self.buffer.items, other.buffer.items, self.size, other.size))
 
     def up_to(self, size: int) -> Value:
         """Return the prefix of `size` entries. `size` must not exceed the length."""
@@ -161,6 +214,16 @@ class PersistentSequence(LazyFunction):
     def domain_set(self) -> Interval:  # type: ignore[override]
         return Interval(1, self.size)
 
+    def entries_to_test(self, values: Value) -> Iterator[Value]:
+        lineage, items, size = self.buffer.lineage, self.buffer.items, self.size
+        passed = lineage.passed(values)
+        if passed is None:
+            yield from items[1 : size + 1]
+        else:
+            passed_items, passed_size = passed
+            yield from map(items.__getitem__, _differences(items, passed_items, size, min(size, passed_size)))
+        lineage.note_passed(values, (items, size))
+
     def apply(self, argument: Value) -> Value:
         return self[self[0][argument]]
 
@@ -185,9 +248,12 @@ class PersistentSequence(LazyFunction):
 
     def __eq__(self, other: object) -> bool:
         if type(other) is not PersistentSequence:
-            return self.expand() == expanded(other)
+            other = expanded(other)
+            return type(other) is tuple and len(other) == len(self) and self.expand() == other
         if self.buffer is other.buffer or self.size != other.size:
             return self.size == other.size
+        if self.buffer.lineage is other.buffer.lineage:
+            return self.shared_size(other) == self.size
         if hash(self) != hash(other) or self[1:] != other[1:]:
             return False
         # Let equal sequences share one buffer, so that comparing them again takes constant time.
@@ -212,6 +278,10 @@ class _Indices:
 
     def __init__(self, size: int) -> None:
         self.size = size
+
+    @property
+    def as_set(self) -> frozenset[Value]:
+        return sequence_domain(self.size).as_set
 
     def __getitem__(self, key: Value) -> int:
         if type(key) is int and 0 < key <= self.size:

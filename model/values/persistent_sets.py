@@ -22,6 +22,7 @@ from .base import Value
 from .core import differ
 from .groups import Key, Test
 from .order import display_order, ordered
+from .persistent_functions import Keys, PersistentFunction
 from .persistent_sequences import PersistentSequence
 from .set_family import Family, Reads
 from .sets import COMPARED_ELEMENTS, LazySet
@@ -305,5 +306,5 @@ class PersistentSet(LazySet):
 
 
 def written_out(value: Value) -> Value:
-    """Convert a PersistentSet to a frozenset and a PersistentSequence to a tuple. Return other values unchanged."""
-    return value.expand() if type(value) in (PersistentSet, PersistentSequence) else value
+    """Convert a value that shares its storage to a frozenset or a tuple. Return other values unchanged."""
+    return value.expand() if type(value) in (PersistentSet, PersistentSequence, PersistentFunction, Keys) else value

@@ -9,11 +9,11 @@ kind, as in `"a" \\in Nat`, is an error. An untyped model value is the exception
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final, TypeGuard
 
 from ..diagnostics import EvaluationError, InfiniteSetError
-from .base import ATOMIC, LazySetBase, ModelValue, Value, decimal, expanded, kind_of
+from .base import ATOMIC, LazyFunctionBase, LazySetBase, ModelValue, Value, decimal, expanded, kind_of
 from .core import as_frozenset, differ, domain_of, sequence, sequence_domain
 from .enumeration import announce_enumeration
 from .notation import shortened
@@ -71,6 +71,10 @@ class LazySet(LazySetBase):
     def loop_elements(self) -> Iterator[Value]:
         """Iterate over the elements in the order in which TLC's quantifiers and CHOOSE take them."""
         return self.elements()
+
+    def elements_to_test(self, values: Value) -> Iterable[Value]:
+        """Return the elements that are not yet known to be in `values`. See `LazyFunctionBase.entries_to_test`."""
+        return self.sorted_elements()
 
     def size(self) -> int:
         """Return the number of elements. Subclasses override this to compute it without expanding."""
@@ -169,6 +173,15 @@ def _as_function(value: Value, values: LazySet) -> Value | None:
     raise ill_typed_member(value, values.describe())
 
 
+def _is_persistent(value: Value) -> bool:
+    """Test whether a value is a function or sequence that shares storage with its earlier versions."""
+    return type(value) is not tuple and isinstance(value, LazyFunctionBase) and value.is_written_out
+
+
+def _has_entries_in(function: LazyFunctionBase, values: Value) -> bool:
+    return all(is_member(entry, values) for entry in function.entries_to_test(values))
+
+
 def spelled(value: Value) -> Value:
     """Convert a string to the sequence of its characters, as TLC 2.15 does when it needs a sequence."""
     return sequence(map(ranked, value)) if type(value) is str else value
@@ -246,6 +259,13 @@ class Interval(LazySet):
     def size(self) -> int:
         return max(0, self.high - self.low + 1)
 
+    def __eq__(self, other: object) -> bool:
+        if type(other) is Interval and self.low == other.low and self.high == other.high and self.size() <= SET_LIMIT:
+            return True
+        return super().__eq__(other)
+
+    __hash__ = LazySet.__hash__
+
     def describe(self) -> str:
         return f"{decimal(self.low)}..{decimal(self.high)}"
 
@@ -315,6 +335,8 @@ class FunctionSet(LazySet):
         self.range = range_
 
     def contains(self, value: Value) -> bool:
+        if _is_persistent(value) and is_set(self.domain) and value.domain_set == self.domain:
+            return _has_entries_in(value, self.range)
         value = _as_function(value, self)
         if value is None:
             return False
@@ -428,6 +450,8 @@ class Sequences(LazySet):
         self.base = base
 
     def contains(self, value: Value) -> bool:
+        if _is_persistent(value) and type(value.domain_set) is Interval:
+            return _has_entries_in(value, self.base)
         value = _as_function(spelled(value), self)
         if value is None:
             return False
@@ -662,7 +686,10 @@ def is_subset(a: Value, b: Value) -> bool:
         return True
     if isinstance(a, Subset) and isinstance(b, Subset):
         return is_subset(a.base, b.base)
-    elements = a.elements() if is_filter(a) and is_finite(a) else ordered(a)
+    if isinstance(a, LazySet):
+        elements = a.elements() if is_filter(a) and is_finite(a) else a.elements_to_test(b)
+    else:
+        elements = ordered(a)
     for value in elements:
         require_sets("\\subseteq", b)  # as in TLC, `b` must be a set only if `a` has an element
         if not is_member(value, b):

@@ -22,6 +22,7 @@ from ...interpreted.quantifiers import constant_truth, instances
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...liveness import formula as f
 from ...liveness.translation import Translation
+from .table_states import TableState
 
 Obligation = bool | tuple[Any, ...]
 """A truth value, `(ALL, *parts)`, `(ANY, *parts)`, `(ALWAYS, body)`, or `(atom, required value)`."""
@@ -44,6 +45,10 @@ class MonitoredState(tuple[Any, ...]):
 
     def __ne__(self, other: object) -> bool:
         return not self == other
+
+
+class MonitoredTableState(MonitoredState):
+    __hash__ = TableState.__hash__  # type: ignore[assignment]
 
 
 class Monitor:
@@ -98,7 +103,7 @@ class Monitor:
         else:
             return state
 
-        monitored = MonitoredState(state)
+        monitored = (MonitoredTableState if type(state) is TableState else MonitoredState)(state)
         if isinstance(earlier, SpecError):
             monitored.obligations = earlier
             return monitored

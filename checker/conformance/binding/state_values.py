@@ -1,20 +1,27 @@
 """Stores the values of a replayed trace's states, such that each shares most of its data with the previous state.
 
-Large sets and long sequences are "persistent": a new version shares its storage with the old one. This code runs for
-every event, so it tests exact types and avoids calls. A function value is the tuple `(domain, *entries)`.
+Large sets, long sequences and large results of `@@` are "persistent": a new version shares its storage with the old
+one. Any other function has a domain of bounded size, or is built anew by each step, and is read faster as a tuple.
+
+This code runs for every event, so it tests exact types and avoids calls. A function value is the tuple
+`(domain, *entries)`.
 """
 
 from __future__ import annotations
 
-from ....model.values import Domain, Value
+from contextlib import suppress
+from weakref import WeakSet
+
+from ....model.values import Domain, Value, core
 from ....model.values.base import ATOMS
-from ....model.values.core import LONG_SEQUENCE
+from ....model.values.core import LARGE_FUNCTION, LONG_SEQUENCE
+from ....model.values.persistent_functions import Keys, PersistentFunction
 from ....model.values.persistent_sequences import PersistentSequence
 from ....model.values.persistent_sets import PersistentSet
 from ....model.values.set_operators import difference, union
 from ....model.values.sets import is_reducible, spelled
 from ...interpreted.interning import InternTable
-from ...interpreted.runtime import append, as_sequence, concatenate, iterate
+from ...interpreted.runtime import EVALUATION_FAILURES, append, as_sequence, concatenate, iterate, merge
 
 LARGE_SET = 32
 """The size from which a set counts as large.
@@ -22,7 +29,7 @@ LARGE_SET = 32
 A large set shares its storage with the sets derived from it, so that a step need not copy it. Smaller sets and
 functions are normalised once, and the result is cached.
 """
-PERSISTENT_TYPES = (PersistentSet, PersistentSequence)
+PERSISTENT_TYPES = (PersistentSet, PersistentSequence, PersistentFunction)
 MAX_LARGE_VALUES = 100
 COMPARED_LEVELS = 3
 """The depth to which a value is compared with its predecessor. A chain of nested records differs at every level."""
@@ -51,6 +58,10 @@ class StateValues(InternTable):
 
         Only a few are kept, since every step may create a new one.
         """
+        self._merged = WeakSet[Domain]()
+        """The large domains that `@@` has built. A function with one of them becomes persistent when it is stored."""
+        self.has_tables = False
+        """True once there is a `PersistentFunction`, or an EXCEPT has changed a `PersistentSequence`."""
 
     def stored(self, value: Value) -> Value:
         """Return the normalised form of a value."""
@@ -86,6 +97,9 @@ class StateValues(InternTable):
         if type(normal) in (tuple, frozenset) and len(normal) <= LARGE_SET:
             self._remember(normal)
         elif type(normal) is tuple:
+            if normal[0] in self._merged and (table := PersistentFunction.of(normal)) is not None:
+                self.has_tables = True
+                return table
             if len(self._large) >= MAX_LARGE_VALUES:
                 self._large.clear()
             self._large[id(normal)] = normal
@@ -116,9 +130,11 @@ class StateValues(InternTable):
                     if new is not part:
                         parts = parts or list(value)
                         parts[index] = new
-            index += 1  # noqa: SIM113 (`enumerate` is slower)
+            index += 1
         if not is_changed:
             return old
+        if index > LARGE_FUNCTION and value[0] in self._merged:
+            return self.stored(value if parts is None else tuple(parts))
         return value if parts is None else tuple(parts)
 
     def _remember(self, value: Value) -> None:
@@ -130,7 +146,8 @@ class StateValues(InternTable):
         """Normalise the domain of a function once. The base class calls this from `normalised`."""
         if id(domain) not in self._small:
             self.normalised(domain.as_set)
-            self._remember(domain)
+            if len(domain) < LARGE_FUNCTION:
+                self._remember(domain)
 
     def union(self, a: Value, b: Value) -> Value:
         r"""Compute `a \cup b`. If an operand is a persistent set, the result shares its storage."""
@@ -156,6 +173,48 @@ class StateValues(InternTable):
             return a.with_items(self[item] for item in as_sequence("`\\o`", spelled(b))[1:])
         return concatenate(a, b)
 
+    def replaced(self, function: Value, position: Value, entry: Value) -> Value:
+        """Finish an EXCEPT of a function that is no tuple. If it is persistent, the result shares its storage."""
+        if type(function) is not PersistentFunction and type(function) is not PersistentSequence:
+            return function.replaced(position, entry)
+        self.has_tables = True
+        try:
+            return function.replaced(position, self[entry])
+        except EVALUATION_FAILURES:
+            # No state can hold this entry, but the function may only be an intermediate value.
+            key = position if position > 0 else function.domain_set.family.keys[~position]  # type: ignore[union-attr]
+            return merge(core.function({key: entry}), function)
+
+    def merge(self, a: Value, b: Value) -> Value:
+        """Compute `a @@ b`. If one operand is persistent and the other is small, the result shares its storage."""
+        for table, update, overwrites in ((b, a, True), (a, b, False)):
+            is_persistent = type(table) is PersistentFunction or type(table) is PersistentSequence
+            if is_persistent and type(update) is tuple and len(update) <= LARGE_FUNCTION:
+                with suppress(*EVALUATION_FAILURES):  # as in `replaced`
+                    if (merged := self._updated(table, update, overwrites)) is not None:
+                        return merged
+        merged = merge(a, b)
+        if len(merged) > LARGE_FUNCTION and not merged[0].is_sequence:
+            self._merged.add(merged[0])
+        return merged
+
+    def _updated(self, table: Value, update: Value, overwrites: bool) -> Value | None:
+        """Put the entries of a small function into a persistent one. Return None if a key does not fit there."""
+        self.normalised(update[0].as_set)  # fails if no state can hold a key
+        for key, entry in zip(update[0].keys_in_order, update[1:], strict=True):
+            position = table[0].get(key)
+            if position is not None:
+                if overwrites:
+                    self.has_tables = True
+                    table = table.replaced(position, self[entry])
+            elif type(table) is PersistentFunction:
+                table = table.with_entry(key, self[entry])
+            else:
+                table = table.with_items((self[entry],)) if type(key) is int and key == table.size + 1 else None
+            if table is None:
+                break
+        return table
+
     def difference(self, a: Value, b: Value) -> Value:
         r"""Compute `a \ b`. If `a` is a persistent set, use its storage instead of copying it."""
         if type(a) is PersistentSet:
@@ -165,4 +224,4 @@ class StateValues(InternTable):
                 return frozenset(filter(a.has, changed))
             if type(b) is frozenset and len(b) < LARGE_SET:
                 return a.without(element for element in b if a.contains(element))
-        return difference(a, b)
+        return difference(a.expand() if type(a) is Keys else a, b)

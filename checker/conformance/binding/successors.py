@@ -19,6 +19,7 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from .disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, occurrences
 from .monitor import Monitor
 from .selection import Given, Successors
+from .table_states import TableState
 
 Rewrite = Callable[[Occurrence], ir.Expr]
 
@@ -34,6 +35,7 @@ class Steps:
         self, program: Program, action: ir.Definition | None, calls: list[Occurrence], retry: Retry | None = None
     ) -> None:
         self._retry = retry
+        self._interned = program.interned
         if action is None:
             self._functions = [program.compile_next(call.expr) for call in calls]
         else:
@@ -53,7 +55,7 @@ class Steps:
                     raise
                 failure = failure or caught
         if len(pairs) == 1 and failure is None:
-            return [pairs[0][0]]
+            return [TableState(pairs[0][0]) if self._interned.has_tables else pairs[0][0]]
 
         successors = [successor for successor, _ in pairs]
         if failure is not None:
@@ -62,6 +64,8 @@ class Steps:
             if retried is None and not (successors and values):
                 raise failure
             successors += retried or ()
+        if self._interned.has_tables:
+            successors = list(map(TableState, successors))
         if len(successors) < 2:
             return successors
         if len(successors) == 2:
@@ -144,4 +148,4 @@ def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]
         program.compile_init(init)(pairs.append)
     except EVALUATION_FAILURES as failure:
         raise reproduced(failure, program, lambda checked: checked.compile_init(init)([].append)) from failure
-    return list(dict.fromkeys(state for state, _ in pairs))
+    return list(dict.fromkeys(TableState(state) if program.interned.has_tables else state for state, _ in pairs))

@@ -1,7 +1,7 @@
 """Compiles a specification for trace replay, where each state shares most of its data with the previous one.
 
-Large sets and long sequences share their structure with their previous versions. Unlike a full state search, replay
-does not intern every value, so the time and memory of a step depend only on what the step changes.
+Large sets, long sequences and growing functions share their structure with their previous versions. Unlike a full
+state search, replay does not intern every value, so the cost of a step depends only on what the step changes.
 
 The functions here replace those of `interpreted.runtime` in generated code. They run for every event, so they test
 exact types and avoid calls. A function value is the tuple `(domain, *entries)`.
@@ -16,6 +16,7 @@ from ....model.values import Value
 from ....model.values.core import sequence_domain
 from ....model.values.groups import Test, field_of
 from ....model.values.order import ordered
+from ....model.values.persistent_functions import Keys, PersistentFunction
 from ....model.values.persistent_sequences import PersistentSequence
 from ....model.values.persistent_sets import PersistentSet
 from ....model.values.sets import cardinality, is_member
@@ -25,11 +26,13 @@ from ...interpreted.runtime import (
     EVALUATION_FAILURES,
     FEW_ELEMENTS,
     Thunk,
+    as_updated,
     bounded,
     iterate,
     length,
     subsequence,
 )
+from .change_cache import TABLE_TYPES, ChangeCache
 from .prefix_cache import PrefixCache
 from .state_values import LARGE_SET, StateValues
 
@@ -44,6 +47,10 @@ def _with_item(function: Value, position: int, item: Value) -> Value:
     items = list(function)
     items[position] = item
     return tuple(items)
+
+
+def _as_updated(value: Value) -> Value:
+    return value if type(value) in TABLE_TYPES else as_updated(value)
 
 
 def _is_member(value: Value, values: Value) -> bool:
@@ -70,7 +77,8 @@ def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparabl
         return values if are_comparable or len(values) < 2 else ordered(values)
     if tests is not None and type(values) is PersistentSet:
         return values.candidates(_evaluate_tests(tests))
-    return iterate(values)
+    # The keys of a table are sorted only when the loop begins, which `ChangeCache` may make unnecessary.
+    return values if type(values) is Keys and tests is not None else iterate(values)
 
 
 def _iterate_filter(values: Value, tests: tuple[Test, ...], whole: Thunk, more: tuple[Test, ...]) -> Iterable[Value]:
@@ -199,7 +207,7 @@ def entry(function: Value, key: Value) -> Value:
         if type(key) is int and 0 < key <= function.size:
             return function.buffer.items[key]
         return NO_ENTRY
-    if type(function) is not tuple:
+    if type(function) is not tuple and type(function) is not PersistentFunction:
         return NO_ENTRY
     position = function[0].get(key)
     return NO_ENTRY if position is None else function[position]
@@ -218,6 +226,10 @@ class TraceProgram(Program):
             INTERNED=states,
             successor_value=states.successor_value,
             with_item=_with_item,
+            as_updated=_as_updated,
+            replaced=states.replaced,
+            merge=states.merge,
+            changed_keys=ChangeCache(states).changed,
             is_member=_is_member,
             subsequence=_subsequence,
             union=states.union,

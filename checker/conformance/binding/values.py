@@ -21,6 +21,7 @@ from ....model.diagnostics import TraceError
 from ....model.source import Span
 from ....model.values import Value, boolean, expanded, from_itf, is_function
 from ....model.values.core import function, sequence_domain
+from ....model.values.persistent_functions import PersistentFunction
 from ....model.values.persistent_sequences import PersistentSequence
 from ..logs.json_places import Path
 from ..mapping import NULL, Mapping, MappingError
@@ -63,7 +64,7 @@ class ObservationPath(NamedTuple):
 def look_up(value: Value, keys: Keys) -> Value:
     """Follow `keys` into `value`. Return MISSING if the path does not exist."""
     for candidates in keys:
-        if type(value) is not tuple and type(value) is not PersistentSequence:
+        if type(value) is not tuple and type(value) not in (PersistentSequence, PersistentFunction):
             value = expanded(value)
             if not is_function(value):
                 return MISSING

@@ -24,7 +24,7 @@ from dataclasses import replace
 from itertools import islice
 
 from ....model.semantics import ir
-from ....model.values import Bool, is_function
+from ....model.values import Bool, expanded, is_function
 from ...explain.evaluator import Called, Evaluator, Scope, attempt
 from ...explain.guards import Guard, closest_guard, latest_guards
 from ...explain.operands import named_parts
@@ -256,7 +256,7 @@ class RuleFinder:
                 yield Location(node.variable.index, ())
             case ir.FunctionApplication(function=ir.VariableRef(variable=variable)):
                 key = evaluator.value(node.arg, scope)
-                is_known = key is not None and is_function(scope.current[variable.index])
+                is_known = key is not None and is_function(expanded(scope.current[variable.index]))
                 yield Location(variable.index, ((key,),) if is_known else ())
             case ir.Let():
                 yield from self.parts_read(node.body, scope.inside(node), entered)

@@ -89,9 +89,14 @@ def quantifier_domain(emitter: PythonEmitter, node: ir.Quantifier, context: Cont
 
     # Without an equality that selects a few entries, it pays to skip those that an earlier state has decided.
     is_selective = any(condition.relation == "=" for condition in conditions[: len(tests)])
-    inputs = None if is_selective else prefix_inputs(emitter.program, node)
-    if inputs is not None and emitter.optimisations.invariant_cache:
-        return call("undecided", emitter.program.name_of(node), domain, emitter.thunk(inputs, context), *places)
+    inputs, is_pointwise = prefix_inputs(emitter.program, node)
+    if inputs is not None and emitter.optimisations.invariant_cache and (is_pointwise or not is_selective):
+        site = emitter.program.name_of(node)
+        thunk = emitter.thunk(inputs, context)
+        if is_pointwise:
+            domain = call("changed_keys", site, domain, thunk)
+        if not is_selective:
+            return call("undecided", site, domain, thunk, *places)
     return call("places", domain, *places) if places else domain
 
 

@@ -321,7 +321,7 @@ def _update(emitter: PythonEmitter, function: Py, update: ir.Update, step: int, 
         else:
             new = emitter.value(update.value, context.bind({update.at: Evaluated(inner)}))
 
-        # Copy the tuple {0} with the entry {2} at position {1}. A function that is no tuple has the method `replaced`.
+        # Copy the tuple {0} with the entry {2} at position {1}.
         form = "(*{0}[:{1}], {2}, *{0}[{1} + 1:])"
         if emitter.program.keeps_unchanged:
             new = Py(writer.let(emitter.name("w"), new.code))
@@ -329,7 +329,7 @@ def _update(emitter: PythonEmitter, function: Py, update: ir.Update, step: int, 
         with writer.if_(prim("{}.__class__ is tuple", old)):
             writer.set(result, prim(form, old, position, new.code))
         with writer.else_():
-            writer.set(result, prim("{}.replaced({}, {})", old, position, new.code))
+            writer.set(result, call("replaced", old, position, new.code))
     return Py(result, None, True)
 
 

@@ -2,6 +2,8 @@ r"""Finds the quantifiers over indices that need not look at a prefix of their s
 
 The body of `\A k \in 1..n : k <= Len(a) /\ a[k].term < t` depends only on `t` and the first k entries of `a`. Its value
 for k therefore stays the same while `a` grows. `conformance.binding.prefix_cache` uses this.
+
+A body is *pointwise* if it reads its functions only at k itself. `conformance.binding.change_cache` uses that.
 """
 
 from __future__ import annotations
@@ -42,19 +44,20 @@ def conjuncts_of(program: Program, node: ir.Expr) -> Iterator[ir.Expr]:
         yield node
 
 
-def prefix_inputs(program: Program, node: ir.Quantifier) -> ir.Expr | None:
+def prefix_inputs(program: Program, node: ir.Quantifier) -> tuple[ir.Expr | None, bool]:
     """Return `<<sequences, others>>`: all that the body reads, apart from its bound variable k.
 
     The body reads the sequences only up to index k. Return None if there are none, or if the analysis gives up.
+    The second result is True if the body is pointwise.
     """
     if _is_filter(program, node.bounds[0].set):  # The cache serves only intervals, and this analysis is slow.
-        return None
+        return None, False
     inputs = _Inputs(program, node.bounds[0].locals[0])
     if program.analysis.facts(node.body).size > MAX_SIZE or not inputs.visit(node.body) or not inputs.sequences:
-        return None
+        return None, False
     sequences = ir.Tuple(node.span, tuple(inputs.sequences))
     others = ir.Tuple(node.span, tuple(inputs.others))
-    return ir.Tuple(node.span, (sequences, others))
+    return ir.Tuple(node.span, (sequences, others)), inputs.is_pointwise
 
 
 def _is_filter(program: Program, node: ir.Expr) -> bool:
@@ -76,6 +79,8 @@ class _Inputs:
         """The bound variables that never exceed k."""
         self.sequences: list[ir.Expr] = []
         self.others: list[ir.Expr] = []
+        self._index = index
+        self.is_pointwise = True
 
     def visit(self, node: ir.Node) -> bool:
         """Collect the inputs of an expression. Return False if it may have further ones."""
@@ -85,6 +90,8 @@ class _Inputs:
         for part, inputs in ((sequence, self.sequences), (node, self.others)):
             if isinstance(part, ir.Expr) and self._is_input(part):
                 inputs.append(part)
+                if inputs is self.sequences and not self._is_at_index(node):
+                    self.is_pointwise = False
                 return True
         if isinstance(node, ir.Call) and node.target not in self.inner:
             body = unfolded(self.program, node)
@@ -111,6 +118,16 @@ class _Inputs:
             case _:
                 return None
         return sequence if (node.operator.name, size.operator.name) in forms else None
+
+    def _is_at_index(self, node: ir.Node) -> bool:
+        r"""Return True for `s[k]` and `k \in DOMAIN s`, among the forms that `_indexed` accepts."""
+        match node:
+            case ir.FunctionApplication(arg=ir.LocalRef(local=local)):
+                return local is self._index
+            case ir.Builtin(args=[ir.LocalRef(local=local), ir.Builtin(operator=operator)]):
+                return local is self._index and operator.name == "DOMAIN"
+            case _:
+                return False
 
     def _is_index(self, node: ir.Argument) -> bool:
         """Test whether an expression never exceeds k: it is one of `indices`, perhaps minus a natural number."""

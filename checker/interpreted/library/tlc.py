@@ -35,11 +35,6 @@ def single(key: Value, entry: Value) -> Value:
     return (domain_of(frozenset((key,))), entry)
 
 
-def merge(a: Value, b: Value) -> Value:
-    """Return `a @@ b`. Where the domains overlap, `a` wins."""
-    return function({**dict(pairs_of(b)), **dict(pairs_of(a))})
-
-
 def permutations(values: Value) -> Value:
     domain = domain_of(as_frozenset(values))
     return frozenset((domain, *image) for image in limited(all_orders(domain.keys_in_order)))
