@@ -443,6 +443,7 @@ def validate(
     judge = Judge(os.fspath(spec), _optional_path(mapping), _folders(library), max_steps, strict)
     judge.accepted = read_labels(accept)
     judge.waivers = dict(waivers or {})
+    judge.reuses_bundled = True
     judge.diagram = DiagramOptions() if draw else None
     with isolated(), keeping_interrupts():
         judgement = judge(Path(trace)) if isinstance(trace, str | os.PathLike) else judge_recorded(judge, trace)

@@ -20,6 +20,7 @@ from .byzantine import AgreementDriver, ByzantineDriver, PbftDriver
 from .crash_tolerant import CrashTolerantDriver, RaftDriver, ReplicationDriver
 from .driver import Driver, Setup
 from .network import Packet
+from .open_commands import with_open_commands
 from .paper_raft import raft_driver
 from .service import Call, Commands, machine_of
 
@@ -48,6 +49,7 @@ class _Run(TraceRecorder):
     violation: str | None = None
     partitions: list[tuple[int, list[list[str]]]] = field(default_factory=list)
     """For each change of the network: the number of events before it, and the groups of connected members after it."""
+    opened: tuple[TraceRecorder, str] | None = None
 
 
 class NoProgress(Exception):
@@ -483,7 +485,7 @@ class Cluster:
         """Write the run for `comitia validate`."""
         write_lines(Path(path), self._trace().lines())
 
-    def _trace(self) -> TraceRecorder:
+    def _trace(self) -> _Run:
         """Return the run without the events of faulty members. The starts of partitions do not count them either."""
         driver = self._driver
         for service in driver.services.values():
@@ -506,6 +508,8 @@ class Cluster:
 
         trace = self._trace()
         spec = self.protocol if self._folder is None else self._folder.module(trace.header.spec)
+        if self._folder is None and not draw:
+            trace.opened = with_open_commands(trace)
         return validate(trace, spec, draw=draw, accept=accept, strict=strict)
 
     # Arguments -------------------------------------------------------------------------------------------------------

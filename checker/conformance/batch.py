@@ -28,6 +28,7 @@ from ..control.interrupts import STOP_REQUESTS
 from ..page.options import DiagramOptions
 from ..results.decision import Acceptance, by_argument, decide
 from ..results.escaping import printable
+from . import bundled_validators
 from .acceptance import explanation
 from .binding.configured_invariants import with_configured_invariants
 from .binding.expectations import unobserved
@@ -110,6 +111,8 @@ class Judge:
     """Says how to accept a doubt for which a mapping has no key."""
     aliases: dict[Path, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
     """A run → further names by which a waiver's `runs` can match it, such as that of its test."""
+    reuses_bundled: bool = field(default=False, kw_only=True)
+    """True to share the validators of bundled specifications with other judges; see `bundled_validators.py`."""
     _pages: Counter[bool] = field(default_factory=Counter)
     """The number of pages made so far, for failing traces (True) and for the others."""
     _last_search: tuple[Result, Search] | None = None
@@ -233,10 +236,14 @@ class Judge:
         except SpecError as error:
             return error_judgement(str(path), error)
         except MemoryError:
+            bundled_validators.forget()
             return error_judgement(str(path), MemoryExhausted())
         except OSError:
             raise  # the command reports I/O errors
-        except Exception as error:
+        except BaseException as error:
+            bundled_validators.forget()
+            if not isinstance(error, Exception):
+                raise
             return error_judgement(str(path), InternalError(error))
 
     def _explained(self, error: TraceError, path: Path) -> TraceError:
@@ -377,15 +384,25 @@ class Judge:
             raise self._errors[module]
         if module not in self._validators:
             try:
-                validator = load_validator(module, self.mapping, self.max_steps, self.library)
-                validator.hint_seconds = self.hint_seconds
-                mapping = with_configured_invariants(validator.module, validator.mapping)
-                validator.mapping = replace(mapping.waiving(self.waivers), overrides=self.constants)
-                self._validators[module] = validator
+                self._validators[module] = self._load(module)
             except SpecError as error:
                 self._errors[module] = error
                 raise
         return self._validators[module]
+
+    def _load(self, module: Path) -> Validator:
+        def load() -> Validator:
+            validator = load_validator(module, self.mapping, self.max_steps, self.library)
+            validator.hint_seconds = self.hint_seconds
+            mapping = with_configured_invariants(validator.module, validator.mapping)
+            validator.mapping = replace(mapping.waiving(self.waivers), overrides=self.constants)
+            return validator
+
+        is_bundled = self.mapping is None and not self.library and module.resolve().is_relative_to(SPECS.resolve())
+        if not (self.reuses_bundled and is_bundled):
+            return load()
+        settings = module, self.max_steps, self.hint_seconds, tuple(self.waivers.items()), self.constants
+        return bundled_validators.kept(settings, load)
 
 
 def _with_choice(judgement: Judgement, target: str) -> Judgement:

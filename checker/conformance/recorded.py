@@ -22,6 +22,8 @@ class RecordedRun(Protocol):
     """A trace in memory, such as a `TraceRecorder`.
 
     It may have two attributes for what no event shows: a `violation`, and `partitions` for the diagram.
+    Its attribute `opened` may have an equivalent run and the assignment of a constant for it, which share their
+    generated code with other runs.
     """
 
     def lines(self) -> Iterable[str]: ...
@@ -33,9 +35,12 @@ def judge_recorded(judge: Judge, run: RecordedRun) -> Judgement:
         raise TypeError(f"a trace is a path or a TraceRecorder, not {type(run).__name__}")
     with TemporaryDirectory() as folder:
         path = Path(folder, f"{NAME}.ndjson")
-        with path.open("w", encoding="utf-8", newline="\n") as file:
-            file.writelines(f"{line}\n" for line in run.lines())
-        judgement = judge(path)
+        judgement = None
+        if opened := getattr(run, "opened", None):
+            equivalent, assignment = opened
+            judgement = _judge_file(replace(judge, constants=(assignment,), _validators={}), equivalent, path)
+        if judgement is None or not judgement.has_matched:  # An explanation should name the run's own constants.
+            judgement = _judge_file(judge, run, path)
 
     reports = {name: getattr(judgement, name) for name in ("text", "warnings", "data", "page")}
     judgement = replace(judgement, **_without_path(reports, str(path)))
@@ -46,6 +51,12 @@ def judge_recorded(judge: Judge, run: RecordedRun) -> Judgement:
         judgement = replace(judgement, page=judgement.page | {"partitions": getattr(run, "partitions", [])})
     violation = getattr(run, "violation", None)
     return judgement if violation is None else _with_violation(judgement, violation)
+
+
+def _judge_file(judge: Judge, run: RecordedRun, path: Path) -> Judgement:
+    with path.open("w", encoding="utf-8", newline="\n") as file:
+        file.writelines(f"{line}\n" for line in run.lines())
+    return judge(path)
 
 
 def _with_violation(judgement: Judgement, violation: str) -> Judgement:

@@ -152,6 +152,8 @@ class Program(AnalysedProblem):
             return Py(Const(value, f"({value if abs(value) < MAX_DECIMAL else hex(value)})"), "int", True)
         if type(value) is str:
             return Py(literal(value), "str", True)
+        if type(value) is base.ModelValue and value.type is None:
+            return Py(self.name_of(value), "untyped", True)
         return Py(self.name_of(value), "set" if sets.is_set(value) else None, True)
 
     def label_index(self, action: ir.Definition | None, *, is_step: bool) -> int:

@@ -160,15 +160,16 @@ def viewed_states(identity: Identity, state: State) -> list[State]:
 
 
 class Image:
-    """Applies one permutation to interned values, and caches the results."""
+    """Applies one permutation to interned values, and caches the results for them and for their parts."""
 
     def __init__(self, mapping: Mapping, interned: InternTable) -> None:
         self.mapping = mapping
         self.interned = interned
         self._cache: dict[int, Value] = {}
+        """Maps the `id` of a value to its image. The interned value, or the one that it is part of, keeps it alive."""
 
     def of(self, value: Value) -> Value:
         image = self._cache.get(id(value))
         if image is None:
-            image = self._cache[id(value)] = self.interned[permuted(value, self.mapping)]
+            image = self._cache[id(value)] = self.interned[permuted(value, self.mapping, self.of)]
         return image

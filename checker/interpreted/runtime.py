@@ -598,24 +598,25 @@ def select(value: Value, test: Callable[[Value], Value]) -> Value:
 # --- symmetry --------------------------------------------------------------------------------------------------------
 
 
-def permuted(value: Value, mapping: dict[Value, Value]) -> Value:
-    """Return `value` with its model values replaced according to `mapping`."""
+def permuted(value: Value, mapping: dict[Value, Value], image_of: Callable[[Value], Value] | None = None) -> Value:
+    """Return `value` with its model values replaced according to `mapping`. `image_of` may do so for its parts."""
     kind = type(value)
+    if kind is int or kind is str or kind is Bool:
+        return value
+    image_of = image_of or (lambda part: permuted(part, mapping))
     if kind is tuple:
         domain = value[0]
-        entries = [permuted(entry, mapping) for entry in value[1:]]
+        entries = [image_of(entry) for entry in value[1:]]
         if domain.is_sequence:
             return (domain, *entries)
-        keys = [permuted(key, mapping) for key in domain.keys_in_order]
+        keys = [image_of(key) for key in domain.keys_in_order]
         if keys == list(domain.keys_in_order):
             return (domain, *entries)
         pairs = dict(zip(keys, entries, strict=True))
         target = domain_of(frozenset(pairs))
         return (target, *[pairs[key] for key in target.keys_in_order])
     if kind is frozenset:
-        return frozenset([permuted(element, mapping) for element in value])
-    if kind is int or kind is str or kind is Bool:
-        return value
+        return frozenset([image_of(element) for element in value])
     if isinstance(value, LazyFunction):
         return permuted(value.expand(), mapping)
     if isinstance(value, LazySet):

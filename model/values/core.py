@@ -308,7 +308,7 @@ def differ(a: Value, b: Value) -> bool:
     Generated code evaluates `=` as `a == b or differ(a, b)`. This follows the `equals` methods in tlc2/value/impl:
     sizes first, then elements in order, and the first difference decides.
     """
-    if type(a) is type(b) and type(a) in ATOMIC:
+    if type(a) is type(b) and (type(a) in ATOMIC or (type(a) is ModelValue and a.type == b.type)):
         return False
 
     class_a = comparison_class(a)

@@ -19,6 +19,7 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import chain, count, islice
 from pathlib import Path
+from random import Random
 from typing import Any, NamedTuple, TextIO
 
 from comitia.impl.raft import RaftCore
@@ -114,6 +115,39 @@ def _own_pbft(events: int, file: TextIO) -> None:
         print(json.dumps(line), file=file)
 
 
+STORE = r"""---- MODULE Store ----
+EXTENDS Naturals, Sequences, TLC
+VARIABLE s
+Init == s = [table |-> <<>>, orders |-> <<>>]
+Put(key, value) == s' = [s EXCEPT !.table = (key :> value) @@ @]
+Order(value) == s' = [s EXCEPT !.orders = Append(@, value)]
+Amend(index, value) == s' = [s EXCEPT !.orders[index] = value]
+Next == \E key \in STRING, index, value \in Nat : Put(key, value) \/ Order(value) \/ Amend(index, value)
+TypeOK == s.orders \in Seq(Nat) /\ \A key \in DOMAIN s.table : s.table[key] \in Nat
+====
+"""
+STORE_MAPPING = """unobserved = ["s"]
+invariants = ["TypeOK"]
+[log]
+[events]
+put = "Put"
+order = "Order"
+amend = "Amend"
+"""
+
+
+def _store(events: int, file: TextIO) -> None:
+    """Write events of STORE, in which a table grows by `@@`, and a growing sequence is changed by EXCEPT."""
+    random = Random(1)
+    for number in range(events):
+        lines = [
+            {"event": "order"},
+            {"event": "put", "key": f"k{random.randrange(number + 1)}"},
+            {"event": "amend", "index": random.randint(1, number // 3 + 1)},
+        ]
+        print(json.dumps(lines[number % 3] | {"value": number}), file=file)
+
+
 def _truncated(simulate: Callable[[int], Run]) -> Writer:
     def write(events: int, file: TextIO) -> None:
         recorder = simulate(events).recorder
@@ -148,6 +182,7 @@ RUNS: dict[str, Writer] = {
     "raft/RaftGeneral": _own_raft,
     "pbft": _truncated(_pbft),
     "pbft/PBFTGeneral": _own_pbft,
+    "store": _store,
     "tendermint": _truncated(_tendermint),
     **{protocol: _truncated(_service(protocol)) for protocol in ("zab", "multipaxos", "epaxos")},
 }
@@ -180,7 +215,10 @@ def measured(run: str, events: int, folder: Path, python: str) -> Row:
         with multiprocessing.Pool(1) as pool:  # The peak memory of this process would count for its children.
             pool.apply(_write, (run, events, path))
     command = [python, "-c", "from comitia.checker.start import main; main()", "validate", str(path)]
-    command += ["--spec", run.removesuffix("-where")]
+    if run == "store":
+        (folder / "Store.tla").write_text(STORE, encoding="utf-8")
+        (folder / "Store.trace.toml").write_text(STORE_MAPPING, encoding="utf-8")
+    command += ["--spec", str(folder / "Store.tla") if run == "store" else run.removesuffix("-where")]
     if run == "raft-where":
         (folder / "where.toml").write_text(MAPPING, encoding="utf-8")
         command += ["--mapping", str(folder / "where.toml")]

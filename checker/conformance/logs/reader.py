@@ -73,6 +73,8 @@ class LogReader:
 
         self.read_ahead: Callable[[], Iterable[Line]] | None = None
         """Returns all lines of the run. The caller sets it if the logs can be read twice."""
+        self.derives_events = True
+        """If False, `state` lines are returned as they are."""
         self.constants: dict[str, Any] = {}
         self.account = Account()
         self.logs: defaultdict[Path, LogState] = defaultdict(LogState)
@@ -224,7 +226,7 @@ class LogReader:
         self._line_counts.update([line.name for line in events])
         if self._executions is not None:
             events = self._without_unmapped(self._executions.events(events))
-        if log.states:
+        if log.states and self.derives_events:
             events = [event for line in events for event in self._derive_events(line)]
         self._event_counts.update([line.name for line in events])
         return events

@@ -22,6 +22,7 @@ from ....model.source import Source
 from ..account import left_out, unordered
 from ..mapping import NODE, Mapping
 from ..protocols.pbft_lines import pbft_text_fields
+from ..protocols.raft_members import founding_lines
 from ..trace import Event, Trace, TraceReader
 from .causality import Merge
 from .file_account import HEADER, LogFiles, with_unread
@@ -176,7 +177,7 @@ class _Run:
             self._collect_constants(chain.from_iterable(held))
             logs = [iter(lines) for lines in held]
         elif log.collect or (order == "time" and not log.sending):
-            self._survey(lookahead)
+            lookahead = self._survey()
 
         merge = None
         if log.sending or order in ("nodes", "clocks"):
@@ -232,10 +233,20 @@ class _Run:
         if not (self._piped or os.path.isfile(self.logs[0][0])):
             self._piped = list(recordings(self.logs[0][0]))
 
-    def _survey(self, lookahead: LogReader) -> None:
-        """Collect the constants, and let `lookahead` measure how far the nodes in each log are out of order."""
+    def _survey(self) -> LogReader:
+        """Collect the constants. Return a reader that has measured how far the nodes in each log are out of order."""
         self._hold_pipe()
-        self._collect_constants(self._surveyed_lines(lookahead, needs_all=bool(self.log.collect)))
+        log = self.log
+        if log.states and log.collect and {NODE, "voters.*"}.issuperset(chain.from_iterable(log.collect.values())):
+            skimming = self._lookahead_reader()
+            skimming.derives_events = False
+            founders = founding_lines(self._surveyed_lines(skimming, needs_all=True))
+            if founders is not None:
+                self._collect_constants(founders)
+                return skimming
+        lookahead = self._lookahead_reader()
+        self._collect_constants(self._surveyed_lines(lookahead, needs_all=bool(log.collect)))
+        return lookahead
 
     def _is_short(self) -> bool:
         """Test whether the logs are files whose unpacked text is short enough to hold all its events in memory."""

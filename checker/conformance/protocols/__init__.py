@@ -14,6 +14,7 @@ For reading logs:
 
 For explaining a refusal:
 
+  raft_members.py     finds the members in the lines, without deriving events
   raft_founding.py    recognises a log that never names the voters
   raft_effects.py     names the rule behind a wrong effect
   raft_notes.py       adds advice to the report, as does `pbft_notes.py`

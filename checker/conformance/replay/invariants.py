@@ -9,6 +9,7 @@ the instance, or another variable that the instance reads has changed.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from operator import is_, itemgetter
 
 from ....model.semantics import ir
 from ....model.structs import Struct, replace
@@ -46,6 +47,12 @@ class Invariants:
         ]
         self._enforced = [invariant for invariant in self.all if invariant.name not in subject.waived_invariants]
         self._waived = [invariant for invariant in self.all if invariant.name in subject.waived_invariants]
+        reads = [part.reads for invariant in self._enforced for part in invariant.parts]
+        variables = {variable for part_reads in reads for variable in part_reads or ()}
+        # With a single index, the result would be no tuple.
+        self._inputs_of = itemgetter(*variables) if len(variables) > 1 and None not in reads else None
+        self._held_for: State | None = None
+        """The variables that the enforced invariants read, from the last state in which all of them held."""
         initial = [] if subject.mapping.begins_anywhere else problem.initial_properties
         self._initial_properties = [(check, program.compile_test(check.expr)) for check in initial]
         self._action_properties = [
@@ -69,9 +76,12 @@ class Invariants:
             properties = self._action_properties
             states = (before, state)
 
-        for invariant in invariants:
-            if not self.holds(invariant, state):
-                return "invariant", invariant.name
+        inputs = self._inputs_of(state) if self._inputs_of and before is not None else None
+        if not (inputs and self._held_for and all(map(is_, inputs, self._held_for))):
+            for invariant in invariants:
+                if not self.holds(invariant, state):
+                    return "invariant", invariant.name
+            self._held_for = inputs
         for check, test in properties:
             try:
                 holds = test(*states)

@@ -597,26 +597,30 @@ class Search:
                     fitting.append((after, Taken(steps[0], False, after, taken)))
             return fitting if len(fitting) < 2 else with_ways(fitting, fitting)
 
-        distinct: dict[State, Taken | None] = {}
         for steps in event.alternatives:
-            for after, last in self._take_sequence(steps, state, taken, index, is_filtered):
-                if event.fits(after, state):
-                    distinct.setdefault(after, last)
-                    fitting.append((after, last))
-        return fitting if len(fitting) < 2 else with_ways(list(distinct.items()), fitting)
+            for match in self._take_sequence(steps, state, taken, index, is_filtered):
+                if event.fits(match[0], state):
+                    fitting.append(match)
+        if len(fitting) < 2:
+            return fitting  # Hashing a state is slow.
+        distinct: dict[State, Taken | None] = {}
+        for after, last in fitting:
+            distinct.setdefault(after, last)
+        return with_ways(list(distinct.items()), fitting)
 
     def _take_sequence(
         self, steps: tuple[Step, ...], state: State, taken: Taken | None, event: int, is_filtered: bool
-    ) -> Iterator[Match]:
-        if not steps:
-            yield state, taken
-            return
-        step = steps[0]
-        rest = steps[1:]
-        for after in self._successors(step, state, event, is_filtered):
-            yield from self._take_sequence(rest, after, Taken(step, False, after, taken), event, is_filtered)
-        if step.is_optional:
-            yield from self._take_sequence(rest, state, taken, event, is_filtered)
+    ) -> list[Match]:
+        matches: list[Match] = [(state, taken)]
+        for step in steps:
+            longer: list[Match] = []
+            for before, last in matches:
+                for after in self._successors(step, before, event, is_filtered):
+                    longer.append((after, Taken(step, False, after, last)))
+                if step.is_optional:
+                    longer.append((before, last))
+            matches = longer
+        return matches
 
     def _successors(self, step: Step, state: State, event: int, is_filtered: bool) -> list[State]:
         """Return the successors of `state` under `step`. With `is_filtered`, drop those that violate an invariant.

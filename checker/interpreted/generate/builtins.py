@@ -147,7 +147,8 @@ def equality(emitter: PythonEmitter, left: Py, right: Py) -> Expr:
     """Return the code for `left = right`. If the values differ, it also checks that TLC could compare them."""
     if emitter.checked:
         return call("equal", left.code, right.code)
-    if left.kind in _CLASSES and left.kind == right.kind:
+    # A model value without a type is comparable with anything.
+    if "untyped" in (left.kind, right.kind) or (left.kind in _CLASSES and left.kind == right.kind):
         return prim("({} == {})", left.code, right.code)
 
     # In these templates, {0} and {2} compute the operands, and {1} and {3} repeat their values.

@@ -20,8 +20,8 @@ FOUND: Final = Name("found")
 class Py(NamedTuple):
     """The Python expression of a TLA+ value.
 
-    `kind` is "int", "bool", "str", "set", "seq" (a sequence or a string), or None if it is not known. `simple` means
-    that the expression is cheap to repeat.
+    `kind` is "int", "bool", "str", "set", "seq" (a sequence or a string), "untyped" (such a model value), or None if it
+    is not known. `simple` means that the expression is cheap to repeat.
     """
 
     code: Expr

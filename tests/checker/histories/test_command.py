@@ -150,7 +150,7 @@ def test_a_value_of_another_type_is_not_linearizable():
 
 
 def test_a_limit_gives_no_verdict():
-    result = run(STALE, "--max-steps", "1")
+    result = run(WRITE + text("1 invoke read nil", "1 ok read 1.5"), "--max-steps", "1")  # Only the search knows 1.5.
     assert result.exit_code == 3 and "inconclusive" in result.stdout
 
 

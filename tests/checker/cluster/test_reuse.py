@@ -1,0 +1,92 @@
+"""Tests that later validations reuse a bundled specification, with the same results, and reread a user's files."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+
+import comitia
+import pytest
+from comitia.checker.cluster import cluster as cluster_module
+from comitia.checker.conformance import batch, bundled_validators, validation
+from comitia.checker.conformance.spec_lookup import SPECS
+
+
+@pytest.fixture
+def generated(monkeypatch):
+    """List the modules for which code is generated."""
+    modules = []
+    subject = validation.Subject
+    monkeypatch.setattr(validation, "Subject", lambda module, *rest: modules.append(module) or subject(module, *rest))
+    bundled_validators.forget()
+    return modules
+
+
+def _cluster(protocol, command):
+    cluster = comitia.Cluster(protocol, "abc" if protocol == "raft" else "abcd")
+    cluster.execute(command)
+    return cluster
+
+
+def _without_times(result):
+    return result.verdict, re.sub(r"; [\d.]+ s.*", "", result.report), result.warnings, result.details["exercised"]
+
+
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_clusters_with_other_commands_share_their_code(protocol, generated, monkeypatch):
+    assert _cluster(protocol, b"x").validate()
+    second = _cluster(protocol, b"y")
+    result = second.validate()
+    assert result and len(generated) == 1
+
+    monkeypatch.setattr(cluster_module, "with_open_commands", lambda run: None)
+    assert _without_times(second.validate()) == _without_times(result)
+    assert len(generated) == 2 and generated[0] is generated[1]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("protocol", "constant"), [("raft", "Value"), ("pbft", "Operation")])
+def test_a_command_that_no_client_gave_is_refused(protocol, constant, monkeypatch):
+    cluster = _cluster(protocol, b"x")
+    header = cluster._driver.header()
+    other = replace(header, constants={**header.constants, constant: frozenset({"y"})})
+    monkeypatch.setattr(cluster._driver, "header", lambda: other)
+    assert cluster.validate().verdict == "does not conform"
+
+
+@pytest.mark.pinned
+def test_a_users_mapping_is_read_again(tmp_path):
+    _cluster("raft", b"x").write_trace(tmp_path / "run.ndjson")
+    mapping = tmp_path / "own.toml"
+    text = (SPECS / "raft" / "RaftExtended.trace.toml").read_text(encoding="utf-8")
+    mapping.write_text(text, encoding="utf-8")
+    assert comitia.validate(tmp_path / "run.ndjson", "raft", mapping=mapping)
+    mapping.write_text(text.replace("Lossy = false", "Lossy = true"), encoding="utf-8")
+    assert not comitia.validate(tmp_path / "run.ndjson", "raft", mapping=mapping)
+
+
+@pytest.mark.pinned
+def test_a_users_module_is_read_again(tmp_path):
+    (tmp_path / "run.ndjson").write_text('{"event": "step"}\n')
+    (tmp_path / "Own.trace.toml").write_text('unobserved = ["x"]\n[log]\n[events]\nstep = "Step"\n')
+    verdicts = []
+    for first in (0, 1):
+        module = f"---- MODULE Own ----\nVARIABLE x\nInit == x = {first}\nStep == x = 0 /\\ x' = 1\nNext == Step\n===="
+        (tmp_path / "Own.tla").write_text(module)
+        verdicts.append(comitia.validate(tmp_path / "run.ndjson", tmp_path / "Own.tla").verdict)
+    assert verdicts == ["conforms", "does not conform"]
+
+
+def test_other_settings_and_an_interrupt_get_a_new_validator(tmp_path, generated, monkeypatch):
+    path = tmp_path / "run.ndjson"
+    _cluster("raft", b"x").write_trace(path)
+    assert comitia.validate(path, "raft") and comitia.validate(path, "raft") and len(generated) == 1
+    assert comitia.validate(path, "raft", max_steps=1).verdict == "inconclusive"
+
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(batch.Judge, "_judgement", interrupt)
+        comitia.validate(path, "raft")
+    assert comitia.validate(path, "raft") and len(generated) == 3
