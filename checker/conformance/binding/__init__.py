@@ -25,5 +25,6 @@ Done for each run or event:
   initial_state.py  starts a trace in the middle of a run
   expectations.py   lists what a complete run must check
 
-`plans.py`, `selection.py`, `trace_program.py`, `state_values.py` and `prefix_cache.py` affect only speed.
+`plans.py`, `selection.py`, `trace_program.py`, `state_values.py`, `table_states.py`, `prefix_cache.py` and
+`change_cache.py` affect only speed.
 """

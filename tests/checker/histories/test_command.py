@@ -149,17 +149,17 @@ def test_a_value_of_another_type_is_not_linearizable():
         assert run(WRITE + text("1 invoke read nil", f"1 ok read {value}")).exit_code == 1
 
 
-def test_a_limit_gives_no_verdict():
-    result = run(WRITE + text("1 invoke read nil", "1 ok read 1.5"), "--max-steps", "1")  # Only the search knows 1.5.
+def test_a_limit_gives_no_verdict(without_zones):
+    result = run(STALE, "--max-steps", "1")
     assert result.exit_code == 3 and "inconclusive" in result.stdout
 
 
-def test_concurrent_reads_do_not_multiply_the_steps():
+def test_concurrent_reads_do_not_multiply_the_steps(without_zones):
     reads = [[f"{process} {kind} read 1" for process in range(2, 60)] for kind in ("invoke", "ok")]
     assert run(WRITE + text(*reads[0], *reads[1]) + STALE, "--max-steps", "200").exit_code == 1
 
 
-def test_unknown_calls_do_not_hide_a_violation():
+def test_unknown_calls_do_not_hide_a_violation(without_zones):
     lost = [line for at in range(10, 22) for line in (f"{at} invoke write {at}", f"{at} info write nil")]
     assert run(text(*lost) + WRITE * 20 + STALE, "--max-steps", "30000").exit_code == 1
 

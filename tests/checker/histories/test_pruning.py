@@ -13,6 +13,8 @@ from comitia.checker.histories.checking import HistoryChecker
 from comitia.checker.histories.pruning import PRUNABLE, merge_unseen_writes, object_digest, unseen_writes
 from comitia.checker.histories.search import Call
 
+pytestmark = pytest.mark.usefixtures("without_zones")
+
 OBJECTS = mapping.specs_folder() / "objects"
 SIMILAR_VALUES = [None, "NoValue", "", 1, "1", True, 1.0, [], [1], {"#set": [1, 2]}, {"#set": [2, 1]}]
 BATCH = 50
