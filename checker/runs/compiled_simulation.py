@@ -27,6 +27,9 @@ from .temporal import FIRST_BATCH, TemporalCheck, next_batch
 if TYPE_CHECKING:
     from .compilation import Built
 
+USUAL_BYTES = 48 << 20
+"""A child never frees the values that it has built, so a new one takes over when each worker holds this much."""
+
 
 class CompiledSimulation(CompiledAttempt):
     """One attempt at a simulation."""
@@ -111,6 +114,7 @@ class CompiledSimulation(CompiledAttempt):
             process.Sampling(pause_at, run.problem.view is not None, self._check_batch),
             seconds_left=run.program.progress.seconds_left,
             configuration=self._built.configuration,
+            usual_bytes=USUAL_BYTES,
         )
 
     def _check_batch(self, child: process.SearchProcess, states: int) -> int:

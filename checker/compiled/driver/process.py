@@ -437,6 +437,7 @@ class SimulationProcess(SearchProcess):
         *,
         seconds_left: float = inf,
         configuration: bytes = b"",
+        usual_bytes: int = 0,
     ) -> None:
         self.answering = answering
         arguments = {
@@ -446,6 +447,7 @@ class SimulationProcess(SearchProcess):
             "behaviours": simulation.behaviours - first,
             "depth": simulation.depth,
             "behaviours_of_worker": simulation.share,
+            "usual_bytes": usual_bytes,
             "needs_inside": simulation.needs_inside,
             "actions": simulation.actions,
             "generates": simulation.generates,
@@ -501,9 +503,11 @@ def simulate(
     *,
     seconds_left: float = inf,
     configuration: bytes = b"",
+    usual_bytes: int = 0,
 ) -> Answer:
     """Run random behaviours, starting with behaviour number `first`, until all are done or memory is used up.
 
+    With `usual_bytes`, also stop once each worker holds that much, if a new process would soon make up for its start.
     Raise SearchFailed if the child process gives no answer.
     """
     with SimulationProcess(
@@ -516,6 +520,7 @@ def simulate(
         sampling,
         seconds_left=seconds_left,
         configuration=configuration,
+        usual_bytes=usual_bytes,
     ) as process:
         return process.answer(progress, lambda states: sampling.check(process, states))
 

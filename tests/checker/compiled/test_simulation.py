@@ -8,6 +8,7 @@ import pytest
 from comitia.checker.compiled.driver import process
 from comitia.checker.control.interface import Simulation
 from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.runs import compiled_simulation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Engine
@@ -74,6 +75,27 @@ def test_a_simulation_continues_in_a_fresh_process(tmp_path: Path, monkeypatch: 
     monkeypatch.setattr(process, "simulate", simulate)
     assert simulation_summary(CompiledEngine(), model, 5) == expected
     assert firsts == [0, 300, 600]
+
+
+def test_a_simulation_sheds_its_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    module = r"""---- MODULE M ----
+EXTENDS Naturals, Sequences
+VARIABLE s
+Init == s = <<>>
+Next == \E n \in 1..4 : s' = IF Len(s) < 7 THEN Append(s, n) ELSE IF n = 1 THEN <<>> ELSE Append(Tail(s), n)
+===="""
+    model = problem(tmp_path, "INIT Init NEXT Next\n", module)
+    firsts: list[int] = []
+    genuine = process.simulate
+    monkeypatch.setattr(process, "simulate", lambda *args, **named: firsts.append(args[2]) or genuine(*args, **named))
+    counts = []
+    for limit in (1 << 30, 1):
+        monkeypatch.setattr(compiled_simulation, "USUAL_BYTES", limit)
+        firsts.clear()
+        stats = CompiledEngine(1).simulate(model, Simulation(20_000, 100, 1)).stats
+        counts.append((stats.generated, stats.behaviours, stats.depth))
+        assert (len(firsts) > 1) == (limit == 1)
+    assert counts[0] == counts[1]
 
 
 def test_a_constraint_that_excludes_all_initial_states_is_an_error(tmp_path: Path) -> None:

@@ -1,3 +1,5 @@
+"""Fixtures for the tests of histories."""
+
 import pytest
 from comitia.checker.histories.checking import HistoryChecker
 

@@ -43,6 +43,8 @@
 #include "split_mix.hpp"
 
 constexpr u64 MAX_BYTES = u64(1) << 30;  // the limit on permanent memory per worker
+// The lower limit `usual_bytes` applies once the process has worked this many times as long as it took to start.
+constexpr std::clock_t WORK_PER_START = 20;
 
 // One state of a behaviour, and the step that led to it.
 struct Visit {
@@ -70,6 +72,7 @@ static Configuration simulated;
 // The arguments of the process.
 static u64 first_behaviour, behaviour_count, most_steps, seed;
 static u64 behaviours_of_worker;  // the share of each of TLC's workers, which have their own registers
+static u64 usual_bytes;           // per worker; 0 if only MAX_BYTES applies
 static bool needs_inside;         // true if a state is a deadlock unless a successor satisfies the constraints
 static u64 action_count;          // 0 unless the actions are tried one at a time, in random order
 static bool stops_at_first;       // true if a step ends at its first successor that satisfies the constraints
@@ -406,6 +409,7 @@ static Behaviour simulate_all() {
     if (first_behaviour == 0) add_to_statistics(initial);  // otherwise an earlier process has counted Init
     if (initial.found != Found::NONE || initial_states.empty()) return initial;
 
+    const std::clock_t start_time = std::clock();
     u64 end = first_behaviour + behaviour_count;
     for (round_start = first_behaviour; round_start < end; round_start += behaviours_of_round()) {
         if (is_exiting()) break;
@@ -419,7 +423,10 @@ static Behaviour simulate_all() {
         print_simulation_progress();
         // At the memory limit, stop so that a new process can continue the simulation. Keep going if evaluation has
         // side effects, because a new process would evaluate Init again and repeat them.
-        if (permanent_bytes_of_round > MAX_BYTES * options.workers && !is_ordered()) break;
+        // A new process also ends a batch of sampled steps, which must not depend on the clock.
+        const bool is_restart_cheap = usual_bytes > 0 && !is_recorded && std::clock() > WORK_PER_START * start_time;
+        const u64 limit = is_restart_cheap ? usual_bytes : MAX_BYTES;
+        if (permanent_bytes_of_round > limit * options.workers && !is_ordered()) break;
     }
     check_sampled_steps();
     return Behaviour{};
@@ -519,6 +526,7 @@ int simulation_main() {
     most_steps = number_argument("depth");
     seed = number_argument("seed");
     behaviours_of_worker = number_argument("behaviours_of_worker");
+    usual_bytes = number_argument("usual_bytes");
     needs_inside = number_argument("needs_inside");
     action_count = number_argument("actions");
     stops_at_first = number_argument("generates") && action_count > 0;
