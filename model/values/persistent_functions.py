@@ -20,6 +20,10 @@ from .sets import LazySet, not_member
 from .text import show
 from .vectors import ABSENT, Vector
 
+UPDATES_PER_SCAN = 8
+"""Reading every entry once costs about as much more than in a tuple as this many copies of the tuple do."""
+FREE_SCANS = 16
+
 
 def _shape(key: Value) -> object:
     """Return a label such that any two values with the same label are comparable, or None."""
@@ -35,7 +39,7 @@ def _shape(key: Value) -> object:
 class _Family(Lineage):
     """The keys of all versions of a function. Any two of them are comparable, as TLC demands of a domain."""
 
-    __slots__ = ("domain", "expansion", "key_lineage", "keys", "kinds", "shape", "slots")
+    __slots__ = ("domain", "expansion", "key_lineage", "keys", "kinds", "reads", "shape", "slots", "updates")
 
     def __init__(self, keys: tuple[Value, ...]) -> None:
         super().__init__()
@@ -47,6 +51,7 @@ class _Family(Lineage):
         kinds = Kinds()
         self.kinds = kinds if all(map(kinds.admit, keys)) else None
         self.key_lineage = Lineage()
+        self.reads = self.updates = 0
         # Only the latest results are cached, because one for each version would take too much memory.
         self.domain: tuple[Vector, Domain, list[int]] | None = None
         """The vector of a `Keys`, with its domain and the slots in that order."""
@@ -82,7 +87,9 @@ class Keys(LazySet):
 
     def __getitem__(self, key: Value) -> int:
         """Raise KeyError if no version has the key. If only this one lacks it, the use of the position does."""
-        return ~self.family.slots[key]
+        family = self.family
+        family.reads += 1
+        return ~family.slots[key]
 
     @property
     def as_set(self) -> Keys:
@@ -183,10 +190,17 @@ class PersistentFunction(LazyFunction):
         return PersistentFunction(Keys(family, entries, keys.size() + 1), entries)
 
     def replaced(self, index: Any, new: Value) -> PersistentFunction:
+        self.domain_set.family.updates += 1
         old = self.entries[~index]
         if new is old or (type(new) is type(old) is int and new == old):
             return self
         return PersistentFunction(self.domain_set, self.entries.with_item(~index, new))
+
+    @property
+    def is_scanned(self) -> bool:
+        """True if the versions are read in full so often that tuples would be faster."""
+        family = self.domain_set.family
+        return family.reads > len(family.keys) * (FREE_SCANS + family.updates // UPDATES_PER_SCAN)
 
     @property
     def lineage(self) -> Lineage:

@@ -179,11 +179,15 @@ class StateValues(InternTable):
             return function.replaced(position, entry)
         self.has_tables = True
         try:
-            return function.replaced(position, self[entry])
+            changed = function.replaced(position, self[entry])
         except EVALUATION_FAILURES:
             # No state can hold this entry, but the function may only be an intermediate value.
             key = position if position > 0 else function.domain_set.family.keys[~position]  # type: ignore[union-attr]
             return merge(core.function({key: entry}), function)
+        if type(changed) is PersistentFunction and changed.is_scanned:
+            changed = changed.expand()  # It stays a tuple until the next `@@`.
+            self._merged.discard(changed[0])
+        return changed
 
     def merge(self, a: Value, b: Value) -> Value:
         """Compute `a @@ b`. If one operand is persistent and the other is small, the result shares its storage."""

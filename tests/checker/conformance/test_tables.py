@@ -14,7 +14,7 @@ from comitia.checker.interpreted.program import Program
 from comitia.checker.interpreted.runtime import EVALUATION_FAILURES
 from comitia.checker.results.difference import changes
 from comitia.model.source import Source
-from comitia.model.values import core, order, set_string_order
+from comitia.model.values import core, order, persistent_functions, set_string_order
 from comitia.model.values.core import written_out
 from comitia.model.values.persistent_functions import PersistentFunction
 from comitia.model.values.persistent_sequences import PersistentSequence
@@ -101,7 +101,9 @@ def _plain(state):
 
 @pytest.mark.pinned
 @pytest.mark.parametrize("key", KEYS)
-def test_steps_and_formulas_have_their_plain_values(key, tmp_path):
+def test_steps_and_formulas_have_their_plain_values(key, tmp_path, monkeypatch):
+    if key != "integer":  # Next reads all entries, so the table would often become a tuple again.
+        monkeypatch.setattr(persistent_functions, "FREE_SCANS", 10**9)
     definitions = "".join(f"F{number} == {formula}\n" for number, formula in enumerate(FORMULAS))
     (tmp_path / "Tables.tla").write_text(MODULE.replace("KEY", KEYS[key]) + definitions + "====")
     header = json.dumps({"kind": "header", "format": 1, "spec": "Tables", "constants": {}})
@@ -143,7 +145,7 @@ def test_steps_and_formulas_have_their_plain_values(key, tmp_path):
 
 
 STORE = r"""---- MODULE Store ----
-EXTENDS Naturals, Sequences, TLC
+EXTENDS Naturals, Sequences, FiniteSets, TLC
 VARIABLE s
 Init == s = [data |-> <<>>, log |-> <<>>]
 Put(key, value) == s' = [s EXCEPT !.data = (key :> value) @@ @, !.log = Append(@, value)]
@@ -151,6 +153,7 @@ Edit(key, value) == s' = [s EXCEPT !.data[key] = value, !.log[Len(s.log) \div 2]
 Tick == UNCHANGED s
 Next == Tick \/ \E key \in STRING, value \in Nat : Put(key, value) \/ Edit(key, value)
 Small == \A key \in DOMAIN s.data : s.data[key] < 9000
+Few == Cardinality({key \in DOMAIN s.data : s.data[key] = 0}) < 2
 TypeOK == s.data \in [DOMAIN s.data -> Nat] /\ DOMAIN s.data \subseteq STRING /\ s.log \in Seq(Nat)
 ====
 """
@@ -164,11 +167,11 @@ Tick = 1
 """
 
 
-def _validate(folder, count, last=None):
+def _validate(folder, count, last=None, mapping=MAPPING):
     lines = [{"event": "put", "key": f"k{number}", "value": number, "seen": number} for number in range(count)]
     lines[100::3] = [{"event": "edit", "key": "k7", "value": number} for number in range(100, count, 3)]
     (folder / "Store.tla").write_text(STORE)
-    (folder / "Store.trace.toml").write_text(MAPPING)
+    (folder / "Store.trace.toml").write_text(mapping)
     (folder / "run.ndjson").write_text("".join(json.dumps(line) + "\n" for line in [*lines, last or lines[0]]))
     return comitia.validate(folder / "run.ndjson", folder / "Store.tla")
 
@@ -179,6 +182,15 @@ def test_no_step_expands_a_table(tmp_path, monkeypatch):
         monkeypatch.setattr(kind, "expand", lambda self, expand=kind.expand: sizes.append(len(self)) or expand(self))
     assert _validate(tmp_path, 600)
     assert max(sizes) < 110
+
+
+@pytest.mark.parametrize(("invariant", "is_scanned"), [("Small", False), ("Few", True)])
+def test_only_a_table_that_each_step_scans_becomes_a_tuple_again(invariant, is_scanned, tmp_path, monkeypatch):
+    conversions = []
+    convert = PersistentFunction.of
+    monkeypatch.setattr(PersistentFunction, "of", lambda value: conversions.append(len(value)) or convert(value))
+    assert _validate(tmp_path, 200, mapping=MAPPING.replace("Small", invariant))
+    assert (len(conversions) > 1) == is_scanned
 
 
 def test_a_refusal_shows_only_the_entry_that_differs(tmp_path):
