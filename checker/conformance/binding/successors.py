@@ -65,7 +65,7 @@ class Steps:
                 raise failure
             successors += retried or ()
         if self._interned.has_tables:
-            successors = list(map(TableState, successors))
+            successors = list[State](map(TableState, successors))
         if len(successors) < 2:
             return successors
         if len(successors) == 2:
