@@ -18,6 +18,7 @@ from comitia.model.values import core, order, persistent_functions, set_string_o
 from comitia.model.values.core import written_out
 from comitia.model.values.persistent_functions import PersistentFunction
 from comitia.model.values.persistent_sequences import PersistentSequence
+from comitia.model.values.sets import NAT, Sequences
 
 MODULE = r"""---- MODULE Tables ----
 EXTENDS Integers, Sequences, FiniteSets, TLC, Bags
@@ -204,6 +205,19 @@ def test_an_invariant_finds_an_old_entry_that_has_changed(tmp_path):
     result = _validate(tmp_path, 200, {"event": "edit", "key": "k5", "value": 9000})
     assert not result
     assert "Small" in result.report and '"k5"' in result.report
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_a_type_check_sees_each_entry_that_is_new_or_changed(is_edited):
+    logs = Sequences(NAT)
+    log = PersistentSequence.of(core.sequence(range(40)))
+    log = log.replaced(3, 0) if is_edited else log
+    wrong = log.with_items([1, -1])
+    for version, is_member in ((log, True), (wrong, False), (wrong.up_to(41), True), (wrong, False)):
+        assert logs.contains(version) == is_member
+    assert not logs.contains(log.replaced(40, -1))
+    assert logs.contains(wrong.replaced(42, 1)) and not logs.contains(wrong)
 
 
 def test_past_domains_are_freed_and_keep_their_hash(monkeypatch):
