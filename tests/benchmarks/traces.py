@@ -122,7 +122,9 @@ Init == s = [table |-> <<>>, orders |-> <<>>]
 Put(key, value) == s' = [s EXCEPT !.table = (key :> value) @@ @]
 Order(value) == s' = [s EXCEPT !.orders = Append(@, value)]
 Amend(index, value) == s' = [s EXCEPT !.orders[index] = value]
-Next == \E key \in STRING, index, value \in Nat : Put(key, value) \/ Order(value) \/ Amend(index, value)
+Next == \E value \in Nat : \/ Order(value)
+                           \/ \E key \in STRING : Put(key, value)
+                           \/ \E index \in Nat : Amend(index, value)
 TypeOK == s.orders \in Seq(Nat) /\ \A key \in DOMAIN s.table : s.table[key] \in Nat
 ====
 """
