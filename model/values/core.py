@@ -308,11 +308,12 @@ def differ(a: Value, b: Value) -> bool:
     Generated code evaluates `=` as `a == b or differ(a, b)`. This follows the `equals` methods in tlc2/value/impl:
     sizes first, then elements in order, and the first difference decides.
     """
-    if type(a) is type(b) and type(a) in ATOMIC:
+    kind = type(a)
+    if kind is type(b) and (kind in ATOMIC or (kind is ModelValue and a.type == b.type)):
         return False
 
-    class_a = a.type if type(a) is ModelValue else comparison_class(a)  # saves a call in the most frequent case
-    class_b = b.type if type(b) is ModelValue else comparison_class(b)
+    class_a = comparison_class(a)
+    class_b = comparison_class(b)
     if type(a) is ModelValue or type(b) is ModelValue:
         if class_a is None or class_b is None:  # a model value without a type is comparable with anything
             return False

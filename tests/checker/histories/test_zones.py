@@ -11,6 +11,8 @@ import pytest
 from comitia.checker.histories import checking, edn
 from comitia.checker.histories.checking import HistoryChecker
 from comitia.checker.histories.mapping import find_specification
+from comitia.checker.histories.shrinking import minimal_part
+from comitia.checker.histories.zones import Trial
 from comitia.model.diagnostics import SpecError
 
 from .generated import history
@@ -77,6 +79,22 @@ def _outcome(checker, path):
 def test_zones_agree_with_the_search(seed, tmp_path, monkeypatch):
     random = Random(seed)
     tally = Counter()
+    searches = []
+
+    def checking_trials(calls, refusal, decider, relaxed):
+        """Compare each answer of the zones for a part of the history with that of the latest search."""
+        if not isinstance(decider(calls), Trial):
+            searches[:] = [decider]
+            return minimal_part(calls, refusal, decider, relaxed)
+
+        def trial(part):
+            answer = decider(part).run(1).is_linearizable
+            assert answer in (None, searches[0](part).run(100_000).is_linearizable)
+            return decider(part)
+
+        return minimal_part(calls, refusal, trial, relaxed)
+
+    monkeypatch.setattr(checking, "minimal_part", checking_trials)
     for _ in range(150):
         spec = random.choice(list(FUNCTIONS))
         initial = random.choice(INITIAL[spec])
@@ -110,7 +128,6 @@ def test_zones_agree_with_the_search(seed, tmp_path, monkeypatch):
             if explained.verdict != "inconclusive":
                 tally["explained"] += 1
                 assert explained.operation == searched.operation, path.read_text()
-                assert explained.part == searched.part or not explained.is_minimal, path.read_text()
                 assert len(searched.states) > checking.MAX_STATES_SHOWN or explained.states[0] in searched.states
     assert min(tally[True], tally[False], tally["explained"]) >= 5, tally
 
