@@ -22,10 +22,12 @@ from types import CellType, FunctionType
 from typing import Any, NoReturn, Self, TypeVar
 
 from ...model.diagnostics import ErrorTag, EvaluationError, did_you_mean, tagged
+from ...model.values import core
 from ...model.values.base import FALSE, TRUE, Bool, Value, expanded, kind_of
 from ...model.values.core import LazyFunction, as_frozenset, differ, domain_of, sequence_domain
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import ordered, ranked
+from ...model.values.persistent_functions import PersistentFunction
 from ...model.values.persistent_sequences import PersistentSequence
 from ...model.values.sets import (
     Interval,
@@ -219,8 +221,22 @@ def as_updated(value: Value) -> Value:
     return value if isinstance(value, LazyFunction) and not is_finite(value.domain_set) else as_function(value)
 
 
+def replaced(function: LazyFunction, position: Any, entry: Value) -> Value:
+    """Finish an EXCEPT of a function that `as_updated` has left lazy."""
+    return function.replaced(position, entry)
+
+
+def merge(a: Value, b: Value) -> Value:
+    """Return `a @@ b`. Where the domains overlap, `a` wins."""
+    return core.function({**dict(pairs_of(b)), **dict(pairs_of(a))})
+
+
 def apply(function: Value, argument: Value) -> Value:
     """Evaluate `function[argument]` with type and domain checks."""
+    if type(function) is PersistentFunction:
+        if function.domain_set.get(argument) is None:
+            _outside_domain(function.expand(), argument)
+        return function.apply(argument)
     if isinstance(function, LazyFunction):
         if not is_member(argument, function.domain_set):
             _outside_domain(function, argument)
@@ -239,7 +255,10 @@ def absent(argument: Value, function: Value) -> None:
 
     Do nothing, but raise an error if TLC could not compare the key with the elements of the domain.
     """
-    not_member(argument, function[0].as_set)
+    if type(function) is PersistentFunction:
+        function.domain_set.contains(argument)
+    elif type(function) is not PersistentSequence or type(argument) is not int:
+        not_member(argument, function[0].as_set)
 
 
 def absent_index(argument: Value, value: Value) -> None:
@@ -306,6 +325,8 @@ def require_member(argument: Value, domain: Value) -> None:
 
 def domain_set(function: Value) -> Value:
     """Return `DOMAIN function`."""
+    if type(function) is PersistentFunction:
+        return function.domain_set
     if isinstance(function, LazyFunction):
         # Return the domain in the same representation that it would have if the lazy function had already been computed
         # in full. The result is then the same before and after that computation.
@@ -577,24 +598,25 @@ def select(value: Value, test: Callable[[Value], Value]) -> Value:
 # --- symmetry --------------------------------------------------------------------------------------------------------
 
 
-def permuted(value: Value, mapping: dict[Value, Value]) -> Value:
-    """Return `value` with its model values replaced according to `mapping`."""
+def permuted(value: Value, mapping: dict[Value, Value], image_of: Callable[[Value], Value] | None = None) -> Value:
+    """Return `value` with its model values replaced according to `mapping`. `image_of` may do so for its parts."""
     kind = type(value)
+    if kind is int or kind is str or kind is Bool:
+        return value
+    image_of = image_of or (lambda part: permuted(part, mapping))
     if kind is tuple:
         domain = value[0]
-        entries = [permuted(entry, mapping) for entry in value[1:]]
+        entries = [image_of(entry) for entry in value[1:]]
         if domain.is_sequence:
             return (domain, *entries)
-        keys = [permuted(key, mapping) for key in domain.keys_in_order]
+        keys = [image_of(key) for key in domain.keys_in_order]
         if keys == list(domain.keys_in_order):
             return (domain, *entries)
         pairs = dict(zip(keys, entries, strict=True))
         target = domain_of(frozenset(pairs))
         return (target, *[pairs[key] for key in target.keys_in_order])
     if kind is frozenset:
-        return frozenset([permuted(element, mapping) for element in value])
-    if kind is int or kind is str or kind is Bool:
-        return value
+        return frozenset([image_of(element) for element in value])
     if isinstance(value, LazyFunction):
         return permuted(value.expand(), mapping)
     if isinstance(value, LazySet):
