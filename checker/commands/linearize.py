@@ -152,9 +152,11 @@ def _drop_pages(checked: list[_Checked]) -> None:
 
 def _write_page(file: str, checked: list[_Checked]) -> None:
     pages = [one.page for one in _worst_first(checked)[:MAX_PAGE_HISTORIES]]
+    remark = ""
     if len(pages) < len(checked):
-        warn(Notice(WarningKind.OUTPUT, f"the page shows {len(pages)} of {len(checked)} histories, failing ones first"))
-    write_output(file, [history_page(pages)])
+        remark = f"the page shows {len(pages)} of {len(checked)} histories, failing ones first"
+        warn(Notice(WarningKind.OUTPUT, remark))
+    write_output(file, [history_page(pages, remark)])
 
 
 def _out_of_time(path: Path) -> _Checked:

@@ -44,10 +44,11 @@ def parse_diagram_options(file: str | None, processes: Sequence[str], messages: 
     return None if file is None else DiagramOptions(tuple(processes), tuple(messages))
 
 
-def write_page(file: str, runs: Sequence[dict[str, Any]]) -> None:
-    """Write the page for the data of some runs, and warn of the parts that it lacks."""
+def write_page(file: str, runs: Sequence[dict[str, Any]], remark: str = "") -> None:
+    """Write the page for the data of some runs, and warn of the parts that it lacks. `remark` says which runs."""
     from ..page.document import report_page
 
-    for problem in dict.fromkeys(problem for run in runs for problem in run["problems"]):
+    problems = [remark, *(problem for run in runs for problem in run["problems"])]
+    for problem in dict.fromkeys(filter(None, problems)):
         warn(Notice(WarningKind.OUTPUT, problem))
-    write_output(file, [report_page(runs)])
+    write_output(file, [report_page(runs, remark)])

@@ -38,6 +38,7 @@ from .check_options import watch_option
 from .expectation import exit_code_expecting, expect_option
 from .output import require_distinct, require_report
 from .page_options import html_option, write_page
+from .stale_page import clear_page
 from .target_options import NamedModel, constant_option, invariant_option, target_options
 from .verdict_options import VerdictOptions, single_outcome, verdict_options
 
@@ -72,6 +73,7 @@ def replay_saved(
     require_distinct(outputs)
     for output in outputs:
         require_report(output, [file], None, has_any_name=True)
+    clear_page(html_file)
     stream = sys.stdout if shared.prints_text else io.StringIO()
 
     with shared.time_limit():

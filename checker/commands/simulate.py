@@ -12,6 +12,7 @@ from ...model.warning_kinds import Notice, WarningKind
 from ..control.notices import warn
 from .output import require_distinct, require_report
 from .page_options import html_option, write_page
+from .stale_page import clear_page
 
 
 @click.command(
@@ -25,6 +26,7 @@ def simulate(
     if html_file is not None:
         require_distinct([out, html_file])
         require_report(html_file, [], None)
+    clear_page(html_file)
     outcome = simulation.simulate_and_print(protocol, seed, scenario, out)
     if html_file is not None:
         _write_page(html_file, protocol, outcome)

@@ -13,12 +13,10 @@ import click
 
 from ...model import exit_codes
 from ...model.diagnostics import error_object
-from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.batch import MAX_PAGE_TRACES
 from ..conformance.judgement import Judgement
 from ..conformance.replay.coverage import merged, percentage
 from ..conformance.result import Verdict
-from ..control.notices import warn
 from ..results.decision import Decision
 from ..results.escaping import printable
 from ..results.exercised import TOO_LITTLE
@@ -115,8 +113,7 @@ class ValidationResults:
             return
         failing_first = sorted(self._judgements, key=lambda judgement: not judgement.exit_code)
         pages = [judgement.page for judgement in failing_first if judgement.page][:MAX_PAGE_TRACES]
-        if len(pages) < count:
-            warn(Notice(WarningKind.OUTPUT, f"the page shows {len(pages)} of {count} traces, failing ones first"))
+        remark = f"the page shows {len(pages)} of {count} traces, failing ones first" if len(pages) < count else ""
         total_scope = str(self._summary.exercised) if count > 1 else ""
         totals = {"totalScope": total_scope, "failures": list(self._failures)}
         pages = [page | totals for page in pages]
@@ -127,7 +124,7 @@ class ValidationResults:
                 page | failed | {"verdict": f"{page['verdict']}, but: {reason}"} if page["outcome"] == "pass" else page
                 for page in pages
             ]
-        write_page(html_file, pages)
+        write_page(html_file, pages, remark)
 
 
 def _outcome(judgement: Judgement) -> Outcome:

@@ -21,6 +21,7 @@ from ..results.decision import by_option
 from ..results.outcome import Outcome
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
 from .page_options import html_option, write_page
+from .stale_page import clear_page
 from .verdict_options import VerdictOptions, single_outcome, verdict_options
 
 if TYPE_CHECKING:
@@ -79,6 +80,7 @@ def verify(
     if save == STANDARD_OUTPUT:
         raise click.UsageError("--save needs the name of a file")
     _require_outputs([save, shared.json_file, shared.junit_file, html_file], replay)
+    clear_page(html_file)
 
     progress = ProgressLine(sys.stderr)
     handlers_output = sys.stdout if shared.prints_text else sys.stderr

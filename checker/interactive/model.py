@@ -103,7 +103,7 @@ class Model:
         with session.active():
             is_goal = session.predicate(goal) if isinstance(goal, str) else lambda state: bool(goal(self._plain(state)))
             starts = session.initial_states() if start is None else [self._state(start)]
-            reached = session.find(is_goal, starts, max_states)
+            reached = session.find(is_goal, starts, max_states, session.successors)
             trace = tuple(plain_step(step, self._converter) for step in reached.path or ())
         return Found(trace, reached.is_complete, reached.distinct)
 

@@ -10,6 +10,7 @@ from ...model.diagnostics import SpecError, TraceError
 from ...model.files import read_source
 from ...model.structs import Struct
 from ...model.values import from_itf, to_itf
+from ..report.itf import itf_object
 from ..results.check_result import Counterexample, Step
 from .prefix import Prefix
 from .session import Session
@@ -108,7 +109,7 @@ def replay(session: Session, trace: SavedTrace) -> Replayed:
         return Replayed(path, Counterexample(steps))
     if trace.loop == len(path) - 1:  # The behaviour stutters in its last state, which is always allowed.
         return Replayed(path, Counterexample(steps, trace.loop))
-    closing = _closing_step(session, path[-1], path[trace.loop])
+    closing = closing_step(session, path[-1], path[trace.loop])
     if closing is None:
         return Replayed(path, Counterexample(steps))
     return Replayed(path, Counterexample(steps, trace.loop, closing.action, closing.span, closing.arguments))
@@ -127,22 +128,24 @@ def ends_in_deadlock(session: Session, replayed: Replayed) -> bool:
 
 def _take_saved_step(session: Session, last: Prefix | None, saved: dict[str, Any]) -> Prefix | None:
     """Extend a behaviour to a saved state, preferably by the saved action. Return None if no step leads there."""
-    if last is None:
-        options = session.initial_states(constrained=False)
-    else:
-        stuttering = Prefix(Step(last.step.state, STUTTERING), last)
-        options = [*session.successors(last, constrained=False), stuttering]
+    options, error = session.steps_until_error(last)
+    if last is not None:
+        options.append(Prefix(Step(last.step.state, STUTTERING), last))
 
     # JSON writes a model value as a string, so compare both sides in that form.
     wanted = [from_itf(saved[name]) for name in session.variables]
     matches = [option for option in options if [from_itf(to_itf(value)) for value in option.state] == wanted]
-    for option in matches:
-        if option.step.action == meta_field(saved, "action"):
-            return option
-    return matches[0] if matches else None
+    if not matches and error is not None:
+        raise error
+
+    def similarity(option: Prefix) -> tuple[bool, bool]:
+        arguments = itf_object(option.step.arguments)
+        return option.step.action == meta_field(saved, "action"), arguments == meta_field(saved, "arguments")
+
+    return max(matches, key=similarity, default=None)
 
 
-def _closing_step(session: Session, last: Prefix, target: Prefix) -> Step | None:
+def closing_step(session: Session, last: Prefix, target: Prefix) -> Step | None:
     """Return a step from `last` to `target`. As in the search, states with the same VIEW count as equal."""
     options = session.successors(last, constrained=False)
     view = session.problem.view

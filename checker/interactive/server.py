@@ -3,6 +3,9 @@
 An expression can read and write files, so only the user who started the server may send one. Each request needs the
 token from the printed address. It must also name a loopback host, which defeats DNS rebinding, and must not come from
 another origin. Any port is accepted, as a tunnel may change it.
+
+The response to a command is a series of JSON lines: any number with its progress, and then the reply. A page cancels a
+command by closing the connection, as it also does when it is closed itself. The next line then cannot be sent.
 """
 
 from __future__ import annotations
@@ -10,11 +13,14 @@ from __future__ import annotations
 import json
 import re
 import secrets
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs
 
 from ...model.diagnostics import InternalError, SpecError
+from ..page.data import Data
 from ..page.document import explorer_page
 from .reloading import ReloadingExplorer
 
@@ -27,6 +33,18 @@ HEADERS = {
     "Cross-Origin-Resource-Policy": "same-origin",
     "X-Content-Type-Options": "nosniff",
 }
+
+
+class _Cancelled(BaseException):
+    """Abandons a command. It is no `Exception`, so that the handlers of failed evaluations let it pass."""
+
+
+@contextmanager
+def _cancelling() -> Iterator[None]:
+    try:
+        yield
+    except OSError:
+        raise _Cancelled from None
 
 
 class ExplorerServer(ThreadingHTTPServer):
@@ -68,14 +86,18 @@ class _Handler(BaseHTTPRequestHandler):
             self._refuse(HTTPStatus.BAD_REQUEST, "the request is not JSON")
             return
 
+        route, _, _ = self.path.partition("?")
+        with suppress(_Cancelled):
+            self._send_head(HTTPStatus.OK, "application/x-ndjson")
+            self._send_line(self._reply(route.removeprefix("/"), request))
+
+    def _reply(self, command: str, request: object) -> Data:
         try:
-            route, _, _ = self.path.partition("?")
-            reply = self.server.explorer.answer(route.removeprefix("/"), request)
+            return self.server.explorer.answer(command, request, lambda status: self._send_line({"progress": status}))
         except SpecError as error:
-            reply = {"error": str(error)}
+            return {"error": str(error)}
         except Exception as error:
-            reply = {"error": str(InternalError(error))}
-        self._send(HTTPStatus.OK, "application/json", json.dumps(reply))
+            return {"error": str(InternalError(error))}
 
     def _is_admitted(self) -> bool:
         """Check the host, origin and token of the request, and refuse it if one is wrong."""
@@ -93,19 +115,27 @@ class _Handler(BaseHTTPRequestHandler):
         return False
 
     def _refuse(self, status: HTTPStatus, reason: str) -> None:
-        self._send(status, "application/json", json.dumps({"error": reason}))
+        self._send(status, "application/json", json.dumps({"error": reason}) + "\n")
 
     def _send(self, status: HTTPStatus, kind: str, text: str) -> None:
-        body = text.encode()
-        headers = {**HEADERS, "Content-Type": f"{kind}; charset=utf-8", "Content-Length": str(len(body))}
-        try:
-            self.send_response(status)
-            for name, value in headers.items():
-                self.send_header(name, value)
+        with suppress(_Cancelled):
+            self._send_head(status, kind)
+            self._write(text)
+
+    def _send_head(self, status: HTTPStatus, kind: str) -> None:
+        """Begin a response. Its body ends when the connection is closed."""
+        self.send_response(status)
+        for name, value in {**HEADERS, "Content-Type": f"{kind}; charset=utf-8"}.items():
+            self.send_header(name, value)
+        with _cancelling():
             self.end_headers()
-            self.wfile.write(body)
-        except ConnectionError:
-            self.close_connection = True  # The user has closed the page.
+
+    def _send_line(self, data: Data) -> None:
+        self._write(json.dumps(data) + "\n")
+
+    def _write(self, text: str) -> None:
+        with _cancelling():
+            self.wfile.write(text.encode())
 
     def log_message(self, format: str, *args: object) -> None:
         """Log nothing, because each request line contains the token."""

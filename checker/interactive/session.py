@@ -7,13 +7,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from functools import partial
 from typing import Any, TypeVar
 
 from ...model.build import build_problem
 from ...model.config import Expression, read_config
 from ...model.config_names import STANDARD_MODULES, define
-from ...model.diagnostics import ConfigError, ErrorTag, EvaluationError, InputError
+from ...model.diagnostics import ConfigError, ErrorTag, EvaluationError, InputError, SpecError
 from ...model.modules.library import home_of
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
@@ -30,9 +29,10 @@ from ...model.values.order import isolated, rank_of, require_comparable
 from ..interpreted.borrowing import BorrowedNext
 from ..interpreted.failures import checked_program, prepared_interpreter, reproduced
 from ..interpreted.open_model import OpenModel
+from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..results.check_result import UNNAMED_ACTION, Step
+from ..results.check_result import UNNAMED_ACTION, Step, Verdict
 from ..targets.catalog import Target
 from ..targets.loading import LoadedModules, load_problem
 from ..targets.settings import strings_in
@@ -165,6 +165,29 @@ class Session(OpenModel):
         """Return the invariants that are FALSE in a state."""
         return [invariant for invariant in self.problem.invariants if not self.holds(invariant.expr, state)]
 
+    def violations(self, state: Prefix, skipped: Iterable[NamedExpr]) -> Iterator[tuple[Verdict, NamedExpr]]:
+        """Yield the formulas that the last step of a behaviour violates, in the order in which a search tests them."""
+        problem = self.problem
+        tests = [(Verdict.INVARIANT, "invariants", problem.invariants, [state])]
+        if state.before is None:
+            tests.append((Verdict.PROPERTY, "initial", problem.initial_properties, [state]))
+        else:
+            tests.append((Verdict.ACTION, "steps", problem.action_properties, [state.before, state]))
+
+        dropped = frozenset(skipped)
+        for verdict, kind, formulas, states in tests:
+            while (index := self._first_false(kind, dropped, states)) >= 0:
+                yield verdict, formulas[index]
+                dropped |= {formulas[index]}
+
+    def _first_false(self, kind: str, dropped: frozenset[NamedExpr], states: Sequence[Prefix]) -> int:
+        """Run one of the search's `Predicates`."""
+        return self._run(
+            (kind, dropped),
+            lambda program: getattr(compile_predicates(program, dropped), kind),
+            lambda test: self._call(test, states),
+        )
+
     # --- states -------------------------------------------------------------------------------------------------------
 
     def start_at(self, values: Iterable[Value]) -> Prefix:
@@ -174,22 +197,49 @@ class Session(OpenModel):
 
     def initial_states(self, *, constrained: bool = True) -> list[Prefix]:
         """Return the distinct initial states in TLC's order. With `constrained`, omit those outside the constraints."""
-        init = self._formula(self.problem.init)
-        generated = self._run("init", lambda program: program.compile_init(init), _collected)
-        distinct = dict.fromkeys(state for state, _ in generated)
-        starts = (self.start_at(state) for state in distinct)
-        return [start for start in starts if not constrained or self.is_inside(start)]
+        return self._all_steps(None, constrained)
 
     def successors(self, state: Prefix, *, constrained: bool = True) -> list[Prefix]:
         """Extend a behaviour by each distinct step of Next. With `constrained`, omit those outside the constraints."""
-        generated = self._run_next(lambda generate: self._call(partial(_collected, generate), [state]))
-        extended: list[Prefix] = []
-        for after, number, arguments in dict.fromkeys(generated):
-            label = self.program.labels[number]
-            values = zip(self.variables, after, strict=True)
-            named = zip(label.parameters, arguments, strict=True)
-            extended.append(Prefix(Step(dict(values), label.name or UNNAMED_ACTION, label.span, dict(named)), state))
-        return [successor for successor in extended if not constrained or self.is_inside(successor)]
+        return self._all_steps(state, constrained)
+
+    def _all_steps(self, state: Prefix | None, constrained: bool) -> list[Prefix]:
+        extended, error = self.steps_until_error(state)
+        if error is not None:
+            raise error
+        return [prefix for prefix in extended if not constrained or self.is_inside(prefix)]
+
+    def steps_until_error(self, state: Prefix | None) -> tuple[list[Prefix], SpecError | None]:
+        """Return the successors of a state, or of None the initial states, inside the constraints or not.
+
+        If the evaluation fails, return the error with those that were generated before it. A search checks them too.
+        """
+        attempts: list[list[Any]] = []  # A second attempt only locates the error.
+
+        def collect(generate: Callable[..., None]) -> None:
+            attempts.append([])
+            self._call(lambda *states: generate(*states, attempts[-1].append), [state] if state else [])
+
+        error = None
+        try:
+            if state is None:
+                init = self._formula(self.problem.init)
+                self._run("init", lambda program: program.compile_init(init), collect)
+            else:
+                self._run_next(collect)
+        except SpecError as failure:
+            error = failure
+
+        generated = attempts[0] if attempts else []
+        if state is None:
+            return [self.start_at(start) for start in dict.fromkeys(start for start, _ in generated)], error
+        return [self._extended(state, *step) for step in dict.fromkeys(generated)], error
+
+    def _extended(self, state: Prefix, after: State, number: int, arguments: Sequence[Value]) -> Prefix:
+        label = self.program.labels[number]
+        values = zip(self.variables, after, strict=True)
+        named = zip(label.parameters, arguments, strict=True)
+        return Prefix(Step(dict(values), label.name or UNNAMED_ACTION, label.span, dict(named)), state)
 
     def _run_next(self, use: Callable[[Any], T]) -> T:
         """Call `use` with the function that enumerates the steps of Next. Raise InputError if there is no Next."""
@@ -205,9 +255,10 @@ class Session(OpenModel):
 
     def is_inside(self, state: Prefix) -> bool:
         """Test whether a state satisfies the constraints, and the step to it the action constraints."""
-        return self._broken_constraint(state) is None
+        return self.broken_constraint(state) is None
 
-    def _broken_constraint(self, state: Prefix) -> NamedExpr | None:
+    def broken_constraint(self, state: Prefix) -> NamedExpr | None:
+        """Return the first constraint that a state violates, or else the step to it."""
         for constraint in self.problem.constraints:
             if not self.holds(constraint.expr, state):
                 return constraint
@@ -221,7 +272,7 @@ class Session(OpenModel):
         # For each step of each action: the constraint that it breaks, or None.
         broken: dict[str, list[NamedExpr | None]] = {}
         for successor in self.successors(state, constrained=False):
-            broken.setdefault(successor.step.action or UNNAMED_ACTION, []).append(self._broken_constraint(successor))
+            broken.setdefault(successor.step.action or UNNAMED_ACTION, []).append(self.broken_constraint(successor))
         sentences: dict[str, str] = {}
         for action, constraints in broken.items():
             if all(constraints):
@@ -234,15 +285,21 @@ class Session(OpenModel):
             raise InputError(f"{self.name} has no behaviours", expected="INIT and NEXT, or SPECIFICATION")
         return formula
 
-    def find(self, is_goal: Callable[[Prefix], bool], starts: Sequence[Prefix], max_states: int) -> Reached:
-        """Search breadth-first from `starts`, within the constraints. SYMMETRY and VIEW are not applied."""
+    def find(
+        self,
+        is_goal: Callable[[Prefix], bool],
+        starts: Sequence[Prefix],
+        max_states: int,
+        successors: Callable[[Prefix], list[Prefix]],
+    ) -> Reached:
+        """Search breadth-first from `starts`. SYMMETRY and VIEW are not applied."""
         seen: set[State] = set()
         queue: deque[Prefix] = deque()
 
         def candidates() -> Iterator[Prefix]:
             yield from starts
             while queue:
-                yield from self.successors(queue.popleft())
+                yield from successors(queue.popleft())
 
         for path in candidates():
             if path.state in seen:
@@ -254,13 +311,6 @@ class Session(OpenModel):
                 return Reached(path, True, len(seen))
             queue.append(path)
         return Reached(None, True, len(seen))
-
-
-def _collected(generate: Callable[..., None], *states: State) -> list[Any]:
-    """Call a compiled Init or Next, and return all that it generates."""
-    generated: list[Any] = []
-    generate(*states, generated.append)
-    return generated
 
 
 class _EmptySession(Session):

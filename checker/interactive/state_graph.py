@@ -1,8 +1,4 @@
-"""The graph of all reachable states of a small model, for the explorer's page.
-
-A `Prefix` is a behaviour up to some state. A path selects one: by the index of its initial state, and then the index of
-each successor taken.
-"""
+"""The graph of all reachable states of a small model, for the explorer's page."""
 
 from __future__ import annotations
 
@@ -23,7 +19,6 @@ MAX_GRAPH_STATES = 300
 class _GraphNode(NamedTuple):
     """A reachable state, with a shortest path to it."""
 
-    path: list[int]
     behaviour: Prefix
     successors: list[Prefix]
 
@@ -36,6 +31,7 @@ class StateGraph:
         self._successors = successors
         self._graph = self._build_graph()
         self._numbers = {state: number for number, state in enumerate(self._graph)}
+        self.behaviours = [node.behaviour for node in self._graph.values()]
 
     def numbers_of(self, steps: Sequence[Step]) -> list[int]:
         """Return the numbers of the nodes that a behaviour visits."""
@@ -44,8 +40,8 @@ class StateGraph:
 
     def _build_graph(self) -> dict[State, _GraphNode]:
         graph: dict[State, _GraphNode] = {}
-        queue = [([index], start) for index, start in enumerate(self._initial)]
-        for path, last in queue:  # The list grows during the loop.
+        queue = list(self._initial)
+        for last in queue:  # The list grows during the loop.
             if last.state in graph:
                 continue
             if len(graph) == MAX_GRAPH_STATES:
@@ -54,10 +50,8 @@ class StateGraph:
                     hint="use smaller constants, or write it with `comitia check --dump graph.dot`",
                 )
             successors = self._successors(last)
-            graph[last.state] = _GraphNode(path, last, successors)
-            for index, successor in enumerate(successors):
-                if successor.state not in graph:
-                    queue.append(([*path, index], successor))
+            graph[last.state] = _GraphNode(last, successors)
+            queue += [successor for successor in successors if successor.state not in graph]
         if not graph:
             raise InputError("the model has no states")
         return graph
@@ -74,10 +68,10 @@ class StateGraph:
             {
                 "state": encoder.named(state.step.state),
                 "label": self._differences(state),
-                "path": path,
+                "depth": len(state) - 1,
                 "violated": bool(session.violated(state)),
             }
-            for path, state, _ in self._graph.values()
+            for state in self.behaviours
         ]
 
         edges: dict[tuple[int, int], str | None] = {}

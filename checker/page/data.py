@@ -74,6 +74,7 @@ class Encoder:
             "arguments": self.named(frame.arguments),
             "place": self._action_place(frame.span),
             "origin": frame.origin,
+            "beyond": frame.beyond,
             "state": self.named(frame.state),
             "watched": self.named(frame.watched),
             "changes": [self._change(change) for change in changes[:MAX_CHANGES]],
@@ -99,6 +100,15 @@ def run_data(run: ShownRun, options: DiagramOptions) -> Data:
         steps = [_step_data(encoder, timeline, frames, index) for index in range(len(frames))]
         diagram = _diagram_data(drawing, timeline, encoder.values) if drawing.names and frames else None
 
+    last = len(run.frames) - 1
+    flags = run.flags or ({last: "violation"} if run.ends_in_violation and frames else {})
+    culprit = next(iter(flags), last)
+    has_one_file = len({frame.origin.rpartition(":")[0] for frame in frames if frame.origin}) == 1
+    for index, step in enumerate(steps, dropped_frames):
+        origin = run.frames[index].origin
+        step["flag"] = flags.get(index)
+        step["line"] = f"line {origin.rpartition(':')[2]}" if origin and has_one_file else origin
+
     return {
         "name": run.name,
         "verdict": run.verdict,
@@ -107,7 +117,9 @@ def run_data(run: ShownRun, options: DiagramOptions) -> Data:
         "explanation": run.explanation,
         "answer": None if run.answer is None else asdict(abridged(run.answer)),
         "departures": [asdict(abridged(departure)) for departure in run.departures],
-        "endsInViolation": run.ends_in_violation,
+        "culprit": culprit - dropped_frames,
+        "location": _location(run, culprit, has_flag=bool(flags)),
+        "notes": list(run.notes),
         "warnings": list(map(str, run.warnings)),
         "scope": run.scope,
         "problems": problems,
@@ -118,6 +130,16 @@ def run_data(run: ShownRun, options: DiagramOptions) -> Data:
         "diagram": diagram,
         **encoder.tables(),
     }
+
+
+def _location(run: ShownRun, culprit: int, *, has_flag: bool) -> str:
+    """Name the step that the verdict is about, and its line in a log."""
+    if not run.frames:
+        return ""
+    frame = run.frames[culprit]
+    if frame.origin and (has_flag or frame.kind == "refused"):
+        return f"event {frame.number}, at {frame.origin}"
+    return f"step {frame.number}" if run.flags and frame.kind == "step" else ""
 
 
 def _step_data(encoder: Encoder, timeline: Timeline, frames: Sequence[Frame], index: int) -> Data:
@@ -142,6 +164,7 @@ def _diagram_data(drawing: Drawing, timeline: Timeline, values: ValueTable) -> D
         "actors": drawing.actors,
         "restarts": drawing.restarts,
         "bands": drawing.bands,
+        "types": list(dict.fromkeys([*drawing.types, *(message.type for message in messages)])),
         "messages": [_message_data(message, timeline, values) for message in messages],
     }
 

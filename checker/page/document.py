@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import html
 import json
 from collections.abc import Sequence
 from importlib.resources import files
@@ -30,12 +31,12 @@ SCRIPTS = (
 )
 """The scripts share one scope. Each may use the names of the earlier ones."""
 REPORT_SCRIPTS = (*SCRIPTS, "report.js")
-EXPLORER_SCRIPTS = (*SCRIPTS, "graph.js", "choices.js", "explorer.js")
+EXPLORER_SCRIPTS = (*SCRIPTS, "graph.js", "choices.js", "requests.js", "explorer.js")
 
 
-def report_page(runs: Sequence[Data]) -> str:
-    """Return the page that `--html` writes."""
-    return _page("page.html", STYLES, REPORT_SCRIPTS, runs, "'none'")
+def report_page(runs: Sequence[Data], remark: str = "") -> str:
+    """Return the page that `--html` writes. `remark` is about all its runs."""
+    return _page("page.html", STYLES, REPORT_SCRIPTS, runs, "'none'", remark)
 
 
 def explorer_page() -> str:
@@ -43,13 +44,18 @@ def explorer_page() -> str:
     return _page("page.html", (*STYLES, "explorer.css"), EXPLORER_SCRIPTS, (), "'self'")
 
 
-def history_page(histories: Sequence[Data]) -> str:
+def history_page(histories: Sequence[Data], remark: str = "") -> str:
     """Return the page that shows the calls of clients. `histories/page.py` builds its data."""
-    return _page("history.html", HISTORY_STYLES, ("dom.js", "history.js"), histories, "'none'")
+    return _page("history.html", HISTORY_STYLES, ("dom.js", "history.js"), histories, "'none'", remark)
 
 
 def _page(
-    template: str, styles: Sequence[str], scripts: Sequence[str], runs: Sequence[Data], may_connect_to: str
+    template: str,
+    styles: Sequence[str],
+    scripts: Sequence[str],
+    runs: Sequence[Data],
+    may_connect_to: str,
+    remark: str = "",
 ) -> str:
     style = "\n".join(map(_asset, styles))
     script = "\n".join(['"use strict";', *map(_asset, scripts)])
@@ -59,7 +65,9 @@ def _page(
     )
     # Without `<`, no string in the data can end the script element or open a comment in it.
     data = json.dumps(list(runs), separators=(",", ":")).replace("<", "\\u003c")
-    return Template(_asset(template)).substitute(policy=policy, style=style, script=script, data=data)
+    return Template(_asset(template)).substitute(
+        policy=policy, style=style, script=script, data=data, remark=html.escape(remark)
+    )
 
 
 def _asset(name: str) -> str:

@@ -54,6 +54,7 @@ def _model_drawing(
         restarts=[step for step, frame in enumerate(frames) if RESTART.search(frame.action or "")],
         bands=list(diagram.roles.bands(diagram.actors)),
         messages=diagram.messages,
+        types=list(description.messages),
     )
 
 

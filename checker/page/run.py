@@ -42,6 +42,8 @@ class Frame:
     """The values of the expressions of `--watch`."""
     allows: StepTest | None = None
     """The action as a predicate on two states, from which the diagram infers the messages that the step needs."""
+    beyond: str | None = None
+    """The name of a constraint that the step breaks."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +68,8 @@ class Drawing:
     bands: Sequence[tuple[int, str, int, int]] = ()
     """The line, the role, the first step and the last step of each band."""
     messages: Sequence[Message] = ()
+    types: Sequence[str] = ()
+    """The types of messages that the model declares. Each keeps its colour, whichever others a run has."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,3 +99,7 @@ class ShownRun:
     """The steps that only a seeded bug allows."""
     ends_in_violation: bool = False
     """True if the last frame is to be marked as the violation."""
+    flags: Mapping[int, str] = field(default_factory=dict)
+    """The labels of the violating frames by their indices, in place of that mark. The verdict is about the first."""
+    notes: Sequence[str] = ()
+    """Sentences that follow the explanation."""

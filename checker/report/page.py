@@ -14,10 +14,11 @@ from ..interpreted.program import Program
 from ..page.run import Frame, Mark, ShownRun, StepTest
 from ..results.check_result import CheckResult, Counterexample, Step, Verdict
 from ..results.explanation import ActionStatus, Explanation, Reason
-from .checked import decision_lines, failure_lines, scope_lines
+from .checked import decision_lines
 from .explanation_text import dead_end_lines, explanation_lines
 from .headlines import HEADLINES, UNNAMED, broken_name, headline, statistics_line
 from .styled import Text
+from .terminal import coverage_of_verdict
 
 OUTCOMES: dict[Verdict, Literal["pass", "open"]] = {
     Verdict.PASS: "pass",
@@ -47,6 +48,8 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None, bug: str
         ]
 
     first = with_explanation(run, result.explanation, broken_name(result), bug)
+    if result.verdict is Verdict.DEADLOCK:
+        first = replace(first, flags={len(result.counterexample.steps) - 1: "deadlock"})
     runs = [with_behaviour(first, result.counterexample, allows)]
     for violation in result.violations:
         if violation.counterexample is not result.counterexample:
@@ -59,18 +62,20 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None, bug: str
 
 def _verdict_run(result: CheckResult, name: str, problem: Problem | None) -> ShownRun:
     """Describe a result without its behaviours."""
+    counts, _, _ = statistics_line(result.stats, result.engine, result.seed).partition(";")  # without time and engine
+    lines = coverage_of_verdict(result, name, is_short=False)
+    scope = textwrap.dedent("\n".join(line if isinstance(line, str) else line.plain for line in lines))
     verdict = headline(result)
     if result.untested:
         verdict += "; not tested: " + ", ".join(formula for formula, _ in result.untested)
-    counts, _, _ = statistics_line(result.stats, result.engine, result.seed).partition(";")  # without time and engine
-    scope = scope_lines(result.checked) if result.checked else failure_lines(result)
     places = {"assumption": result.violated_at, "error": result.error.span if result.error else None}
     return ShownRun(
         name,
         verdict,
         OUTCOMES.get(result.verdict, "fail"),
         problem,
-        statistics=" · ".join([counts, *(line.strip() for line in scope)]),
+        statistics=counts,
+        notes=[scope] if scope else [],
         explanation="\n".join(decision_lines(result)) if result.error is None else str(result.error),
         marks=[Mark(label, span) for label, span in places.items() if span is not None],
         warnings=[

@@ -69,7 +69,7 @@ def print_result(
     for line in decision_lines(result):
         printer.print(f"  {line}")  # not wrapped, so that a line can be pasted
     _print_wrapped(printer, summary, report.width)
-    scope = _scope_lines(result, model, is_short=listing is None)
+    scope = coverage_of_verdict(result, model, is_short=listing is None)
     report.print_finding(result, [part for line in scope for part in fitted(line, stream)])
 
     for other in result.violations:
@@ -247,7 +247,7 @@ def _marks(finding: CheckResult | Violation, counterexample: Counterexample) -> 
     return {step: ", ".join(text for index, text in remarks if index == step) for step, _ in remarks}
 
 
-def _scope_lines(result: CheckResult, model: str, *, is_short: bool) -> Iterator[Text | str]:
+def coverage_of_verdict(result: CheckResult, model: str, *, is_short: bool) -> Iterator[Text | str]:
     """Say what the verdict covers, and what it does not."""
     for name, reason in result.untested:
         yield Text(f"  not tested: {' '.join(name.split())}, since {reason}", style=UNTESTED_STYLE)

@@ -193,11 +193,10 @@ class Report:
     def page(self) -> dict[str, Any]:
         result = self.result
         (run,) = check_runs(result, self.name, None)
-        bounds = [f"bound: {bound}" for bound in result.bounds]
         run = with_fields(
             run,
             verdict=self._title or run.verdict,
-            explanation="\n".join([*decision_lines(result), *self._refusal.splitlines(), *self._all_notes(), *bounds]),
+            explanation="\n".join([*decision_lines(result), *self._refusal.splitlines(), *self._all_notes()]),
             marks=[Mark(str(result.verdict), mark.span) for mark in run.marks],
         )
         return run_data(self._with_behaviour(run), DiagramOptions())

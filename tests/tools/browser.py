@@ -1,22 +1,30 @@
-"""Starts Chromium for the tests of the page, and makes the manual's pictures and the page's benchmark.
+"""Starts a browser for the tests of the page, and makes the manual's pictures and the page's benchmark.
 
 python -m tests.tools.browser screenshots   draws the pictures of counterexamples again
 python -m tests.tools.browser benchmark     times the keys on a page with 500 states of 50 KB
+
+The browser is Chromium. Set FIREFOX to the path of a Firefox to use that instead.
 """
 
 import io
 import json
+import os
 import re
 import shlex
 import shutil
 import statistics
 import sys
 import tempfile
+import threading
 from contextlib import chdir, contextmanager
 from pathlib import Path
 
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.checker.interactive.reloading import ReloadingExplorer
+from comitia.checker.interactive.server import ExplorerServer
+from comitia.checker.page.options import DiagramOptions
+from comitia.checker.targets.catalog import find_target
 
 BROWSERS = ("chromium", "google-chrome", "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome")
 OFFLINE = (
@@ -25,6 +33,7 @@ OFFLINE = (
     "--no-proxy-server",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
 )
+FIREFOX_OFFLINE = {"network.dns.disabled": True, "network.proxy.type": 0}
 PICTURE = re.compile(r'!\[.*\]\((\S+) "comitia (.*)"\)')
 SAVED_FILE = re.compile(r"Save\s\w+\sas\s`([\w.]+)`:\s+```\w+\n(.*?)```", re.DOTALL)
 ARRANGE_PICTURE = """() => {
@@ -34,7 +43,7 @@ ARRANGE_PICTURE = """() => {
   if (logs && /log/.test(card.textContent)) card.after(logs);
   Object.assign(byId("why").style, {display: "flex", gap: "24px"});
   card.style.flex = 1;
-  byId("timeline").style.flex = `0 0 ${(viewer.run.steps.length + 1) * ROW}px`;
+  byId("timeline").style.flex = `0 0 var(--height)`;
   Object.assign(byId("left").style, {alignSelf: "start", border: "1px solid var(--rule)"});
 }"""
 LARGE = r"""---- MODULE Large ----
@@ -54,14 +63,46 @@ TIME_KEY = """async () => {
 
 
 @contextmanager
-def chromium():
-    """Start the system's Chromium, which can reach nothing but 127.0.0.1."""
-    from playwright.sync_api import sync_playwright
+def browser_of_system():
+    """Start the system's browser, which can reach nothing but 127.0.0.1."""
+    from playwright.sync_api import expect, sync_playwright
 
-    path = next(filter(None, map(shutil.which, BROWSERS)), None)
-    assert path is not None, "these tests need Chromium: apt-get install chromium"
+    expect.set_options(timeout=15_000)
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=path, args=OFFLINE)
+        if firefox := os.environ.get("FIREFOX"):
+            yield playwright.firefox.launch(
+                channel="moz-firefox", executable_path=firefox, firefox_user_prefs=FIREFOX_OFFLINE
+            )
+        else:
+            path = next(filter(None, map(shutil.which, BROWSERS)), None)
+            assert path is not None, "these tests need Chromium: apt-get install chromium"
+            yield playwright.chromium.launch(executable_path=path, args=OFFLINE)
+
+
+@contextmanager
+def strict_page(browser):
+    """Open a page, and fail if a script raises an error, logs anything or opens a dialogue."""
+    page, errors = browser.new_page(), []
+    page.on("console", lambda message: errors.append(message.text))
+    page.on("pageerror", lambda error: errors.append(str(error)))
+    page.on("dialog", lambda dialog: errors.append(dialog.message))
+    try:
+        yield page
+        assert errors == []
+        assert page.locator("img").count() == 0
+    finally:
+        page.context.close()
+
+
+@contextmanager
+def serving(target):
+    """Serve the explorer of a file or a bundled model."""
+    with ExplorerServer(ReloadingExplorer(lambda: find_target(str(target)), DiagramOptions())) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
 
 
 def write_page(file, *arguments):
@@ -128,5 +169,5 @@ def benchmark(browser, file):
 
 
 if __name__ == "__main__":
-    with chromium() as started, tempfile.TemporaryDirectory() as folder:
+    with browser_of_system() as started, tempfile.TemporaryDirectory() as folder:
         {"screenshots": screenshots, "benchmark": benchmark}[sys.argv[1]](started, Path(folder, "page.html"))

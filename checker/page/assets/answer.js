@@ -28,14 +28,14 @@ function scopeLine(run, fact, onSelect) {
   const binding = (value) =>
     html("span", { title: value.text }, `${value.name} = `, html("b", {}, clipped(withArrows(value.text), 60)),
       sinceLink(run, value, onSelect));
-  const context = fact.context && html("b", {}, clipped(fact.context, 100));
+  const context = fact.context && html("b", {}, fact.context);
   const remark = fact.remark && html("span", { class: "dim" }, fact.remark);
   return html("div", { class: "bindings" }, context, fact.bindings.length && "for", fact.bindings.map(binding), remark);
 }
 
 function falseFact(run, fact, onSelect) {
   const row = (value) => [
-    html("dt", {}, clipped(value.name, 100)),
+    html("dt", {}, value.name),
     html("dd", {}, html("b", {}, withArrows(value.text)), sinceLink(run, value, onSelect)),
   ];
   const omitted = fact.values.length - MAX_FACT_VALUES;
@@ -74,7 +74,7 @@ function answerCard(run, answer, style, onSelect) {
   return html(
     "div",
     { class: `card ${style}` },
-    html("p", { class: `sentence ${size}` }, html("b", {}, clipped(answer.title, 200)), " ", answer.sentence),
+    html("p", { class: `sentence ${size}` }, html("b", {}, answer.title), " ", answer.sentence),
     answer.notes.slice(0, MAX_NOTES).map((note) => html("p", { class: "remark" }, note)),
     answer.lead.map((text) => html("p", { class: "remark" }, withArrows(text))),
     factList(run, answer, onSelect),
@@ -87,8 +87,14 @@ function answerCard(run, answer, style, onSelect) {
 function showAnswer(run, onSelect) {
   const pane = byId("why");
   const explanation = run.explanation && finding(run.explanation, run.outcome === "fail" ? "" : "note");
-  pane.hidden = !run.answer && !explanation;
-  if (!run.answer) return replace(pane, explanation);
   const folded = explanation && html("details", {}, html("summary", {}, "Full explanation"), explanation);
-  return replace(pane, answerCard(run, run.answer, "broken", onSelect), folded);
+  const show = run.culprit >= 0 ? { onclick: () => onSelect(run.culprit) } : { disabled: "" };
+  replace(
+    pane,
+    run.location && html("button", { class: "location", ...show }, `In ${run.location}`),
+    run.answer ? [answerCard(run, run.answer, "broken", onSelect), folded] : explanation,
+    run.notes.map((text) => finding(text, "note")),
+    !run.steps.length && [...scopeNotes(run), ...warningNotes(run)], // These follow the last step, if there is one.
+  );
+  pane.hidden = !pane.hasChildNodes();
 }

@@ -26,17 +26,17 @@ function actionRow(values, action, steps, onChoose) {
     const label = labels[k];
     const effect = effectText(values, step);
     const isAmbiguous = !label || labels.indexOf(label) !== labels.lastIndexOf(label);
-    const attributes = { class: "choice", title: effect, onclick: () => onChoose(step) };
-    return html("button", attributes, label, isAmbiguous && html("span", { class: "dim" }, ` ${clipped(effect, 240)}`));
+    const attributes = { class: step.beyond ? "choice beyond" : "choice", title: effect, onclick: (event) => onChoose(step, event) };
+    const change = isAmbiguous && html("span", { class: "dim" }, ` ${clipped(effect, 240)}`);
+    return html("button", attributes, label, change, step.beyond && [" ", html("small", {}, `beyond ${step.beyond}`)]);
   });
   const name = action ?? "initial state";
   return html("div", { class: "offer", role: "group", "aria-label": name }, html("b", {}, name), html("div", {}, buttons));
 }
 
-/** Group steps by their action. `onChoose` gets the index of the chosen one in `steps`. */
+/** Group steps by their action. `onChoose` gets the chosen one, and the click. */
 function actionRows(values, steps, onChoose) {
   const actions = [...new Set(steps.map((step) => step.action))];
   const stepsOf = (action) => steps.filter((step) => step.action === action);
-  const choose = (step) => onChoose(steps.indexOf(step));
-  return html("div", { class: "offers" }, actions.map((action) => actionRow(values, action, stepsOf(action), choose)));
+  return html("div", { class: "offers" }, actions.map((action) => actionRow(values, action, stepsOf(action), onChoose)));
 }

@@ -27,7 +27,7 @@ function changeRows(run, index) {
 
 function messageRows(run, traffic, onSelect) {
   const { values, diagram } = run;
-  const name = (line) => clipped(diagram.lines[line].name, 20);
+  const name = (line) => clipped(diagram.lines[line].name, 40);
   const link = (text, step) => html("button", { onclick: () => onSelect(step) }, `${text} at ${run.steps[step].number}`);
   const origin = (message) => link(`from ${name(message.sender)}`, message.step);
   const destinations = ({ receipts, addressee }) => {
@@ -35,7 +35,10 @@ function messageRows(run, traffic, onSelect) {
     return addressee !== null && html("span", { class: "addressee" }, `to ${name(addressee)}`);
   };
   const rows = (verb, links, width) => {
-    const tree = ({ value }) => valueTree(values, value, value, `message:${value}`, "", width);
+    const tree = ({ type, value }) => {
+      const isNamed = valueText(values, value, Math.min(width, INLINE_LENGTH)).includes(type);
+      return valueTree(values, value, value, `message:${value}`, isNamed ? "" : `${type} `, width);
+    };
     const shown = traffic[verb].slice(0, MAX_MESSAGES).map((message) => tableRow(verb, tree(message), links(message)));
     const omitted = traffic[verb].length - shown.length;
     return omitted ? [...shown, tableRow("", `and ${omitted} more`)] : shown;
@@ -50,11 +53,11 @@ const scopeNotes = (run) => [
   ...titledNote("This run", run.scope),
 ];
 
-/** Show the step's action in the source, and at the last step the cause too. */
+/** Show the step's action in the source, and the cause too at the step that the verdict is about. */
 function showStepSource(run, index) {
   const { place } = run.steps[index];
   const actions = place ? [{ place, style: "action", label: stepTitle(run, index) }] : [];
-  const causes = index === run.steps.length - 1 ? causeMarks(run.marks) : [];
+  const causes = index === run.culprit ? causeMarks(run.marks) : [];
   const marks = [...actions, ...causes];
   // The answer quotes a false property already, so the action that made it false says more.
   const isQuoted = run.answer && causes.every((mark) => ["false", "invariant"].includes(mark.label));
@@ -68,7 +71,7 @@ function showDetails(run, index, onSelect) {
   const traffic = trafficOf(run, index);
   const logs = logPictures(run, index);
   const changes = html("div", {}, titledTable("Changes", changeRows(run, index)));
-  const departures = run.departures.filter((departure) => isLast || departure.step === step.number);
+  const departures = run.departures.filter((departure) => index === run.culprit || departure.step === step.number);
 
   const call = clipped(stepTitle(run, index), 200) + argumentsText(values, step, SHORT_ARGUMENT, messageLabels(run));
   const number = step.number && html("span", { class: "dim" }, `Step ${step.number}: `);
@@ -82,6 +85,7 @@ function showDetails(run, index, onSelect) {
     departures.map((departure) => answerCard(run, departure, "departure", onSelect)),
     html("h2", {}, number, `${call} `, html("span", { class: "dim" }, step.origin)),
     isLast && !run.explanation && scopeNotes(run),
+    step.beyond && html("p", { class: "dim" }, `This step is beyond the constraint ${step.beyond}.`),
     html("div", { class: "logs" }, [...logs.values()], changes),
     titledTable("Arguments", longArguments.map(valueRow)),
     titledTable("Watched", step.watched.map(valueRow)),

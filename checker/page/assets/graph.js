@@ -6,7 +6,7 @@ const MIN_SCALE = 0.75; // A wider graph scrolls, as smaller text is unreadable.
 /** Place the states. Within a row they are in order of discovery, which keeps them near their parents. */
 function graphLayout(nodes) {
   const rows = [];
-  nodes.forEach((node, index) => (rows[node.path.length - 1] ??= []).push(index));
+  nodes.forEach((node, index) => (rows[node.depth] ??= []).push(index));
   const height = Math.min(Math.max(1, ...nodes.map((node) => node.label.length)), NODE.lines) * NODE.line + 10;
   const step = NODE.width + NODE.gapX;
   const width = Math.max(...rows.map((row) => row.length)) * step + 120;
@@ -36,16 +36,16 @@ function graphEdge([origin, target, action], { centres, height }, isTaken) {
   return svg("g", { class: isTaken ? "edge taken" : "edge" }, svg("title", {}, action), shaft, tip, label);
 }
 
-/** Draw the graph and highlight `visited`, the states of the current path. `onChoose` gets the path to a state. */
+/** Draw the graph and highlight `visited`, the states of the current walk. `onChoose` gets the index of a state. */
 function drawGraph({ nodes, edges, values }, visited, room, onChoose) {
   const layout = graphLayout(nodes);
   const isTaken = ([origin, target]) => visited.some((state, k) => state === origin && visited[k + 1] === target);
-  const boxes = nodes.map(({ state, label, path, violated }, index) => {
+  const boxes = nodes.map(({ state, label, depth, violated }, index) => {
     const [x, y] = layout.centres[index];
     const top = y - layout.height / 2;
     const lines = state.map(([name, value]) => `${name} = ${valueText(values, value, 200)}`);
-    const styles = [path.length === 1 && "initial", violated && "violating", index === visited.at(-1) && "current"];
-    const choose = () => onChoose(path);
+    const styles = [depth === 0 && "initial", violated && "violating", index === visited.at(-1) && "current"];
+    const choose = () => onChoose(index);
     const onkeydown = (event) => event.key === "Enter" && choose();
     const shown = label.length > NODE.lines ? [...label.slice(0, NODE.lines - 1), "…"] : label;
     const text = (line, k) => svg("text", { x, y: top + 14 + k * NODE.line }, clipped(line, NODE.characters));

@@ -1,12 +1,14 @@
 // Draws the calls of each client on a time line, with the faults behind them.
 // Only the order of the entries affects a verdict, so the axis keeps that order and makes room for each label.
 
-const CLIENT_WIDTH = 140;
+const MAX_CLIENT_WIDTH = 140;
 const GAP = 12;
 const CHARACTER_WIDTH = 6.8;
 const MAX_LABEL = 36;
 const MOMENT_WIDTH = 90;
 const NEIGHBOURS = 3;
+
+let clientWidth = MAX_CLIENT_WIDTH; // That of the column with the names of the clients, in the view on display.
 
 const endOf = (span) => span.end ?? Infinity;
 const labelWidth = (span) => Math.min(span.text.length, MAX_LABEL) * CHARACTER_WIDTH + GAP;
@@ -42,7 +44,7 @@ function layOut(spans) {
   const ending = grouped(spans, endOf);
   const positions = new Set([...spans.map((span) => span.start), ...ending.keys(), Infinity]);
   const xs = new Map();
-  let x = CLIENT_WIDTH;
+  let x = clientWidth;
   for (const position of [...positions].sort((a, b) => a - b)) {
     x += GAP;
     for (const span of ending.get(position) ?? []) {
@@ -63,13 +65,13 @@ function bar(span, classes, description, xs) {
   const select = () => replace(byId("selected"), description);
   const attributes = { class: classes, title: description, onfocus: select, onclick: select };
   const label = html("span", {}, span.text);
-  label.style.left = `${CLIENT_WIDTH + GAP}px`; // The label of a long bar stays in view.
+  label.style.left = `${clientWidth + GAP}px`; // The label of a long bar stays in view.
   return placed(html("button", attributes, label), span, xs);
 }
 
 function lane(name, children) {
   const label = html("div", { class: "client", title: name }, name);
-  label.style.width = `${CLIENT_WIDTH}px`;
+  label.style.width = `${clientWidth}px`;
   return html("div", { class: "lane" }, label, children);
 }
 
@@ -110,6 +112,8 @@ function showView(run, { calls, isExcerpt }) {
   // A call of unknown outcome may last to the end of the run, and would bring all faults into an excerpt.
   const last = Math.max(...calls.map((call) => (call.outcome === "info" ? call.start : call.end)));
   const faults = run.faults.filter((fault) => !isExcerpt || (fault.start < last && endOf(fault) > calls[0].start));
+  const names = [...calls.map((call) => call.client), faults.length ? "faults" : ""];
+  clientWidth = Math.min(MAX_CLIENT_WIDTH, Math.max(...names.map((name) => name.length)) * 8 + 2 * GAP + 4);
   const xs = layOut([...calls, ...faults]);
   const bands = faults.map((fault) => placed(html("div", { class: "band" }), fault, xs));
   const head = html("div", { id: "head" }, axis(run, xs), faultLanes(run, faults, xs));
@@ -120,8 +124,15 @@ function showView(run, { calls, isExcerpt }) {
   replace(byId("selected"), "Select a call or a fault to see its details.");
 
   const unexplained = rows.querySelector(".unexplained");
-  unexplained?.click();
-  unexplained?.scrollIntoView({ block: "center", inline: "center" });
+  if (!unexplained) return;
+  unexplained.click();
+  unexplained.scrollIntoView({ block: "center" });
+  // Begin with the earliest of the red bars that leaves room for the start of the unexplained one.
+  const room = byId("chart").clientWidth - clientWidth - 2 * GAP;
+  const end = unexplained.offsetLeft + Math.min(unexplained.offsetWidth, MAX_LABEL * CHARACTER_WIDTH, room);
+  const starts = [...rows.querySelectorAll(".conflict, .unexplained")].map((call) => call.offsetLeft);
+  const start = Math.min(...starts.filter((left) => end - left <= room));
+  byId("chart").scrollLeft = end <= clientWidth + room ? 0 : start - clientWidth - GAP;
 }
 
 function menu(label, names, choose) {

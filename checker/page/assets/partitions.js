@@ -10,13 +10,13 @@ function partitionPeriods(run) {
 }
 
 function drawPartition({ groups, first, end }, lines, layout) {
-  const top = first * ROW;
+  const top = layout.tops[first];
   const sides = lines.map(({ name }) => groups.findIndex((group) => group.includes(name)));
   const walls = [];
   for (let line = 1; line < lines.length; line++) {
     const areMembers = sides[line - 1] >= 0 && sides[line] >= 0;
     if (areMembers && sides[line - 1] !== sides[line]) {
-      walls.push(svg("path", { class: "wall", d: `M${layout.x(line - 0.5)} ${top}V${end * ROW}` }));
+      walls.push(svg("path", { class: "wall", d: `M${layout.x(line - 0.5)} ${top}V${layout.tops[end]}` }));
     }
   }
   const label = groups.length > 1 ? `partition ${groups.map((group) => group.join(" ")).join(" | ")}` : "healed";

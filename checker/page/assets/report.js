@@ -2,16 +2,18 @@
 
 const MIN_SOURCE_HEIGHT = 280;
 
-/** Show a run. If the state needs more room, and there is enough below the steps, the source moves there. */
-function showReport(run) {
-  const timeline = byId("timeline");
-  byId("right").append(byId("places"), byId("source"));
-  timeline.style.flex = "";
-  showRun(run);
+const narrow = matchMedia("(max-width: 850px)"); // As in layout.css.
 
-  const height = (run.steps.length + 1) * ROW;
+/** Show a run. If the state needs more room, and there is enough below the steps, the source moves there. */
+function showReport(run, index) {
+  const timeline = byId("timeline");
+  byId("panes").append(byId("places"), byId("source"));
+  timeline.style.flex = "";
+  showRun(run, index);
+
+  const height = parseFloat(timeline.style.getPropertyValue("--height"));
   const isCramped = byId("details").scrollHeight > byId("details").clientHeight;
-  if (isCramped && timeline.clientHeight - height >= MIN_SOURCE_HEIGHT) {
+  if (!narrow.matches && isCramped && timeline.clientHeight - height >= MIN_SOURCE_HEIGHT) {
     timeline.style.flex = `0 1 ${height}px`;
     byId("left").append(byId("places"), byId("source"));
     selectStep(viewer.index); // Moving the source has reset its scroll position.
@@ -24,4 +26,5 @@ if (runs.length > 1) {
   const onchange = (event) => showReport(runs[event.target.selectedIndex]);
   byId("tools").append(html("select", { "aria-label": "Run", onchange }, options));
 }
+narrow.addEventListener("change", () => showReport(viewer.run, viewer.index));
 showReport(runs[0]);

@@ -66,6 +66,7 @@ function paintLine(element, tokens, number, marks) {
   replace(element, pieces.map(([text, style]) => (style ? html("span", { class: style }, text) : text)));
 }
 
+const RULED = /^\s*(\(\*.*\*\)|-{4}.*|={4}.*)\s*$/; // A rule, or a line of a comment box.
 const LINE_HEIGHT = 18;
 const LINES_ABOVE = { action: 3, cause: 6 }; // An action is read from its start, and a cause in its context.
 const shownSource = { text: null, tokens: [], marked: [] };
@@ -77,8 +78,10 @@ function showSource(sources, marks, focus = marks.at(-1)) {
   const text = sources[file]?.text ?? "";
   if (text !== shownSource.text) {
     const tokens = sources[file]?.name.endsWith(".py") ? pythonTokens(text) : tlaTokens(text);
+    const lines = text.split("\n");
+    const styleOf = (k) => (RULED.test(lines[k]) ? "line ruled" : "line");
     Object.assign(shownSource, { text, tokens, marked: [] });
-    replace(pane, shownSource.tokens.map((_, k) => html("div", { class: "line", "data-number": k + 1 })));
+    replace(pane, shownSource.tokens.map((_, k) => html("div", { class: styleOf(k), "data-number": k + 1 })));
     shownSource.tokens.forEach((tokens, k) => paintLine(pane.children[k], tokens, k + 1, []));
   }
   const here = marks.filter(({ place }) => place[0] === file);

@@ -20,7 +20,7 @@ function valueTree(values, index, before, path, label = "", width = INLINE_LENGT
   const node = html("details", { class: "value" }, summary);
   function addChildren() {
     if (node.children.length > 1) return;
-    const children = node.appendChild(html("div", { class: "children" }, isAtom && entry));
+    const children = node.appendChild(html("div", { class: isAtom ? "children atom" : "children" }, isAtom && entry));
     if (!isAtom) addPage(children, values, index, before, path, 0);
   }
   node.addEventListener("toggle", () => {

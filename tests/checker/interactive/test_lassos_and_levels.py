@@ -7,10 +7,8 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
-from comitia.checker.interactive.explorer import Explorer
-from comitia.checker.interactive.session import Session
-from comitia.checker.page.options import DiagramOptions
-from comitia.checker.targets.catalog import find_target
+
+from .support import Page
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, Sequences, TLC, TLCExt
@@ -56,10 +54,6 @@ def saved():
     return json.loads(Path("t.json").read_text())
 
 
-def explorer():
-    return Explorer(Session.open(find_target("M.tla")), DiagramOptions())
-
-
 @pytest.mark.parametrize("file", ["t.json", "t.itf"])
 def test_replay_takes_the_step_that_closes_a_loop(file):
     watch, values = ("--watch", "x' < x"), "watch x' < x 2 FALSE 4 TRUE"
@@ -70,7 +64,7 @@ def test_replay_takes_the_step_that_closes_a_loop(file):
     code, output = run("replay", "M.tla", file, "--constant", "Last=1", *watch)
     assert (code, "but not the step back to state 1" in output, "4 TRUE" in output) == (1, True, False)
     Path("M.cfg").write_text("CONSTANT Last = 1 SPECIFICATION Spec")
-    assert "back to state 1, is not possible" in explorer().answer("load", {"text": Path(file).read_text()})["note"]
+    assert "back to state 1 is impossible" in Page("M.tla").send("load", text=Path(file).read_text())["note"]
 
 
 def test_the_api_has_the_step_that_closes_a_loop():
@@ -124,15 +118,17 @@ def test_a_trace_has_its_real_levels():
 
 def test_the_explorer_has_the_real_levels():
     configure("Timed INVARIANT Shallow")
-    server = explorer()
-    shown = server.answer("find", {"path": [0, 0], "text": "Level = 4"})
-    assert shown["path"] == [0, 0, 0, 0] and "Level = 4" in shown["run"]["explanation"]
-    assert "Level = 4" in server.answer("why", {"path": shown["path"], "text": "Next"})["text"]
-    assert server.answer("evaluate", {"path": [0, 0], "text": "Level"}) == server.answer("evaluate", {"text": "2"})
-    assert [node["violated"] for node in server.answer("graph", {})["nodes"]] == [False, False, False, True]
+    page = Page("M.tla")
+    page.send("find", text="Level = 4")
+    assert len(page.run["steps"]) == 4 and "Level = 4" in page.run["explanation"]
+    assert "Level = 4" in page.send("why", text="Next")["note"]
+    assert page.send("evaluate", length=2, text="Level") == page.send("evaluate", text="2")
+    assert [node["violated"] for node in page.send("graph")["graph"]["nodes"]] == [False, False, False, True]
     configure("Spec INVARIANT Shallow CONSTRAINT Shallow")
-    server = explorer()
-    assert [len(server.answer("choices", {"path": path})["steps"]) for path in ([0, 0], [0, 0, 0])] == [2, 0]
+    page = Page("M.tla")
+    page.send("find", text="x = 2")
+    beyond = [[step["beyond"] for step in page.send("choices", length=length)["steps"]] for length in (2, 3)]
+    assert beyond == [[None, None], ["Shallow"]]
 
 
 @pytest.mark.parametrize(

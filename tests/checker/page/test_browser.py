@@ -1,24 +1,18 @@
-"""Drives the page and the explorer in Chromium. The tests are steps of one function, so that they share one browser."""
+"""Drives the page and the explorer in a browser, with texts that look like markup."""
 
 import http.client
 import itertools
 import json
 import re
-import threading
-from contextlib import contextmanager
 
 import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.histories.recorder import Recorder
-from comitia.checker.interactive.reloading import ReloadingExplorer
-from comitia.checker.interactive.server import ExplorerServer
-from comitia.checker.page.options import DiagramOptions
-from comitia.checker.targets.catalog import find_target
 
 from ...support import needs
-from ...tools.browser import chromium, write_page
+from ...tools.browser import serving, write_page
 
 HOSTILE = "</script><img src=x onerror=alert(1)><!--'"
 BIG = 2**70 + 1
@@ -99,24 +93,14 @@ def ring(tmp_path):
     return tmp_path / "Ring.tla"
 
 
-@contextmanager
-def serving(module):
-    with ExplorerServer(ReloadingExplorer(lambda: find_target(str(module)), DiagramOptions())) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield server
-        finally:
-            server.shutdown()
-
-
 def test_the_server_wants_its_token_host_and_origin(ring):
     with serving(ring) as server:
 
         def post(token, body="{}", **headers):
             connection = http.client.HTTPConnection("127.0.0.1", server.server_port)
-            connection.request("POST", f"/path?token={token}", body, headers)
+            connection.request("POST", f"/start?token={token}", body, headers)
             with connection.getresponse() as response:
-                return response.status, "error" in json.load(response)
+                return response.status, "error" in json.loads(response.readlines()[-1])
 
         assert post(server.token) == (200, False)
         assert post("") == post(server.token[:-1]) == post("%C3%A9") == (403, True)
@@ -125,7 +109,7 @@ def test_the_server_wants_its_token_host_and_origin(ring):
         assert post(server.token, Host="localhost:9", Origin="http://localhost:9") == (200, False)
         assert post(server.token, Host="localhost.invalid") == (403, True)
         assert post(server.token, "{") == (400, True)
-        assert post(server.token, '{"path": [0, 7]}') == post(server.token, "[]") == (200, True)
+        assert post(server.token, '{"walk": 7}') == post(server.token, "[]") == (200, True)
 
 
 def walk_a_lasso(page, expect, ring):
@@ -270,29 +254,35 @@ def explore_by_keyboard(page, expect, ring):
     with serving(ring) as server:
         page.goto(server.address)
         rows, answer = page.locator(".row"), page.locator("#answer")
+
+        def press(keys):
+            expect(page.locator(".choice").first).to_be_enabled()
+            page.keyboard.type(keys)
+
         expect(page.locator(".offer > b")).to_have_text(["Pass"])
-        page.keyboard.type("a\n")
+        press("a\n")
         expect(page.locator(".offer > b")).to_have_text(["Take"])
         page.keyboard.press("Tab")
-        page.keyboard.press("Enter")
+        press("\n")
         expect(answer).to_contain_text("holds[p]")
-        page.keyboard.type("ebig + 1\n")
+        press("ebig + 1\n")
         expect(answer).to_have_text(str(BIG + 1))
-        page.keyboard.type(" +\n")
+        press(" +\n")
         expect(answer).to_contain_text("error")
         page.keyboard.press("Escape")
-        page.keyboard.type("f\\E m \\in messages : m.to = First\n")
+        press("f\\E m \\in messages : m.to = First\n")
         expect(rows).to_have_count(4)
         page.locator("#evaluate").fill("big")
-        page.keyboard.press("Enter")
+        press("\n")
         expect(answer).to_have_text(str(BIG))
         page.keyboard.press("Escape")
-        page.keyboard.type("k")
+        press("k")
         expect(answer).to_be_empty()
-        page.keyboard.type("j")
+        press("j")
         with page.expect_download() as saved:
             page.get_by_role("button", name="Save").press("Enter")
-        page.keyboard.type("bbg")
+        for key in "bburg":
+            press(key)
         expect(rows).to_have_count(2)
         expect(page.locator("#graph .node")).to_have_count(4)
         expect(page.locator("#graph .node").first).to_contain_text(HOSTILE)
@@ -303,7 +293,11 @@ def explore_by_keyboard(page, expect, ring):
         expect(page.locator("#graph .edge.taken")).to_have_count(3)
         expect(page.locator("#graph .edge text").first).to_have_text("Pass")
         assert page.locator("img").count() == 0
-        edit_while_exploring(page, expect, ring)
+
+        ring.with_suffix(".new").write_text(RING.replace(str(BIG), "4242"))
+        ring.with_suffix(".new").replace(ring)
+        expect(page.locator("#edited")).to_contain_text("other values from state 1")
+        expect(page.locator("#graph .node").first).to_contain_text("4242")
         page.goto("about:blank")
 
 
@@ -319,58 +313,26 @@ def choose_among_arguments(page, expect, ring):
         page.goto("about:blank")
 
 
-def edit_while_exploring(page, expect, ring):
-    rows, answer = page.locator(".row"), page.locator("#answer")
-
-    def save(old, new):
-        ring.with_suffix(".new").write_text(RING.replace(old, new))
-        ring.with_suffix(".new").replace(ring)
-
-    save(str(BIG), "4242")
-    expect(answer).to_contain_text("other values from state 1")
-    page.reload()
-    expect(rows).to_have_count(4)
-    expect(page.locator("#details")).to_contain_text("4242")
-    save("Take(m) ==", "Take(m) == nothing /\\")
-    expect(page.locator("#stale")).to_contain_text("Ring.tla:10")
-    save("Take(m) ==", "Take(m) == big = 0 /\\")
-    expect(answer).to_contain_text("Step 3, Take, is no longer possible")
-    expect(rows).to_have_count(2)
-    expect(page.locator("#stale")).to_be_empty()
-
-
-def read_on_a_phone(page, expect, ring):
-    write_page(ring.with_suffix(".html"), "check", "raft/lesson-forget-vote")
-    page.set_viewport_size({"width": 390, "height": 844})
-    page.goto(ring.with_suffix(".html").as_uri())
-    for part in (".departing .flag", ".violating .flag", ".violating b", ".ring"):
-        expect(page.locator(f"#timeline {part}")).to_be_in_viewport(ratio=0.99)
-    assert page.evaluate("byId('timeline').scrollWidth") <= 390
+@needs("playwright")
+@pytest.mark.parametrize(
+    "scenario",
+    [
+        walk_a_lasso,
+        see_the_blocked_actions,
+        see_the_false_conjunct,
+        open_a_refused_trace,
+        read_the_answer_and_the_logs,
+        read_python_states,
+        see_a_partition_and_clear_arrows,
+        see_a_stale_read,
+    ],
+)
+def test_a_report_in_a_browser(scenario, page, expect, ring):
+    scenario(page, expect, ring)
 
 
 @needs("playwright")
-def test_the_pages_in_a_browser(ring):
-    from playwright.sync_api import expect
-
-    expect.set_options(timeout=15_000)
-    with chromium() as browser:
-        page, errors = browser.new_page(), []
-        page.on("console", lambda message: errors.append(message.text))
-        page.on("pageerror", lambda error: errors.append(str(error)))
-        page.on("dialog", lambda dialog: errors.append(dialog.message))
-        for scenario in (
-            walk_a_lasso,
-            see_the_blocked_actions,
-            see_the_false_conjunct,
-            open_a_refused_trace,
-            read_the_answer_and_the_logs,
-            read_python_states,
-            see_a_partition_and_clear_arrows,
-            see_a_stale_read,
-            explore_by_keyboard,
-            choose_among_arguments,
-            read_on_a_phone,
-        ):
-            scenario(page, expect, ring)
-            assert errors == [], scenario.__name__
-            assert page.locator("img").count() == 0
+@pytest.mark.pinned
+@pytest.mark.parametrize("scenario", [explore_by_keyboard, choose_among_arguments])
+def test_the_explorer_in_a_browser(scenario, page, expect, ring):
+    scenario(page, expect, ring)

@@ -424,7 +424,7 @@ def test_the_explorer_watches_a_suite_whose_configuration_is_elsewhere() -> None
     Path("mine/models.toml").write_text(MODEL + "config = 'empty/C.cfg'\nconstants.N = 3")
     explorer = ReloadingExplorer(lambda: find_target("mine/m"), DiagramOptions(None, None))
     edit("mine/models.toml", "3", "4")
-    assert "reloaded" in explorer.answer("poll", {"path": [0], "version": 1})
+    assert explorer.answer("poll", {"version": 1})["version"] == 2
 
 
 def test_parse_fails_on_a_warning_only_if_strict() -> None:
