@@ -19,7 +19,8 @@ from .target_options import NamedModel, constant_option, invariant_option, targe
 def explore(model: NamedModel, processes: tuple[str, ...], messages: tuple[str, ...], port: int) -> None:
     """Serve a page for TARGET, which is named as in `comitia check`, and print its address.
 
-    On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
+    On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled. Each
+    step is tested against the invariants and action properties. Steps beyond a constraint are offered, and marked.
 
     The diagram takes its processes from the domain of `pc`, or the one that most variables share. Messages are in
     variables named like `msgs` or `network`, or are records with `from` or `to`. A step receives one if it takes it as

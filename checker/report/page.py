@@ -66,7 +66,7 @@ def _verdict_run(result: CheckResult, name: str, problem: Problem | None) -> Sho
     lines = coverage_of_verdict(result, name, is_short=False)
     scope = textwrap.dedent("\n".join(line if isinstance(line, str) else line.plain for line in lines))
     verdict = headline(result)
-    if result.untested:
+    if result.untested and result.verdict is not Verdict.INCONCLUSIVE:  # that headline names them already
         verdict += "; not tested: " + ", ".join(formula for formula, _ in result.untested)
     places = {"assumption": result.violated_at, "error": result.error.span if result.error else None}
     return ShownRun(

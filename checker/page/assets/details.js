@@ -36,7 +36,8 @@ function messageRows(run, traffic, onSelect) {
   };
   const rows = (verb, links, width) => {
     const tree = ({ type, value }) => {
-      const isNamed = valueText(values, value, Math.min(width, INLINE_LENGTH)).includes(type);
+      const preview = valueText(values, value, Math.min(width, INLINE_LENGTH));
+      const isNamed = preview.includes(type) || diagram.inferredFrom?.includes(type);
       return valueTree(values, value, value, `message:${value}`, isNamed ? "" : `${type} `, width);
     };
     const shown = traffic[verb].slice(0, MAX_MESSAGES).map((message) => tableRow(verb, tree(message), links(message)));
