@@ -118,12 +118,12 @@ def _check(model: NamedModel, parsed: CheckOptions, page: _Page | None) -> int:
         code = result.exit_code
         _report(result, name, parsed)
         _write_files(result, name, parsed, code)
+        reason = None
+        if parsed.expect == VIOLATION and result.is_violated is False:
+            reason = "--expect violation: none was found"
         if page is not None:
-            page.write(result, name)
+            page.write(result, name, reason)
 
-    reason = None
-    if parsed.expect == VIOLATION and result.is_violated is False:
-        reason = "--expect violation: none was found"
     outcomes = _outcomes(result, name, model.text, code, reason, parsed.listing)
     write_ci_reports("check", outcomes, shared.junit_file, shared.github)
     return code
@@ -167,12 +167,16 @@ class _Page:
         describe(problem, self._diagram)
         self._problem = problem
 
-    def write(self, result: CheckResult, name: str) -> None:
+    def write(self, result: CheckResult, name: str, failure: str | None) -> None:
+        """Write the page. `failure` says why the command fails although nothing is violated."""
         from ..page.data import run_data
         from ..report.page import check_runs
 
         runs = check_runs(result, name, self._problem, seeded_bug(name))
-        write_page(self._file, [run_data(run, self._diagram) for run in runs])
+        pages = [run_data(run, self._diagram) for run in runs]
+        if failure is not None:
+            pages = [page | {"verdict": f"{page['verdict']}, but {failure}", "outcome": "fail"} for page in pages]
+        write_page(self._file, pages)
 
 
 def _run(model: NamedModel, request: Request, page: _Page | None, *, prints_text: bool) -> tuple[CheckResult, str]:

@@ -17,7 +17,7 @@ from ...model.warning_kinds import Notice, WarningKind
 from ..explain.answer import answer_of
 from ..interactive.refusal import Refusal, refusal_of
 from ..interactive.replay_page import replay_run
-from ..interactive.saved import Replayed, SavedTrace, ends_in_deadlock, read_trace, replay
+from ..interactive.saved import Replayed, SavedTrace, ends_in_deadlock, error_at_end, read_trace, replay
 from ..interactive.session import Session
 from ..interpreted.display import with_watches
 from ..page.data import run_data
@@ -96,6 +96,7 @@ def replay_saved(
                 write_page(html_file, [run_data(run, DiagramOptions())])
 
             is_deadlocked = refusal is None and ends_in_deadlock(session, replayed)
+            error = None if refusal else error_at_end(session, replayed)
             verdict, code = _verdict(is_violated=bool(violated), is_refused=bool(refusal))
             report = {
                 "verdict": verdict,
@@ -109,6 +110,8 @@ def replay_saved(
     warnings = _unchecked_properties(session.problem)
     if is_deadlocked:
         warnings.append(Notice(WarningKind.ON_FAILURE, "the last state is a deadlock"))
+    if error is not None:
+        warnings.append(Notice(WarningKind.ON_FAILURE, f"a check stops in the last state: {error}"))
 
     has_bug = _has_saved_bug(session.problem, trace, is_violated=bool(violated), is_refused=bool(refusal))
     if expect is not None and has_bug is None:

@@ -49,4 +49,5 @@ def _write_page(file: str, protocol: str, outcome: simulation.Outcome) -> None:
         run |= {"verdict": "violation", "outcome": "fail", "explanation": f"{outcome.text}\n\n{run['explanation']}"}
     else:
         run["statistics"] = outcome.text
+        run["checked"] = f"checked: {', '.join(judgement.data.get('checked') or ['the steps'])}"
     write_page(file, [run])

@@ -115,13 +115,14 @@ class ValidationResults:
         pages = [judgement.page for judgement in failing_first if judgement.page][:MAX_PAGE_TRACES]
         remark = f"the page shows {len(pages)} of {count} traces, failing ones first" if len(pages) < count else ""
         total_scope = str(self._summary.exercised) if count > 1 else ""
-        totals = {"totalScope": total_scope, "failures": list(self._failures)}
+        checked = "\n".join(self._summary.scope_lines())
+        totals = {"checked": checked, "totalScope": total_scope, "failures": list(self._failures)}
         pages = [page | totals for page in pages]
         if self._failures:  # No single run shows why the command fails.
             failed = {"outcome": "open" if self.exit_code == exit_codes.UNDECIDED else "fail"}
             reason = next(iter(self._failures))
             pages = [
-                page | failed | {"verdict": f"{page['verdict']}, but: {reason}"} if page["outcome"] == "pass" else page
+                page | failed | {"verdict": f"{page['verdict']}, but: {reason}"} if page["outcome"] != "fail" else page
                 for page in pages
             ]
         write_page(html_file, pages, remark)

@@ -195,7 +195,7 @@ class Summary(Struct, frozen=False):
             names = f"{_join_names(data['not_checked'])} of {data['configuration']}"
             self._checks[f"not checked: {names} ({HOW_TO_CHECK})"] = None
 
-    def _scope_lines(self) -> Iterator[str]:
+    def scope_lines(self) -> Iterator[str]:
         if any(counts["unaccounted"] for counts in self._account.values()):
             yield f"{'account':12}" + "".join(f"{column:>13}" for column in COLUMNS)
             for kind, counts in self._account.items():
@@ -227,7 +227,7 @@ class Summary(Struct, frozen=False):
         sys.stdout.flush()
         self._print_warnings()
         lines = [
-            *self._scope_lines(),
+            *self.scope_lines(),
             *score_lines(self._scores),
             *coverage_lines(coverage),
             *self.exercised.lines(self.required, self._broken),

@@ -59,7 +59,7 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """The data for the page, with the walk that it is to show next, or one that it is to offer instead."""
+    """The data for the page, with a walk that it is to show next, or to offer under a `label`."""
 
     data: Data = field(default_factory=dict)
     walk: Walk | None = None
@@ -168,6 +168,7 @@ class Explorer:
         holds = session.predicate(request.text)
         is_bounded = last is None or session.is_inside(last)
         searched = 0
+        failing: list[Prefix] = []
 
         def is_goal(state: Prefix) -> bool:
             nonlocal searched
@@ -179,16 +180,23 @@ class Explorer:
             return [state for state in states if not is_bounded or session.is_inside(state) or holds(state)]
 
         def successors(state: Prefix) -> list[Prefix]:
-            return wanted(session.successors(state, constrained=False))
+            states, error = session.steps_until_error(state)
+            if error is not None:
+                failing.append(state)
+            return wanted(states)
 
-        starts = [last] if last else wanted(session.initial_states(constrained=False))
+        starts = [last] if last else wanted(self._initial)
         reached = session.find(is_goal, starts, MAX_SEARCHED_STATES, successors)
         states = quantity(reached.distinct, "state")
         if reached.path is None:
             which = "the" if reached.is_complete else "the first"
             names = ", ".join(session.problem.constraint_names) if is_bounded else ""
             limit = f" within {names}" if names else ""
-            return Reply({"note": f"Not found in {which} {states} that can be reached from here{limit}."})
+            note = f"Not found in {which} {states} that can be reached from here{limit}."
+            if not failing:
+                return Reply({"note": note})
+            note += f" An error or a failed assertion hides steps from {len(failing):,} of them."
+            return Reply({"note": note, "label": "Go to the first such state"}, offer=Walk(failing[0]))
         if reached.path is last:
             return Reply({"note": "The selected state satisfies this already."})
         return Reply({"note": f"Found after searching {states}. {_replaced(request)}".strip()}, Walk(reached.path))
@@ -220,11 +228,15 @@ class Explorer:
 
     def _built_graph(self) -> StateGraph:
         if self._graph is None:
-            self._graph = StateGraph(self._session.initial_states(), self._session.successors)
+            self._graph = StateGraph(self._steps_inside(None), self._steps_inside)
         return self._graph
 
+    def _steps_inside(self, state: Prefix | None) -> list[Prefix]:
+        options, _ = self._judge.steps(state)
+        return [option for option in options if self._judge.broken_constraint(option) is None]
+
     def _graph_data(self, _request: Request) -> Reply:
-        return Reply({"graph": self._built_graph().page_data(self._session)})
+        return Reply({"graph": self._built_graph().page_data(self._judge.is_faulty)})
 
     def _visit(self, request: Request) -> Reply:
         behaviours = self._built_graph().behaviours
@@ -249,7 +261,10 @@ class Explorer:
         if refusal := refusal_of(session, trace, replayed):
             reasons = plain_text(refusal.lines()).strip()
             note = "\n".join([f"The file was not loaded: {reasons}", *_origin(session, trace)])
-            return Reply({"note": note}, offer=Walk(last) if last else None)
+            if last is None:
+                return Reply({"note": note})
+            label = f"Load its first {len(last)} states" if last.before else "Load its first state"
+            return Reply({"note": note, "label": label}, offer=Walk(last))
         assert last is not None
         return Reply(walk=Walk(last) if trace.loop is None else looping(session, last, trace.loop))
 
@@ -261,10 +276,12 @@ def _replaced(request: Request) -> str:
 
 
 def _origin(session: Session, trace: SavedTrace) -> list[str]:
-    """Say how the model of a saved behaviour differs from the open one."""
+    """Say what else may explain the refusal of a saved behaviour."""
     lines: list[str] = []
     if isinstance(trace.source, str) and trace.source != session.name:
         lines.append(f"It was saved from the model {trace.source}, and this is {session.name}.")
+    if session.program.registers.has_drawn:
+        lines.append("The model draws random values, so this step may only be too unlikely to be drawn again.")
     if trace.model is not None:
         lines.append(f"A hunt found it in the model {trace.model}.")
     if trace.constants:

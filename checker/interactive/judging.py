@@ -61,6 +61,15 @@ class Judge:
             return [*findings, Finding(Verdict.DEADLOCK, walk)]
         return list(self._with_error_of_next(findings, walk.last))
 
+    def is_faulty(self, state: Prefix) -> bool:
+        """Test whether a check would stop in a state, by whichever step it came there."""
+        successors, error = self.steps(state)
+        try:
+            is_violating = bool(self._session.violated(state))
+        except SpecError:
+            return True
+        return is_violating or error is not None or (not successors and self._session.problem.check_deadlock)
+
     def is_stuck(self, state: Prefix | None) -> bool:
         """Test whether Next has no step from a state, inside the constraints or not. None stands for Init."""
         successors, error = self.steps(state)

@@ -112,7 +112,7 @@ class ReloadingExplorer:
                 data |= self._explorer.page_data(reply.walk)
                 data |= {"version": self._version, "walk": number if reply.walk is walk else self._keep(reply.walk)}
             if reply.offer is not None:
-                data["offer"] = {"walk": self._keep(reply.offer), "length": len(reply.offer)}
+                data["offer"] = self._keep(reply.offer)
             return data
 
     def _keep(self, walk: Walk) -> int:

@@ -6,11 +6,13 @@ from dataclasses import replace
 
 from ..explain.violations import explain_violation, why_false
 from ..page.run import Frame, ShownRun
+from ..report.headlines import HEADLINES
 from ..report.page import next_as_test, plain_text, with_behaviour, with_explanation
 from ..results.check_result import Counterexample, Verdict, Violation
 from ..results.explanation import Explanation
+from ..runs.errors import verdict_of
 from .refusal import Refusal
-from .saved import Replayed, ends_in_deadlock
+from .saved import Replayed, ends_in_deadlock, error_at_end
 from .session import Session
 
 UNCHECKED = "No invariant is violated. A replay does not check fairness, action properties or temporal properties."
@@ -33,6 +35,9 @@ def replay_run(session: Session, replayed: Replayed, watched: Counterexample, re
     if ends_in_deadlock(session, replayed):
         explanation = explain_violation(session.program, Violation(Verdict.DEADLOCK, None, replayed.behaviour))
         return with_explanation(replace(run, verdict="deadlock", outcome="fail"), explanation, "No action is enabled")
+    if error := error_at_end(session, replayed):
+        verdict = HEADLINES[verdict_of(error)]
+        return replace(run, verdict=verdict, outcome="fail", explanation=str(error), ends_in_violation=True)
     return replace(run, explanation=UNCHECKED)
 
 

@@ -117,13 +117,22 @@ def replay(session: Session, trace: SavedTrace) -> Replayed:
 
 def ends_in_deadlock(session: Session, replayed: Replayed) -> bool:
     """Test whether a check would report the last replayed state as a deadlock."""
-    if not replayed.states or not session.problem.check_deadlock:
-        return False
-    last = replayed.states[-1]
+    return session.problem.check_deadlock and _last_steps(session, replayed) == ([], None)
+
+
+def error_at_end(session: Session, replayed: Replayed) -> SpecError | None:
+    """Return the error or the failed assertion that a check would meet in the last replayed state."""
+    _, error = _last_steps(session, replayed) or ([], None)
+    return error
+
+
+def _last_steps(session: Session, replayed: Replayed) -> tuple[list[Prefix], SpecError | None] | None:
+    """Evaluate Next in the last replayed state. Return None if a check would not."""
     try:
-        return session.is_inside(last) and not session.successors(last, constrained=False)
-    except SpecError:
-        return False  # The trace leads to an evaluation error, and must still be replayable.
+        is_expanded = bool(replayed.states) and session.is_inside(replayed.states[-1])
+    except SpecError as error:
+        return [], error
+    return session.steps_until_error(replayed.states[-1]) if is_expanded else None
 
 
 def _take_saved_step(session: Session, last: Prefix | None, saved: dict[str, Any]) -> Prefix | None:
@@ -134,7 +143,13 @@ def _take_saved_step(session: Session, last: Prefix | None, saved: dict[str, Any
 
     # JSON writes a model value as a string, so compare both sides in that form.
     wanted = [from_itf(saved[name]) for name in session.variables]
-    matches = [option for option in options if [from_itf(to_itf(value)) for value in option.state] == wanted]
+
+    def is_wanted(option: Prefix) -> bool:
+        return [from_itf(to_itf(value)) for value in option.state] == wanted
+
+    matches = list(filter(is_wanted, options))
+    if not matches and (drawn := session.drawn_step(last, is_wanted)):
+        return drawn
     if not matches and error is not None:
         raise error
 
@@ -166,7 +181,7 @@ def _require_variables(session: Session, trace: SavedTrace) -> None:
             if isinstance(trace.source, str) and trace.source != session.name:
                 hint = f"the trace was saved from the model {trace.source}, and this is {session.name}"
             elif session.problem.alias is not None:
-                hint = "a trace that was saved with an ALIAS cannot be replayed"
+                hint = "a trace that was saved with an ALIAS cannot be replayed; remove the ALIAS, and save it again"
             else:
                 hint = "the trace is of another model, or of another version or configuration of this one"
             raise TraceError(

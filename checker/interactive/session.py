@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from typing import Any, TypeVar
 
 from ...model.build import build_problem
@@ -26,6 +27,7 @@ from ...model.syntax.parser import parse_expression, parse_module
 from ...model.values.base import Value
 from ...model.values.core import written_out
 from ...model.values.order import isolated, rank_of, require_comparable
+from ...model.values.steps import TooCostly, step_limit
 from ..interpreted.borrowing import BorrowedNext
 from ..interpreted.failures import checked_program, prepared_interpreter, reproduced
 from ..interpreted.open_model import OpenModel
@@ -43,6 +45,9 @@ EXPRESSION = "<expression>"
 """The name under which errors show an expression that is not in a file."""
 SCRATCH = "Scratch"
 """The name of the module without definitions."""
+MAX_DRAWS = 20_000
+"""The number of attempts to repeat a random step. They almost surely find one outcome in a thousand."""
+MAX_DRAWING_STEPS = 2_000_000
 NEEDS = {
     Level.STATE: "it reads variables, so it needs a state",
     Level.ACTION: "it has primes, so it needs a state and a next state",
@@ -234,6 +239,18 @@ class Session(OpenModel):
         if state is None:
             return [self.start_at(start) for start in dict.fromkeys(start for start, _ in generated)], error
         return [self._extended(state, *step) for step in dict.fromkeys(generated)], error
+
+    def drawn_step(self, state: Prefix | None, is_wanted: Callable[[Prefix], bool]) -> Prefix | None:
+        """Look for a step that needs other random values, by evaluating Init or Next again and again."""
+        registers = self.program.registers
+        with suppress(TooCostly), step_limit(MAX_DRAWING_STEPS), registers.journal.silenced(repeats_files=True):
+            for _ in range(MAX_DRAWS if registers.has_drawn else 0):
+                before = registers.random.getstate()
+                options, _ = self.steps_until_error(state)
+                wanted = next(filter(is_wanted, options), None)
+                if wanted is not None or registers.random.getstate() == before:
+                    return wanted
+        return None
 
     def _extended(self, state: Prefix, after: State, number: int, arguments: Sequence[Value]) -> Prefix:
         label = self.program.labels[number]

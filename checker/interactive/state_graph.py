@@ -11,7 +11,6 @@ from ..page.data import Data, Encoder
 from ..results.check_result import Step
 from ..results.difference import state_changes
 from .prefix import Prefix
-from .session import Session
 
 MAX_GRAPH_STATES = 300
 
@@ -61,7 +60,7 @@ class StateGraph:
         changes = state_changes(self._initial[0].step.state, state.step.state)
         return [change.brief() for change in changes]
 
-    def page_data(self, session: Session) -> Data:
+    def page_data(self, is_faulty: Callable[[Prefix], bool]) -> Data:
         encoder = Encoder()
         numbers = self._numbers
         nodes = [
@@ -69,7 +68,7 @@ class StateGraph:
                 "state": encoder.named(state.step.state),
                 "label": self._differences(state),
                 "depth": len(state) - 1,
-                "violated": bool(session.violated(state)),
+                "violated": is_faulty(state),
             }
             for state in self.behaviours
         ]

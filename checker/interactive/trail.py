@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 from ...model.diagnostics import SpecError, quantity
@@ -51,6 +52,9 @@ def retrace(session: Session, trail: Trail) -> Walk:
         if last is not None and old.action == STUTTERING:
             options = [Prefix(Step(last.step.state, STUTTERING), last), *options]
         texts = list(map(as_text, options))
+        if old not in texts and not remarks and (drawn := session.drawn_step(last, partial(_is_same, old))):
+            last = drawn
+            continue
         index = _most_similar(old, texts)
         if index is None:
             fate = "is no longer possible" if error is None else "cannot be evaluated"
@@ -75,6 +79,10 @@ def retrace(session: Session, trail: Trail) -> Walk:
         else:
             walk = closed
     return replace(walk, remark=" ".join(remarks))
+
+
+def _is_same(old: StepText, prefix: Prefix) -> bool:
+    return as_text(prefix) == old
 
 
 def _most_similar(old: StepText, steps: list[StepText]) -> int | None:

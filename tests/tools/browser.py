@@ -3,7 +3,8 @@
 python -m tests.tools.browser screenshots   draws the pictures of counterexamples again
 python -m tests.tools.browser benchmark     times the keys on a page with 500 states of 50 KB
 
-The browser is Chromium. Set FIREFOX to the path of a Firefox to use that instead.
+The browser is Chromium. Set FIREFOX to the path of a Firefox to use that instead. Playwright 1.58 can drive
+Debian's, but does not notice its downloads, so the tests that save a behaviour then fail.
 """
 
 import io

@@ -83,6 +83,8 @@ function answerCard(run, answer, style, onSelect) {
   );
 }
 
+const foldedNote = (title, text) => text && html("details", {}, html("summary", {}, title), finding(text, "note"));
+
 /** Fill the top of the page. Without an answer, the text report stands there unfolded. */
 function showAnswer(run, onSelect) {
   const pane = byId("why");
@@ -94,7 +96,11 @@ function showAnswer(run, onSelect) {
     run.location && html("button", { class: "location", ...show }, `In ${run.location}`),
     run.answer ? [answerCard(run, run.answer, "broken", onSelect), folded] : explanation,
     run.notes.map((text) => finding(text, "note")),
-    !run.steps.length && [...scopeNotes(run), ...warningNotes(run)], // These follow the last step, if there is one.
+    (run.failures ?? []).map((text) => finding(text)),
+    run.outcome !== "fail" && run.checked && finding(run.checked, "note"),
+    foldedNote("What this run has exercised", run.scope),
+    foldedNote("What all conforming runs have exercised", run.totalScope),
+    !run.steps.length && warningNotes(run), // They follow the last step, if there is one.
   );
   pane.hidden = !pane.hasChildNodes();
 }

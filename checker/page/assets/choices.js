@@ -26,7 +26,8 @@ function actionRow(values, action, steps, onChoose) {
     const label = labels[k];
     const effect = effectText(values, step);
     const isAmbiguous = !label || labels.indexOf(label) !== labels.lastIndexOf(label);
-    const attributes = { class: step.beyond ? "choice beyond" : "choice", title: effect, onclick: (event) => onChoose(step, event) };
+    const onclick = (event) => onChoose(step, event);
+    const attributes = { class: step.beyond ? "choice beyond" : "choice", title: effect, onclick };
     const change = isAmbiguous && html("span", { class: "dim" }, ` ${clipped(effect, 240)}`);
     return html("button", attributes, label, change, step.beyond && [" ", html("small", {}, `beyond ${step.beyond}`)]);
   });

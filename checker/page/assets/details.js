@@ -5,7 +5,6 @@ const SHORT_ARGUMENT = 40;
 const MESSAGE_LENGTH = 200; // A longer message is folded.
 
 const titledTable = (title, rows) => (rows.length ? [html("h3", {}, title), html("table", {}, rows)] : []);
-const titledNote = (title, text) => (text ? [html("h3", {}, title), finding(text, "note")] : []);
 const warningNotes = (run) => [...run.problems, ...run.warnings].map((text) => finding(text, "note"));
 const causeMarks = (marks) => marks.map((mark) => ({ ...mark, style: "cause" }));
 
@@ -47,13 +46,6 @@ function messageRows(run, traffic, onSelect) {
   return [...rows("received", origin, MESSAGE_LENGTH), ...rows("lost", origin, 54), ...rows("sent", destinations, 54)];
 }
 
-/** Show what the validated runs have exercised, and any demand on all of them that is not met. */
-const scopeNotes = (run) => [
-  ...(run.failures ?? []).map((text) => finding(text)),
-  ...titledNote("All conforming runs", run.totalScope),
-  ...titledNote("This run", run.scope),
-];
-
 /** Show the step's action in the source, and the cause too at the step that the verdict is about. */
 function showStepSource(run, index) {
   const { place } = run.steps[index];
@@ -85,7 +77,6 @@ function showDetails(run, index, onSelect) {
     byId("details"),
     departures.map((departure) => answerCard(run, departure, "departure", onSelect)),
     html("h2", {}, number, `${call} `, html("span", { class: "dim" }, step.origin)),
-    isLast && !run.explanation && scopeNotes(run),
     step.beyond && html("p", { class: "dim" }, `This step is beyond the constraint ${step.beyond}.`),
     html("div", { class: "logs" }, [...logs.values()], changes),
     titledTable("Arguments", longArguments.map(valueRow)),
@@ -94,7 +85,6 @@ function showDetails(run, index, onSelect) {
     html("h3", {}, step.kind === "refused" ? "State before the event" : "State"),
     stateTables(run, index, logs),
     isLast && warningNotes(run),
-    isLast && run.explanation && scopeNotes(run),
   );
   showStepSource(run, index);
 }

@@ -4,7 +4,7 @@ const POLL_MS = 1000;
 const DOUBLE_CLICK_MS = 300; // For so long after a click on a step, the next steps cannot be chosen.
 // The walks that Undo and Redo lead through outlast a refresh. The token in the address identifies the server.
 const walks = JSON.parse(sessionStorage.getItem(location.search)) ?? { past: [], current: null, future: [] };
-/** `shown` is the reply on display. `listing` is the AbortController of the request for the choices, until they show. */
+/** `shown` is the reply on display. `listing` is the AbortController of a pending request for the choices. */
 const explorer = { shown: null, graph: null, listing: null, isSettling: false };
 const staleness = html("output", { id: "stale" });
 const remark = html("output", { id: "edited" });
@@ -61,8 +61,14 @@ function accept(reply, record = remember) {
   say(reply.note);
 }
 
+/** Show the note of a reply, with a button if it offers a walk. */
+function showNote({ note, offer, label }, style) {
+  say(note, style);
+  if (offer) answer.prepend(html("button", { onclick: () => command("show", { walk: offer }) }, label));
+}
+
 /** Run a command of the user on the selected state. `use` gets a reply that leaves the walk as it is. */
-async function command(name, request = {}, use = ({ note }) => say(note), record = remember) {
+async function command(name, request = {}, use = showNote, record = remember) {
   if (running.command || !explorer.shown) return;
   const length = selectedLength();
   const sending = sendCommand(name, { ...here(), ...request });
@@ -133,7 +139,8 @@ function choiceList({ steps, more, disabled, failure, values }) {
   const bounds = [...new Set(steps.map((step) => step.beyond).filter(Boolean))].join(" or ");
   return [
     html("h3", {}, length ? `Enabled in state ${state}` : "Initial states"),
-    steps.length ? actionRows(values, steps, take) : !failure && html("p", {}, length ? "No action is enabled." : "None."),
+    steps.length && actionRows(values, steps, take),
+    !steps.length && !failure && html("p", {}, length ? "No action is enabled." : "None."),
     bounds && html("p", { class: "dim" }, `A dashed step leads beyond ${bounds}, where a check stops. You may go on.`),
     more && html("p", { class: "dim" }, `${more} more are not listed. Use Find to reach a particular state.`),
     failure && [html("h3", {}, "The evaluation fails, so steps may be missing"), finding(failure)],
@@ -192,19 +199,12 @@ function download({ file }) {
   html("a", { href, download: "path.itf.json" }).click();
 }
 
-function showRefusedFile({ note, offer }) {
-  say(note, "");
-  if (!offer) return;
-  const label = offer.length > 1 ? `Load its first ${offer.length} states` : "Load its first state";
-  answer.prepend(html("button", { onclick: () => command("show", { walk: offer.walk }) }, label));
-}
-
 /** Build an input box with a button. The server parses the text, so large integers stay exact. */
 function expressionBar(name, label, placeholder, use) {
   const submit = () => command(name, { text: box.value }, use);
   const onkeydown = (event) => event.key === "Enter" && submit();
-  const attributes = { id: name, placeholder, "aria-label": label, spellcheck: "false", autocapitalize: "off", onkeydown };
-  const box = html("input", attributes);
+  const verbatim = { spellcheck: "false", autocapitalize: "off" };
+  const box = html("input", { id: name, placeholder, "aria-label": label, onkeydown, ...verbatim });
   return html("div", { class: "bar" }, box, html("button", { onclick: submit }, label));
 }
 
@@ -212,7 +212,7 @@ const fileBox = html("input", { type: "file", hidden: "" });
 fileBox.addEventListener("change", async () => {
   const text = await fileBox.files[0].text();
   fileBox.value = "";
-  command("load", { text }, showRefusedFile);
+  command("load", { text }, (reply) => showNote(reply, ""));
 });
 const tools = {
   Back: () => command("back"),
@@ -223,7 +223,7 @@ const tools = {
   Load: () => running.command || fileBox.click(),
 };
 const toolKeys = { Back: "b", Undo: "u", Redo: "r", Graph: "g" };
-const toolButton = ([name, onclick]) => html("button", { onclick, title: toolKeys[name] ? `Key: ${toolKeys[name]}` : name }, name);
+const toolButton = ([name, onclick]) => html("button", { onclick }, name);
 replace(byId("tools"), Object.entries(tools).map(toolButton), fileBox);
 const showValue = ({ values, value }) => replace(answer, valueTree(values, value, value, "answer"));
 byId("left").append(
@@ -248,7 +248,7 @@ Object.assign(KEYS, {
   f: () => byId("find").focus(),
 });
 document.addEventListener("keydown", ({ key }) => key === "Escape" && !workSign.hidden && cancelCommand());
-viewer.keys = "a actions, b back, u undo, r redo, g graph";
+viewer.keys = ", a actions, b back, u undo, r redo, g graph";
 viewer.onSelect = () => {
   replace(answer); // It describes the state that was selected before.
   showChoices();

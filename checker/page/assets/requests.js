@@ -16,7 +16,8 @@ const running = { command: null };
 /** Send a request, and return the reply. Any failure is a reply with an `error`, and a cancelled request has none. */
 async function send(command, request, signal, onProgress = () => {}) {
   try {
-    const response = await fetch(`/${command}${location.search}`, { method: "POST", body: JSON.stringify(request), signal });
+    const options = { method: "POST", body: JSON.stringify(request), signal };
+    const response = await fetch(`/${command}${location.search}`, options);
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let pending = "";
     let last;

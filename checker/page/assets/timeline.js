@@ -45,7 +45,8 @@ function stepSummary(run, index, room) {
     length += phrase.length + 2;
   }
   const omitted = phrases.length - elements.length + step.moreChanges;
-  return [...elements.flatMap((element) => [element, "  "]), omitted > 0 && html("i", { title: phrases.join("\n") }, `+${omitted} more`)];
+  const spaced = elements.flatMap((element) => [element, "  "]);
+  return [...spaced, omitted > 0 && html("i", { title: phrases.join("\n") }, `+${omitted} more`)];
 }
 
 /** Return the style and the label that single out a row, or nothing. */
@@ -59,7 +60,8 @@ function rowFlag(run, index) {
 
 function stepRows(run, layout, onSelect) {
   const labels = messageLabels(run);
-  const room = Math.max(MIN_SUMMARY, (byId("timeline").clientWidth - layout.width - ROW_MARGINS) / SUMMARY_CHARACTER_WIDTH);
+  const width = byId("timeline").clientWidth - layout.width - ROW_MARGINS;
+  const room = Math.max(MIN_SUMMARY, width / SUMMARY_CHARACTER_WIDTH);
   return run.steps.map((step, index) => {
     const flag = rowFlag(run, index);
     const isQuiet = index > 0 && step.kind === "step" && run.diagram?.actors[index] === null;
@@ -113,7 +115,8 @@ function showTimeline(run, onSelect) {
   const rows = stepRows(run, columns, onSelect);
   const list = html("div", { class: "rows", role: "listbox", tabindex: 0, "aria-label": "Steps" }, rows);
   timeline.style.setProperty("--indent", `${columns.width}px`);
-  timeline.style.setProperty("--number", `calc(${Math.max(2, ...run.steps.map(({ number }) => number.length))}ch + 12px)`);
+  const digits = Math.max(2, ...run.steps.map(({ number }) => number.length));
+  timeline.style.setProperty("--number", `calc(${digits}ch + 12px)`);
   replace(timeline, run.diagram && lineHeads(run.diagram.lines, columns), list);
   if (hadFocus) list.focus({ preventScroll: true });
 

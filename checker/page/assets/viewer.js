@@ -21,7 +21,7 @@ function showRun(run, index) {
 function layOutSteps() {
   viewer.width = innerWidth;
   viewer.highlight = showTimeline(viewer.run, openStep);
-  replace(byId("legend"), legend(viewer.run), html("span", { class: "keys dim" }, `j k or ↓ ↑ step${viewer.keys && ", "}`, viewer.keys));
+  replace(byId("legend"), legend(viewer.run), html("span", { class: "keys dim" }, "j k or ↓ ↑ step", viewer.keys));
   search();
 }
 

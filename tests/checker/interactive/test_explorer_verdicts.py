@@ -121,6 +121,26 @@ def test_random_steps_stay_as_they_were_found():
     page.send("find", text="x > 5000")
     reply = page.send("evaluate", text="x > 5000")
     assert reply["values"][reply["value"]] == "TRUE"
+    saved = page.send("save")["file"]
+    page.send("load", text=saved)
+    Path("M.tla").write_text(f"{MODULE}A comment.")
+    assert page.send("poll")["remark"] == ""
+    assert page.send("save")["file"] == saved
+    assert "random values" in load(page, 0, -1)["note"]
+
+
+def test_find_and_the_graph_lead_to_a_failed_assertion():
+    page = explore("Asserting CHECK_DEADLOCK FALSE")
+    assert [node["violated"] for node in page.send("graph")["graph"]["nodes"]] == [False, True, *[False] * 4]
+    page.send("show", walk=page.send("find", text="x = 9")["offer"])
+    assert (page.run["verdict"], page.flags) == ("an assertion failed", {"2": "assertion"})
+
+
+def test_a_replay_reports_an_assertion_that_still_fails():
+    explore("Asserting")
+    run("check", "M.tla", "--engine", "interpreted", "--json", "result.json")
+    assert "a check stops in the last state" in run("replay", "M.tla", "result.json", "--html", "page.html").stderr
+    assert '"verdict":"an assertion failed"' in Path("page.html").read_text()
 
 
 @pytest.mark.parametrize(("values", "loop"), [((0, 0, 1, 2), 1), ((0, 1), 1), ((0, 1, 2, 0), 0)])

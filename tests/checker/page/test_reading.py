@@ -145,6 +145,16 @@ def test_a_pass_says_what_was_checked_and_an_inconclusive_result_why(page, expec
         expect(page.locator("#legend")).to_be_hidden()
 
 
+def test_a_page_is_red_if_its_command_fails_without_a_violation(page, expect):
+    show(page, "check", "Queue.tla", "--constant", "Size=6", "--expect", "violation", *INTERPRETED)
+    expect(page.locator("#verdict.fail")).to_contain_text("none was found")
+    Path("short.ndjson").write_text("".join(Path("run.ndjson").read_text().splitlines(keepends=True)[:-1]))
+    show(page, "validate", "short.ndjson", "--spec", "raft")
+    expect(page.locator("#why")).to_contain_text(re.compile("doubt: .*checked: ElectionSafety"))
+    assert show(page, "validate", "short.ndjson", "--spec", "raft", "--require", "LeaderChanged").exit_code == 2
+    expect(page.locator("#verdict.fail")).to_contain_text("LeaderChanged")
+
+
 def test_a_page_says_how_many_traces_it_leaves_out(page, expect):
     names = [f"run{number}.ndjson" for number in range(13)]
     for name in names:
