@@ -109,6 +109,15 @@ def test_an_unfair_loop_violates_nothing():
     assert "not fair" in page.run["notes"][0]
 
 
+def test_a_loop_that_takes_too_long_to_judge_says_so(monkeypatch):
+    page = explore("Spec PROPERTY Ends")
+    load(page, 0, 1, 2, loop=0)
+    assert page.run["verdict"] == "property Ends is violated"
+    monkeypatch.setattr("comitia.checker.explain.evaluator.MAX_SECONDS", -1)
+    load(page, 0, 1, 2, loop=0)
+    assert (page.run["verdict"], page.run["notes"]) == ("exploring", ["Ends could not be evaluated on this loop."])
+
+
 def test_find_stops_at_the_constraints_unless_it_starts_beyond_them():
     page = explore("Spec CONSTRAINT Low")
     assert "within Low" in page.send("find", text="x = 3")["note"]
