@@ -120,7 +120,7 @@ class ValidationResults:
         pages = [page | totals for page in pages]
         if self._failures:  # No single run shows why the command fails.
             failed = {"outcome": "open" if self.exit_code == exit_codes.UNDECIDED else "fail"}
-            reason = next(iter(self._failures))
+            reason, _, _ = next(iter(self._failures)).partition(": ")  # The page has the whole text below.
             pages = [
                 page | failed | {"verdict": f"{page['verdict']}, but: {reason}"} if page["outcome"] != "fail" else page
                 for page in pages

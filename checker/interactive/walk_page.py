@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...model.problem import Problem
+from ...model.semantics.ir import Definition, Level
 from ..page.run import Mark, ShownRun, StepTest
 from ..report.headlines import HEADLINES, broken_name
 from ..report.page import with_behaviour, with_explanation
@@ -64,6 +65,12 @@ def _headline(finding: Finding) -> str:
 
 
 def _scope(problem: Problem) -> str:
-    """Name the properties that a finite behaviour leaves open."""
-    names = ", ".join(dict.fromkeys(formula.name for formula in problem.temporal_properties))
-    return names and f"judged only on a loaded loop: {names}"
+    """Name the actions that the configuration replaces, and the properties that a finite behaviour leaves open."""
+    parts = [
+        f"this model takes the steps of {new.name} in place of {old.name}"
+        for old, new in problem.overrides.items()
+        if isinstance(new, Definition) and new.level is Level.ACTION
+    ]
+    if names := ", ".join(dict.fromkeys(formula.name for formula in problem.temporal_properties)):
+        parts.append(f"judged only on a loaded loop: {names}")
+    return "; ".join(parts)

@@ -139,8 +139,11 @@ class Diagram:
                 del self._pending[key]
             if not message.receipts and key.channel not in self._conditions:
                 message.lost = step
+        # One step may stand for those of several processes. Described messages then name their senders.
+        senders = {self._line_in(key, SENDER) for key in added if key.channel in self._description.messages}
+        is_joint = len(senders) > 1 and actor in senders and None not in senders
         for key in added:
-            self._send(step, actor, key)
+            self._send(step, None if is_joint else actor, key)
         self.roles.add_state(self._frames[step].state)
 
     def _advance_mailboxes(self, step: int) -> tuple[list[Key], list[Key]]:

@@ -54,7 +54,8 @@ def _model_drawing(
         restarts=[step for step, frame in enumerate(frames) if RESTART.search(frame.action or "")],
         bands=list(diagram.roles.bands(diagram.actors)),
         messages=diagram.messages,
-        types=list(description.messages),
+        # A single kind is the whole network, whose messages name their own types.
+        types=list(description.messages) if len(description.messages) > 1 else (),
     )
 
 

@@ -35,6 +35,7 @@ function selectStep(wanted) {
   showDetails(run, viewer.index, openStep);
   const { number, kind } = run.steps[viewer.index];
   replace(byId("position"), number && kind !== "loop" && `Step ${number}`);
+  replace(byId("action"), clipped(stepTitle(run, viewer.index), 40));
   byId("previous").setAttribute("aria-disabled", viewer.index === 0);
   byId("next").setAttribute("aria-disabled", viewer.index === last);
   if (hadFocus) byId("details").focus({ preventScroll: true });

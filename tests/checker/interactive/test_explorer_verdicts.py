@@ -221,3 +221,10 @@ def test_the_offered_steps_commit_a_command(protocol, goal):
         listing = page.send("choices", length=length)
         assert step["action"] in [offered["action"] for offered in listing["steps"]] and not listing["more"]
     assert page.run["verdict"] == "exploring"
+
+
+def test_a_joint_step_is_announced_and_drawn_from_each_sender():
+    page = Page("hotstuff")
+    assert "BlockByBlock in place of CoreNext" in page.run["statistics"]
+    page.send("find", text=r"\A r \in Correct : votes[r] # {}")
+    assert sorted(message["sender"] for message in page.run["diagram"]["messages"]) == [0, 1, 2]

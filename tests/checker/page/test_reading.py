@@ -152,7 +152,8 @@ def test_a_page_is_red_if_its_command_fails_without_a_violation(page, expect):
     show(page, "validate", "short.ndjson", "--spec", "raft")
     expect(page.locator("#why")).to_contain_text(re.compile("doubt: .*checked: ElectionSafety"))
     assert show(page, "validate", "short.ndjson", "--spec", "raft", "--require", "LeaderChanged").exit_code == 2
-    expect(page.locator("#verdict.fail")).to_contain_text("LeaderChanged")
+    expect(page.locator("#verdict.fail")).to_contain_text("never reached")
+    expect(page.locator("#why")).to_contain_text("never reached: LeaderChanged")
 
 
 def test_a_page_says_how_many_traces_it_leaves_out(page, expect):
