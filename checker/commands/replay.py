@@ -17,7 +17,7 @@ from ...model.warning_kinds import Notice, WarningKind
 from ..explain.answer import answer_of
 from ..interactive.refusal import Refusal, refusal_of
 from ..interactive.replay_page import replay_run
-from ..interactive.saved import Replayed, SavedTrace, ends_in_deadlock, read_trace, replay
+from ..interactive.saved import Replayed, SavedTrace, ends_in_deadlock, error_at_end, read_trace, replay
 from ..interactive.session import Session
 from ..interpreted.display import with_watches
 from ..page.data import run_data
@@ -38,6 +38,7 @@ from .check_options import watch_option
 from .expectation import exit_code_expecting, expect_option
 from .output import require_distinct, require_report
 from .page_options import html_option, write_page
+from .stale_page import clear_page
 from .target_options import NamedModel, constant_option, invariant_option, target_options
 from .verdict_options import VerdictOptions, single_outcome, verdict_options
 
@@ -72,6 +73,7 @@ def replay_saved(
     require_distinct(outputs)
     for output in outputs:
         require_report(output, [file], None, has_any_name=True)
+    clear_page(html_file)
     stream = sys.stdout if shared.prints_text else io.StringIO()
 
     with shared.time_limit():
@@ -94,6 +96,7 @@ def replay_saved(
                 write_page(html_file, [run_data(run, DiagramOptions())])
 
             is_deadlocked = refusal is None and ends_in_deadlock(session, replayed)
+            error = None if refusal else error_at_end(session, replayed)
             verdict, code = _verdict(is_violated=bool(violated), is_refused=bool(refusal))
             report = {
                 "verdict": verdict,
@@ -107,6 +110,8 @@ def replay_saved(
     warnings = _unchecked_properties(session.problem)
     if is_deadlocked:
         warnings.append(Notice(WarningKind.ON_FAILURE, "the last state is a deadlock"))
+    if error is not None:
+        warnings.append(Notice(WarningKind.ON_FAILURE, f"a check stops in the last state: {error}"))
 
     has_bug = _has_saved_bug(session.problem, trace, is_violated=bool(violated), is_refused=bool(refusal))
     if expect is not None and has_bug is None:

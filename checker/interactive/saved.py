@@ -10,6 +10,7 @@ from ...model.diagnostics import SpecError, TraceError
 from ...model.files import read_source
 from ...model.structs import Struct
 from ...model.values import from_itf, to_itf
+from ..report.itf import itf_object
 from ..results.check_result import Counterexample, Step
 from .prefix import Prefix
 from .session import Session
@@ -108,7 +109,7 @@ def replay(session: Session, trace: SavedTrace) -> Replayed:
         return Replayed(path, Counterexample(steps))
     if trace.loop == len(path) - 1:  # The behaviour stutters in its last state, which is always allowed.
         return Replayed(path, Counterexample(steps, trace.loop))
-    closing = _closing_step(session, path[-1], path[trace.loop])
+    closing = closing_step(session, path[-1], path[trace.loop])
     if closing is None:
         return Replayed(path, Counterexample(steps))
     return Replayed(path, Counterexample(steps, trace.loop, closing.action, closing.span, closing.arguments))
@@ -116,33 +117,50 @@ def replay(session: Session, trace: SavedTrace) -> Replayed:
 
 def ends_in_deadlock(session: Session, replayed: Replayed) -> bool:
     """Test whether a check would report the last replayed state as a deadlock."""
-    if not replayed.states or not session.problem.check_deadlock:
-        return False
-    last = replayed.states[-1]
+    return session.problem.check_deadlock and _last_steps(session, replayed) == ([], None)
+
+
+def error_at_end(session: Session, replayed: Replayed) -> SpecError | None:
+    """Return the error or the failed assertion that a check would meet in the last replayed state."""
+    _, error = _last_steps(session, replayed) or ([], None)
+    return error
+
+
+def _last_steps(session: Session, replayed: Replayed) -> tuple[list[Prefix], SpecError | None] | None:
+    """Evaluate Next in the last replayed state. Return None if a check would not."""
     try:
-        return session.is_inside(last) and not session.successors(last, constrained=False)
-    except SpecError:
-        return False  # The trace leads to an evaluation error, and must still be replayable.
+        is_expanded = bool(replayed.states) and session.is_inside(replayed.states[-1])
+    except SpecError as error:
+        return [], error
+    return session.steps_until_error(replayed.states[-1]) if is_expanded else None
 
 
 def _take_saved_step(session: Session, last: Prefix | None, saved: dict[str, Any]) -> Prefix | None:
     """Extend a behaviour to a saved state, preferably by the saved action. Return None if no step leads there."""
-    if last is None:
-        options = session.initial_states(constrained=False)
-    else:
-        stuttering = Prefix(Step(last.step.state, STUTTERING), last)
-        options = [*session.successors(last, constrained=False), stuttering]
+    options, error = session.steps_until_error(last)
+    if last is not None:
+        options.append(Prefix(Step(last.step.state, STUTTERING), last))
 
     # JSON writes a model value as a string, so compare both sides in that form.
     wanted = [from_itf(saved[name]) for name in session.variables]
-    matches = [option for option in options if [from_itf(to_itf(value)) for value in option.state] == wanted]
-    for option in matches:
-        if option.step.action == meta_field(saved, "action"):
-            return option
-    return matches[0] if matches else None
+
+    def is_wanted(option: Prefix) -> bool:
+        return [from_itf(to_itf(value)) for value in option.state] == wanted
+
+    matches = list(filter(is_wanted, options))
+    if not matches and (drawn := session.drawn_step(last, is_wanted)):
+        return drawn
+    if not matches and error is not None:
+        raise error
+
+    def similarity(option: Prefix) -> tuple[bool, bool]:
+        arguments = itf_object(option.step.arguments)
+        return option.step.action == meta_field(saved, "action"), arguments == meta_field(saved, "arguments")
+
+    return max(matches, key=similarity, default=None)
 
 
-def _closing_step(session: Session, last: Prefix, target: Prefix) -> Step | None:
+def closing_step(session: Session, last: Prefix, target: Prefix) -> Step | None:
     """Return a step from `last` to `target`. As in the search, states with the same VIEW count as equal."""
     options = session.successors(last, constrained=False)
     view = session.problem.view
@@ -163,7 +181,7 @@ def _require_variables(session: Session, trace: SavedTrace) -> None:
             if isinstance(trace.source, str) and trace.source != session.name:
                 hint = f"the trace was saved from the model {trace.source}, and this is {session.name}"
             elif session.problem.alias is not None:
-                hint = "a trace that was saved with an ALIAS cannot be replayed"
+                hint = "a trace that was saved with an ALIAS cannot be replayed; remove the ALIAS, and save it again"
             else:
                 hint = "the trace is of another model, or of another version or configuration of this one"
             raise TraceError(

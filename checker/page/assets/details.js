@@ -5,7 +5,6 @@ const SHORT_ARGUMENT = 40;
 const MESSAGE_LENGTH = 200; // A longer message is folded.
 
 const titledTable = (title, rows) => (rows.length ? [html("h3", {}, title), html("table", {}, rows)] : []);
-const titledNote = (title, text) => (text ? [html("h3", {}, title), finding(text, "note")] : []);
 const warningNotes = (run) => [...run.problems, ...run.warnings].map((text) => finding(text, "note"));
 const causeMarks = (marks) => marks.map((mark) => ({ ...mark, style: "cause" }));
 
@@ -27,7 +26,7 @@ function changeRows(run, index) {
 
 function messageRows(run, traffic, onSelect) {
   const { values, diagram } = run;
-  const name = (line) => clipped(diagram.lines[line].name, 20);
+  const name = (line) => clipped(diagram.lines[line].name, 40);
   const link = (text, step) => html("button", { onclick: () => onSelect(step) }, `${text} at ${run.steps[step].number}`);
   const origin = (message) => link(`from ${name(message.sender)}`, message.step);
   const destinations = ({ receipts, addressee }) => {
@@ -35,7 +34,11 @@ function messageRows(run, traffic, onSelect) {
     return addressee !== null && html("span", { class: "addressee" }, `to ${name(addressee)}`);
   };
   const rows = (verb, links, width) => {
-    const tree = ({ value }) => valueTree(values, value, value, `message:${value}`, "", width);
+    const tree = ({ type, value }) => {
+      const preview = valueText(values, value, Math.min(width, INLINE_LENGTH));
+      const isNamed = preview.includes(type) || diagram.inferredFrom?.includes(type);
+      return valueTree(values, value, value, `message:${value}`, isNamed ? "" : `${type} `, width);
+    };
     const shown = traffic[verb].slice(0, MAX_MESSAGES).map((message) => tableRow(verb, tree(message), links(message)));
     const omitted = traffic[verb].length - shown.length;
     return omitted ? [...shown, tableRow("", `and ${omitted} more`)] : shown;
@@ -43,18 +46,11 @@ function messageRows(run, traffic, onSelect) {
   return [...rows("received", origin, MESSAGE_LENGTH), ...rows("lost", origin, 54), ...rows("sent", destinations, 54)];
 }
 
-/** Show what the validated runs have exercised, and any demand on all of them that is not met. */
-const scopeNotes = (run) => [
-  ...(run.failures ?? []).map((text) => finding(text)),
-  ...titledNote("All conforming runs", run.totalScope),
-  ...titledNote("This run", run.scope),
-];
-
-/** Show the step's action in the source, and at the last step the cause too. */
+/** Show the step's action in the source, and the cause too at the step that the verdict is about. */
 function showStepSource(run, index) {
   const { place } = run.steps[index];
   const actions = place ? [{ place, style: "action", label: stepTitle(run, index) }] : [];
-  const causes = index === run.steps.length - 1 ? causeMarks(run.marks) : [];
+  const causes = index === run.culprit ? causeMarks(run.marks) : [];
   const marks = [...actions, ...causes];
   // The answer quotes a false property already, so the action that made it false says more.
   const isQuoted = run.answer && causes.every((mark) => ["false", "invariant"].includes(mark.label));
@@ -68,7 +64,7 @@ function showDetails(run, index, onSelect) {
   const traffic = trafficOf(run, index);
   const logs = logPictures(run, index);
   const changes = html("div", {}, titledTable("Changes", changeRows(run, index)));
-  const departures = run.departures.filter((departure) => isLast || departure.step === step.number);
+  const departures = run.departures.filter((departure) => index === run.culprit || departure.step === step.number);
 
   const call = clipped(stepTitle(run, index), 200) + argumentsText(values, step, SHORT_ARGUMENT, messageLabels(run));
   const number = step.number && html("span", { class: "dim" }, `Step ${step.number}: `);
@@ -81,7 +77,7 @@ function showDetails(run, index, onSelect) {
     byId("details"),
     departures.map((departure) => answerCard(run, departure, "departure", onSelect)),
     html("h2", {}, number, `${call} `, html("span", { class: "dim" }, step.origin)),
-    isLast && !run.explanation && scopeNotes(run),
+    step.beyond && html("p", { class: "dim" }, `This step is beyond the constraint ${step.beyond}.`),
     html("div", { class: "logs" }, [...logs.values()], changes),
     titledTable("Arguments", longArguments.map(valueRow)),
     titledTable("Watched", step.watched.map(valueRow)),
@@ -89,7 +85,6 @@ function showDetails(run, index, onSelect) {
     html("h3", {}, step.kind === "refused" ? "State before the event" : "State"),
     stateTables(run, index, logs),
     isLast && warningNotes(run),
-    isLast && run.explanation && scopeNotes(run),
   );
   showStepSource(run, index);
 }
