@@ -121,6 +121,7 @@ def _check(model: NamedModel, parsed: CheckOptions, page: _Page | None) -> int:
         reason = None
         if parsed.expect == VIOLATION and result.is_violated is False:
             reason = "--expect violation: none was found"
+            click.echo(reason, err=True)
         if page is not None:
             page.write(result, name, reason)
 
