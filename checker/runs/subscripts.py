@@ -7,6 +7,7 @@ and nearly always finds it at once. Otherwise the model is searched again, with 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING
@@ -14,8 +15,8 @@ from typing import TYPE_CHECKING
 from ...model.diagnostics import SpecError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
-from ...model.semantics.names import structure_key
 from ...model.semantics.substitute import unfold
+from ...model.source import formula_at
 from ...model.structs import replace
 from ...model.warning_kinds import Doubt, Notice, WarningKind, warning_tuple
 from ..analysis.reachable import definition_of, searched
@@ -85,13 +86,19 @@ def _frozen(problem: Problem, node: ir.Expr) -> ir.Expr | None:
             return None
 
 
-def _forbids_change(problem: Problem, action: ir.Expr) -> bool:
-    """Test whether an action is written as FALSE, `UNCHANGED e` or `e' = e`."""
+def _unprimed(node: ir.Node) -> str:
+    return re.sub(r"[\s'()]", "", formula_at(node.span))
+
+
+def _forbids_change(problem: Problem, action: ir.Node) -> bool:
+    """Test whether an action is written as FALSE, `UNCHANGED e` or `e' = e`, perhaps under a condition."""
     match action:
         case ir.Literal(value=False) | ir.Unchanged():
             return True
-        case ir.Builtin(args=(ir.Prime(expr=new), old) | (old, ir.Prime(expr=new))) if action.operator.name == "=":
-            return structure_key(new, {}) == structure_key(old, {})
+        case ir.Builtin(args=(left, right)) if action.operator.name == "=":
+            return _unprimed(left) == _unprimed(right)
+        case ir.Builtin(args=(_, conclusion)) if action.operator.name == "=>":
+            return _forbids_change(problem, conclusion)
         case ir.Junction(is_and=True):
             return all(_forbids_change(problem, item) for item in action.items)
         case ir.Quantifier(is_forall=True):

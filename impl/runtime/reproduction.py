@@ -142,7 +142,10 @@ class Reproduction:
 
     def store(self) -> None:
         """Store which states this program has saved. Raises StorageFailed."""
+        had_dispute = self._stored is not None and self._stored.dispute is not None
         self._write(_Note(self.program, list(self._saves)))
+        if had_dispute and self._notebook is not None and self._notebook.read_note(DISPUTED) is not None:
+            self._notebook.write_note(DISPUTED, b"The member has served since, so this file has no effect.\n")
 
     def store_refusal(self) -> None:
         """Store what has been refused, so that a later start refuses it too, or sees its cure. Raises StorageFailed."""
@@ -168,14 +171,27 @@ class Reproduction:
 
     def _load_from_peer(self, state: bytes) -> None:
         """Give the running machine a peer's `state`. Raises MachineFailed."""
-        recorded = self._recorded(hashlib.sha256(state).hexdigest())
-        if recorded is not None:
+        checksum = hashlib.sha256(state).hexdigest()
+        recorded = self._recorded(checksum)
+        earlier = self._dispute_on(checksum)
+        if recorded is not None and earlier is None:
             # The next start may load this state again, before it has heard from any peer.
             self._note_save(recorded)
             self.store()
         self._checked.load_unchecked(state)
-        if recorded is not None and not self._checked.likeness(recorded.checksum).is_like(recorded):
-            raise NotReproduced(f"the state machine has loaded a peer's state, and does not reproduce it. {CURES}")
+        if (recorded is None and earlier is None) or self._is_accepted(earlier):
+            return
+        loaded = self._checked.likeness(checksum)
+        dispute = _Dispute(checksum, loaded.checksum)
+        if (dispute == earlier and loaded.digest is None) if recorded is None else not loaded.is_like(recorded):
+            self._refuse(dispute, "the state machine has loaded a peer's state, and does not reproduce it")
+
+    def _dispute_on(self, checksum: str) -> _Dispute | None:
+        dispute = None if self._stored is None else self._stored.dispute
+        return dispute if dispute is not None and dispute.checksum == checksum else None
+
+    def _is_accepted(self, dispute: _Dispute | None) -> bool:
+        return dispute is not None and self._notebook is not None and self._notebook.read_note(DISPUTED) is None
 
     def _load_at_start(self, state: bytes) -> None:
         """Give the machine a saved `state`, unless its log has done so. Raises MachineFailed."""
@@ -185,10 +201,8 @@ class Reproduction:
         if replayed is not None and replayed.checksum == checksum and recorded in (None, replayed):
             return
 
-        earlier = None if self._stored is None else self._stored.dispute
-        if earlier is not None and earlier.checksum != checksum:
-            earlier = None
-        if earlier is not None and self._notebook is not None and self._notebook.read_note(DISPUTED) is None:
+        earlier = self._dispute_on(checksum)
+        if self._is_accepted(earlier):
             self._load(state, has_log=replayed is not None)
             self.has_left_log = replayed is not None
             self._log.warning("the note on a disputed state has been deleted, so the member has loaded that state")
@@ -208,6 +222,8 @@ class Reproduction:
             self._compare_with_log(checksum, loaded, replayed)
         elif not (may_differ and loaded.is_like(self._checked.likeness(checksum))):
             self._refuse(dispute, _NOT_REPRODUCED)
+        elif replayed is None:
+            self._log.warning("the loaded state has other bytes and may be of another `save`, so `load` is not checked")
         if replayed is not None and not replayed.is_like(loaded) and not self.has_left_log:
             reason = "the state machine has another state from its log than from loading its saved state"
             self._refuse(

@@ -521,6 +521,7 @@ Inv == leader = "node2" => leader # "node1"
         ("[][x > 0]_(x = 2)", False),  # it first changes in the second step
         ("[][FALSE]_h", False),
         ("[][h' = h]_h", False),
+        (r"[][\A k \in DOMAIN r : x > 0 => r'[k] = r[k]]_r", False),
         ("[][h' > h]_h /\\ []<>(x = 1)", False),
         ("WF_h(Wrap)", True),
         ("WF_x(x = 1 /\\ Wrap)", False),

@@ -11,7 +11,7 @@ import tempfile
 from functools import partial
 
 import pytest
-from comitia.impl.runtime import MachineFailed, back_up, connect, open_client, recover, restore, survey
+from comitia.impl.runtime import MachineFailed, back_up, connect, open_client, recover, reproduction, restore, survey
 from comitia.impl.runtime.errors import NotReproduced
 from comitia.impl.runtime.snapshots.files import LARGE_STATE_BYTES
 
@@ -266,7 +266,7 @@ def test_the_operator_confirms_a_setting_that_changes_commands_or_bytes(tmp_path
 
 @pytest.mark.pinned("Forgetting", "DigestedJobs")
 @pytest.mark.parametrize("machine", [Forgetting, DigestedForgetting, DigestedJobs])
-def test_a_state_from_a_peer_is_checked_too(tmp_path, machine):
+def test_a_state_from_a_peer_is_checked_too(tmp_path, monkeypatch, machine):
     def with_a_right_load():
         instance = machine()
         instance.load = partial(Jobs.load, instance)
@@ -289,10 +289,12 @@ def test_a_state_from_a_peer_is_checked_too(tmp_path, machine):
             with pytest.raises(NotReproduced, match="a peer's state"):
                 await asyncio.wait_for(cluster.replicas["n3"].run(), PATIENCE_SECONDS)
             await cluster.stop("n3")
-            with pytest.raises(NotReproduced):
+            if machine is Forgetting:  # An edit of `save` that changes no byte cures nothing.
+                monkeypatch.setattr(reproduction, "digest_of", lambda _text: "edited")
+            with pytest.raises(NotReproduced, match=r"delete .*disputed"):
                 await cluster.start("n3")
                 await asyncio.wait_for(cluster.replicas["n3"].run(), PATIENCE_SECONDS)
-            await cluster.stop("n3")
+            await cluster.stop()
 
     run(main)
 
