@@ -9,6 +9,8 @@ from functools import partial
 from typing import Any
 
 from ...impl import agreement, hotstuff, pbft, tendermint
+from ...impl.common.paper_cores import is_paper_core, kind_of_message
+from ...impl.pbft import general_tracing
 from ...impl.pbft.tracing import make_header
 from ...impl.signing import Authentication, Scheme, SymmetricKeyring
 from ...impl.simulator.adapters import AgreementAdapter, PbftAdapter
@@ -97,6 +99,8 @@ class PbftDriver(ByzantineDriver):
             raise ValueError("the configuration needs at least one client")
         self._make_core = setup.core_or(pbft.PbftCore)
         self._tracer = pbft.Tracer(self.config)
+        self._states: dict[str, pbft.Snapshot] = {}
+        """The state of each paper core before its next input."""
         self.clients = {name: pbft.ClientCore(name, self.config, self.keys(name)) for name in self.config.clients}
         self._quorums = {name: PbftQuorums(self.config, self.keys(name)) for name in setup.founders}
         self._queue: deque[tuple[Call, str | None]] = deque()
@@ -109,6 +113,9 @@ class PbftDriver(ByzantineDriver):
         service = self.services[name]
         core = self._make_core(name, self.config, self.keys(name), durable)
         self.events += self._tracer.started(core)
+        if is_paper_core(core):
+            self._states[name] = core.snapshot()
+            self.general_events.append(general_tracing.restart_event(name, self._states[name]))
         send = partial(self.network.send, name)
         observe = partial(self._observe, name)
         self.adapters[name] = PbftAdapter(core, durable, send, observe, _Executor(service))
@@ -119,6 +126,8 @@ class PbftDriver(ByzantineDriver):
         adapter = self.adapters[name]
         executor = adapter.application
         events = [] if name in self.faulty else self._tracer.stepped(adapter.core, executor.current_input, effects)
+        if name in self._states and name not in self.faulty:
+            self._trace_generally(name, effects)
 
         for violation in self._quorums[name].violations(adapter.core, executor.current_input, effects):
             self.services[name].history.report(violation)
@@ -126,6 +135,14 @@ class PbftDriver(ByzantineDriver):
             executor.requests = deque(effects.apply.requests)
             executor.current_input = pbft.Outcome(())
         self.stepped(name, effects, events)
+
+    def _trace_generally(self, name: str, effects: pbft.Effects) -> None:
+        core = self.adapters[name].core
+        before, after = self._states[name], core.snapshot()
+        self._states[name] = after
+        self.general_events += general_tracing.derive_events(name, core.config, before, effects, after)
+        kinds = (kind_of_message(send.message) for send in effects.send)
+        self.added_kinds.update(filter(general_tracing.is_added_kind, kinds))
 
     def tick(self, name: str) -> None:
         self.adapters[name].application.current_input = None
@@ -186,6 +203,8 @@ class PbftDriver(ByzantineDriver):
         self.events.append(self._tracer.accept_reply(client, request, application.context.index))
 
     def header(self) -> Header:
+        if self.added_kinds:
+            return general_tracing.make_header(self.config, self.faulty)
         # Idle clients would only widen the diagram.
         active = tuple(name for name, client in self.clients.items() if client.timestamp)
         return make_header(replace(self.config, clients=active), self.faulty, self.commands)

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, TypeAlias, TypeVar
 
+from ...impl.common.paper_cores import is_paper_core
 from ...impl.protocols import PROTOCOLS
 from ...impl.raft import Membership
 from ...impl.replication import Compaction, Proposal
@@ -94,8 +95,8 @@ class Cluster:
         setup = Setup(protocol, _checked_names(names), machine, core, config, seed, self.observe)
         self._driver = self._DRIVERS[PROTOCOLS[protocol].interface](setup)
         self._network = self._driver.network
-        self._partitions: dict[int, dict[str, int]] = {}
-        """The network's `sides` after each change, by the number of events before it."""
+        self._partitions: list[tuple[int, int, dict[str, int]]] = []
+        """For each change of the network: the numbers of `events` and `general_events` before it, and its `sides`."""
         for name in self.names:
             self._driver.start(name)
 
@@ -329,7 +330,7 @@ class Cluster:
 
     def _set_sides(self, sides: dict[str, int]) -> None:
         if sides != self._network.sides:
-            self._partitions[len(self._driver.events)] = sides
+            self._partitions.append((len(self._driver.events), len(self._driver.general_events), sides))
         self._network.sides = sides
 
     def crash(self, name: str | None) -> None:
@@ -408,8 +409,11 @@ class Cluster:
             wanted["dest"] = self._group(dest)
         if kind is not None:
             kinds = [message_type.__name__ for message_type in self._driver.message_types]
+            kinds += sorted(added.__name__ for added in self._driver.added_kinds)
             kind_name = kind.__name__ if isinstance(kind, type) else kind
-            if kind_name not in kinds:
+            # A copy of a paper core may not yet have sent a message of its own class.
+            is_own_class = isinstance(kind, type) and is_paper_core(self._driver.setup.core)
+            if kind_name not in kinds and not is_own_class:
                 raise ValueError(f"{self.protocol} has no message {kind_name!r}; its kinds are {', '.join(kinds)}")
             wanted["kind"] = [kind_name]
         return lambda packet: all(getattr(packet, name) in values for name, values in wanted.items())
@@ -490,9 +494,11 @@ class Cluster:
             service.check_contract(driver.setup.machine)
         if any_service := next(iter(driver.services.values()), None):
             any_service.check_reloading(driver.setup.machine)
-        positions = [position for position, event in enumerate(driver.events) if event.node not in driver.faulty]
-        events = [driver.events[position] for position in positions]
-        partitions = [(bisect_left(positions, start), self._groups(sides)) for start, sides in self._partitions.items()]
+        recorded = driver.general_events if driver.added_kinds else driver.events
+        changes = {general if driver.added_kinds else start: sides for start, general, sides in self._partitions}
+        positions = [position for position, event in enumerate(recorded) if event.node not in driver.faulty]
+        events = [recorded[position] for position in positions]
+        partitions = [(bisect_left(positions, start), self._groups(sides)) for start, sides in changes.items()]
         return _Run(driver.header(), events, driver.history.violation, partitions)
 
     def _groups(self, sides: dict[str, int]) -> list[list[str]]:

@@ -72,6 +72,10 @@ class Driver(ABC):
         self.commands: set[bytes] = set()
         """The commands that were proposed, for the constants in the trace's header."""
         self.events: list[Event] = []
+        self.added_kinds: set[type] = set()
+        """The kinds of messages that a copy of a paper core is known to add."""
+        self.general_events: list[Event] = []
+        """A paper core's events for the rules of any implementation. They replace `events` if it adds messages."""
 
     @abstractmethod
     def boot(self, name: str, disk: Any) -> None:
@@ -79,7 +83,7 @@ class Driver(ABC):
 
     @abstractmethod
     def header(self) -> Header:
-        """Return the header of the trace so far."""
+        """Return the header of the trace so far, which is that of `general_events` if there are `added_kinds`."""
 
     @abstractmethod
     def leader(self) -> str | None:

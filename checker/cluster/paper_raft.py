@@ -1,14 +1,18 @@
-"""The driver of `PaperRaft` and its copies. It gives one input at a time, and derives a trace for Raft.tla."""
+"""The driver of `PaperRaft` and its copies. It gives one input at a time, and derives a trace for Raft.tla.
+
+If a copy adds messages, the trace is for RaftGeneral.tla.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection
 from enum import Enum
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...impl import raft
 from ...impl.common.paper_cores import is_paper_core
+from ...impl.raft import general_tracing
 from ...impl.raft.tracing import PAPER_MESSAGE_TYPES, crash_event, derive_events, make_header, restart_event
 from ...impl.replication import Proposal, Receipt, Tick
 from ...impl.simulator.adapters import PaperRaftAdapter
@@ -17,6 +21,16 @@ from .crash_tolerant import MIN_HEARTBEATS_PER_TIMEOUT, RAFT_CONFIG, TIMEOUT_TIC
 from .driver import Driver, Setup
 
 PAPER_CONFIG = raft.Config(heartbeat_ticks=RAFT_CONFIG.heartbeat_ticks)
+LONE_TIMEOUTS = 5
+"""The time for which only the favoured member ticks, in shortest election timeouts. It allows for two campaigns."""
+
+
+class _Forwarded(NamedTuple):
+    """A proposal that a member has passed on to its leader, when the cluster had `committed` entries."""
+
+    command: bytes
+    committed: int
+    context: object
 
 
 def raft_driver(setup: Setup) -> Driver:
@@ -37,14 +51,22 @@ class PaperRaftDriver(CrashTolerantDriver):
         self.timeout_ticks = max(TIMEOUT_TICKS, MIN_HEARTBEATS_PER_TIMEOUT * self.config.heartbeat_ticks)
         self._waiting: dict[str, dict[raft.Position, object]] = {}
         """For each leader, the contexts of the proposals that it has not yet applied."""
+        self._forwarded: dict[str, list[_Forwarded]] = {}
+        self._favoured_ticks = 0
+        """The calls of `favour` since the last election."""
+        self.added_kinds = general_tracing.named_added_kinds(self._make_core)
 
     def boot(self, name: str, disk: raft.DurableState | None) -> None:
         durable = disk or raft.DurableState()
         core = self._make_core(name, self._peers(name), self.config, self._draw_timeout, durable)
         self.adapters[name] = PaperRaftAdapter(core, durable, partial(self.network.send, name))
         self._waiting[name] = {}
-        if disk is not None:
+        self._forwarded[name] = []
+        if disk is None:
+            self.general_events.append(general_tracing.start_event(name, self.setup.founders))
+        else:
             self.events.append(restart_event(name, core.snapshot()))
+            self.general_events.append(general_tracing.restart_event(name, core.snapshot()))
 
     def stop(self, name: str) -> None:
         self.events.append(crash_event(name))
@@ -62,7 +84,14 @@ class PaperRaftDriver(CrashTolerantDriver):
         effects = self._call_core(name, inputs)
         adapter.carry_out(effects)
         self._answer_calls(name, effects)
-        self.stepped(name, effects, derive_events(name, inputs[0], before, effects, adapter.core.snapshot()))
+        cause, after = inputs[0], adapter.core.snapshot()
+        if after.role is raft.Role.LEADER and before.role is not raft.Role.LEADER:
+            self._favoured_ticks = 0
+
+        self.added_kinds.update(filter(general_tracing.is_added_kind, map(type, effects.send)))
+        received = cause.message if isinstance(cause, Receipt) else None
+        self.general_events += general_tracing.derive_events(name, received, before, effects, after)
+        self.stepped(name, effects, [] if self.added_kinds else derive_events(name, cause, before, effects, after))
         return effects
 
     def _call_core(self, name: str, inputs: tuple[Any, ...]) -> raft.Effects:
@@ -75,10 +104,13 @@ class PaperRaftDriver(CrashTolerantDriver):
             case [Proposal(command, context)]:
                 self.commands.add(command)
                 effects = core.propose(command)
-                if effects.position is None:
-                    self._give_up([context], "refused")
-                else:
+                if effects.position is not None:
                     self._waiting[name][effects.position] = context
+                elif effects.refused is None and effects.send:
+                    committed = max(other.commit_index for other in self.cores.values())
+                    self._forwarded[name].append(_Forwarded(command, committed, context))
+                else:
+                    self._give_up([context], "refused")
                 return effects
         raise ValueError(f"a core of figure 2 takes one Tick(), Receipt or Proposal at a time, not {list(inputs)}")
 
@@ -87,12 +119,23 @@ class PaperRaftDriver(CrashTolerantDriver):
         for committed in effects.apply:
             context = waiting.pop(raft.Position(committed.index, committed.entry.term), None)
             if isinstance(committed.entry.value, bytes):
+                context = self._take_forwarded(name, committed) if context is None else context
                 self._apply(name, committed.index, committed.entry.value, context)
         if self.adapters[name].core.role is not raft.Role.LEADER:
             self._give_up(waiting.values(), "unknown")
             waiting.clear()
 
+    def _take_forwarded(self, name: str, committed: raft.CommittedEntry) -> object:
+        """Return the context of the oldest forwarded proposal that this entry may hold, or None."""
+        for forwarded in self._forwarded[name]:
+            if forwarded.command == committed.entry.value and forwarded.committed < committed.index:
+                self._forwarded[name].remove(forwarded)
+                return forwarded.context
+        return None
+
     def header(self) -> Header:
+        if self.added_kinds:
+            return general_tracing.make_header(self.setup.founders)
         return make_header(self.setup.founders, self.commands)
 
     def _is_majority(self, names: Collection[str]) -> bool:
@@ -122,8 +165,12 @@ class PaperRaftDriver(CrashTolerantDriver):
         return reasons + super().obstacles(member)
 
     def favour(self, name: str) -> None:
-        """Tick only `name`. Without `check_quorum`, no other member is loyal to the old leader."""
-        self.tick(name)
+        """Tick only `name`. If that fails, an added pre-vote may keep the others loyal until their own timeouts."""
+        self._favoured_ticks += 1
+        if self.added_kinds and self._favoured_ticks > LONE_TIMEOUTS * self.timeout_ticks:
+            super().favour(name)
+        else:
+            self.tick(name)
 
 
 def _end_of_log(state: raft.Snapshot) -> tuple[int, int]:

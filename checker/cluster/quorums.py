@@ -13,8 +13,11 @@ from typing import Any
 
 from ...impl import agreement, pbft
 from ...impl.agreement.certificates import Certificate, Electorate, is_certified
+from ...impl.common.paper_cores import is_paper_core, kind_of_message
 from ...impl.hotstuff.messages import GENESIS_CERTIFICATE
 from ...impl.pbft.certificates import is_prepared, is_stable
+from ...impl.pbft.general_tracing import is_added_kind, parts_of
+from ...impl.pbft.messages import fault_of_batch
 from ...impl.signing import Authentication, Signed, Votes, signers_of
 
 
@@ -34,15 +37,19 @@ class PbftQuorums:
         # The highest view for which each sender has sent a VIEW-CHANGE.
         self._views_asked: dict[str, int] = {}
         self._view = 0
+        # The digests that added messages have named. Such a message may prove a commit in a way that is unknown here.
+        self._vouched: set[bytes] = set()
 
     def violations(self, core: pbft.PbftCore, message: object, effects: pbft.Effects) -> Iterator[str]:
         """Take note of a step, and describe each quorum that it lacks. `message` is None for a tick."""
         if isinstance(message, Signed) and effects.refused is None and self._keys.is_authentic(message):
             self._note(message.sender, message.content)
+        if message is not None and effects.refused is None and is_paper_core(core):
+            self._note_added(message)
         if effects.persist is not None:
             yield from self._check_certificates(effects.persist)
             yield from self._check_view(message, effects.persist.view)
-        if (batch := effects.apply) is not None:
+        if (batch := effects.apply) is not None and batch.digest not in self._vouched:
             # A quorum must be of one view, so take the view with the most COMMITs. The replica's own always counts.
             voters = max(self._commits[batch.sequence, batch.digest].values(), key=len, default={self._name})
             if len(voters) < self._commits_needed(core):
@@ -60,6 +67,19 @@ class PbftQuorums:
             self._commits[content.sequence, content.digest].setdefault(content.view, {self._name}).add(sender)
         elif isinstance(content, pbft.ViewChange):
             self._views_asked[sender] = max(content.view, self._views_asked.get(sender, 0))
+
+    def _note_added(self, message: object) -> None:
+        if isinstance(message, pbft.Outcome) or not is_added_kind(kind_of_message(message)):
+            return
+        for part in parts_of(message):
+            if isinstance(part, bytes):
+                self._vouched.add(part)
+            elif isinstance(part, tuple) and fault_of_batch(part, self._config) is None:
+                self._vouched.add(pbft.digest_of(part))
+            elif (
+                isinstance(part, Signed) and isinstance(part.content, pbft.ViewChange) and self._keys.is_authentic(part)
+            ):
+                self._note(part.sender, part.content)
 
     def _check_certificates(self, persist: pbft.Persist) -> Iterator[str]:
         for slot in persist.slots:

@@ -50,9 +50,9 @@ stage of Raft and PBFT is no search: the package `alone` tests one core among ma
 Some of these files have helpers: `moves` and `choices` for `handlers`; `forms` and `introspection` for `freezing`;
 `state_arrays`, `property_checker` and `beam` for `search`; `forbidden_calls` for `monitor`; `order_hooks` for `orders`;
 `wandering` for `walk`; `raft_copies` for `simulations`; `recorded_runs` and `edited_rules` for these and `alone`; and
-`saved_runs` and `diagram` for `replay`.
+`saved_runs`, `stalls` and `diagram` for `replay`.
 
 `system`, `properties` and `api` are the user's interface. `targets` and `subclasses` load what the user names, and
-`cores` wraps the bundled protocols as systems. `display`, `answer` and `errors` format values, the top of the HTML
-page, and failures. Unchanged asyncio programs are tested by the package `checker/hosts`, and not here.
+`cores` wraps the bundled protocols as systems. `added_messages` watches a copy of a paper core. `display`, `answer` and
+`errors` format values, the top of the HTML page, and failures. Unchanged asyncio programs are tested by the package `checker/hosts`, and not here.
 """

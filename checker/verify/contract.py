@@ -5,6 +5,7 @@ from __future__ import annotations
 RULES = {
     "RecoverAfterRestart": "A core that starts from its disk keeps the promises that it has made before the crash.",
     "SendOnlyDurable": "A vote or an acknowledgement leaves only if the disk has what it reports.",
+    "WriteEveryChange": "The writes add up to the server's term, vote and log.",
     "DropFalseSignatures": "A replica verifies a signature before it saves it or sends it on.",
 }
 

@@ -28,6 +28,14 @@ class RunDiagram:
     def add_empty_step(self) -> None:
         self._actors.append(None)
 
+    def add_skipped_steps(self, step: int) -> None:
+        """Add one row for many steps. The messages that are in flight after them get arrows from that row."""
+        self.add_empty_step()
+        self._in_flight = {}
+        for number in self._run.network:
+            sent = self._run.rules.moves.by_number[number]
+            self._in_flight.setdefault(sent, []).append(self._add_arrow(step, sent))
+
     def add_step(self, step: int, move: Move | None, output: Output) -> None:
         """Add the step with this number, and its messages. `move` is None for the start of the run."""
         if move is None or move.kind is LOSE:

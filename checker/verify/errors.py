@@ -33,6 +33,10 @@ class CodeError(SpecError):
     exit_code = exit_codes.EVALUATION_ERROR
 
 
+class FirstAddedMessage(BaseException):
+    """Ends the check of a paper core that turns out to add messages; see `added_messages.py`."""
+
+
 def is_under_test(file: str) -> bool:
     """Return False for the files of the checker and of the standard library."""
     is_standard = file.startswith((_STANDARD, "<frozen")) and "-packages" not in file
@@ -83,7 +87,7 @@ def reportable(failure: BaseException) -> BaseException:
     """Return an exception that is a bug of the code under test. Raise it again if it must end the search instead."""
     if isinstance(failure, SpecError):
         raise failure.located(failure_span(failure))
-    if isinstance(failure, MemoryError | KeyboardInterrupt) or type(failure).__name__ == "BdbQuit":
+    if isinstance(failure, MemoryError | KeyboardInterrupt | FirstAddedMessage) or type(failure).__name__ == "BdbQuit":
         raise failure
     return failure
 

@@ -213,8 +213,9 @@ class Driver:
         # A message is as good as lost if it can stay undelivered in a set, or be pushed out of a full network. In the
         # meantime it is still there, though, and a property that reads the messages would see it.
         is_lossy = system.keeps_messages or (system.capacity != math.inf and not system.ordered)
-        self._may_lose_all = system.losses == math.inf or (is_lossy and not reads_messages)
-        """True if any message may fail to arrive, at no cost in any budget."""
+        is_free = system.losses == math.inf or (is_lossy and not reads_messages)
+        self._may_lose_all = is_free and not system.traces_losses
+        """True if any message may fail to arrive, at no cost in any budget and without a step of the specification."""
 
     def give(self, host: Host, move: Move, choices: Choices, *, reads_events: bool = True) -> Output:
         """Change `host` by one move. `choices` also decides where handlers are cut short by a crash.
@@ -228,6 +229,9 @@ class Driver:
         self.output = output
         self.choices = choices
         self.reads_events = reads_events
+
+        if move.kind is LOSE and self.system.traces_losses:
+            output.effects.append((TRACE, self._loss_event(move)))
 
         # A handler always runs to its end, since it could catch an exception that stood for a crash. A crash within it
         # drops the later effects instead, and the loop goes on with the restart.
@@ -261,6 +265,19 @@ class Driver:
             host.past += ((original_move, choices.taken[earlier_choices:]),)
         self.host = Host("")
         return output
+
+    def _loss_event(self, move: Move) -> str:
+        """Return the event that the loss of a message stands for. No node takes that step."""
+        assert self.system.spec is not None
+        loss = self.system.spec.loss
+        if isinstance(loss, str):
+            return json.dumps({"action": loss})
+        step = call_user_code("`loss`", loss, move.source, move.node, self.freezer.thaw(move.payload))
+        match step:
+            case str(action), Mapping() as args:
+                return json.dumps({"action": action, "args": as_json(args)})
+        expected = "the name of an action, and a dictionary of its arguments"
+        raise CodeError("`loss` returns no step", function_span(loss), expected=expected, got=f"{step!r:.80}")
 
     def _choose_crash(self, move: Move, effects: list[tuple[str, Any]], may_finish: bool) -> int | None:
         """Return the number of a handler's effects that happen before a crash, or None for no crash."""

@@ -25,10 +25,11 @@ from .diagram import RunDiagram
 from .display import distinct, key_of, snapshot, text_of, value_of
 from .errors import Line, call_user_code, function_span, spans_under_test
 from .moves import FORGE, HANDLERS, Move, Output
-from .properties import progress_of
+from .properties import Property, progress_of
 from .rules import Network
 from .run import Run, Step
 from .saved_runs import FORMAT
+from .stalls import loop_of
 from .suffix import run_suffix
 from .variations import CHANCES
 from .walk import Walk
@@ -43,6 +44,8 @@ class Replay:
 
     def __init__(self, run: Run) -> None:
         self.run = run
+        self.loop_length = 0
+        """The number of last steps that show the loop of a system that seems stuck."""
         self._rules = run.rules
         self.shown: list[check_result.Step] = []
         self.exported: list[check_result.Step] = []
@@ -90,16 +93,42 @@ class Replay:
                 return step["step"]
         return None
 
-    def add_suffix(self, seed: int) -> None:
-        """Add the suffix without faults of a hunt, and show where it ends."""
+    def add_suffix(self, seed: int, scout: Walk) -> None:
+        """Add the suffix without faults of a hunt. Show where it ends or, if it seems stuck, one round of its loop.
+
+        Only its end tells which steps those are, so the new walk `scout` takes the whole run first.
+        """
         self.saved["suffix"] = seed
         if not isinstance(self.run, Walk) or self.run.finding is not None:
             return
         progress = progress_of(self.run.system)
-        if progress is not None:
-            run_suffix(self.run, progress, seed)
-            self.diagram.add_empty_step()
-            self._record_state(f"a suffix without faults, of length {self.run.suffix_steps:,}", None)
+        if progress is None:
+            return
+        walk = self.run
+        loop = self._find_loop(scout, progress, seed)
+        self.loop_length = len(loop)
+
+        def watch(_turn: int, move: Move, output: Output) -> None:
+            if walk.suffix_steps == loop.start:
+                self._skip_to(loop.start)
+            elif walk.suffix_steps - 1 in loop:
+                self._observe(move, output)
+
+        run_suffix(walk, progress, seed, watch if loop else None)
+        if not loop:
+            self._skip_to(walk.suffix_steps)
+
+    def _find_loop(self, scout: Walk, progress: Property, seed: int) -> range:
+        steps: list[tuple[int, Move]] = []
+        Replay(scout).follow(self.saved)
+        self._rules.driver.trace_stacks = self._trace_stacks
+        run_suffix(scout, progress, seed, lambda turn, move, _: steps.append((turn, move)))
+        is_stuck = scout.finding is not None and scout.finding.verdict is check_result.Verdict.DEADLOCK
+        return loop_of(steps) if is_stuck else range(0)
+
+    def _skip_to(self, suffix_steps: int) -> None:
+        self.diagram.add_skipped_steps(len(self.shown))
+        self._record_state(f"a suffix without faults, of length {suffix_steps:,}", None)
 
     def _moves_titled(self, title: str, draw: int | None) -> list[Move]:
         """Return the possible moves with a title. There are several if different messages look the same."""

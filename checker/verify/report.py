@@ -135,6 +135,9 @@ class Report:
             rule = f"broken rule: {breach.name}. {breach.comment or ''}".rstrip()
             self._explanation = f"{self._explanation}\n\n{rule}".lstrip()
 
+    def add_note(self, text: str) -> None:
+        self._next_steps.append(text)
+
     def suggest_reporting(self, reporter: str) -> None:
         """Say what to do if the specification has missed a step of a subclass."""
         self._next_steps.append(
@@ -150,8 +153,9 @@ class Report:
         )
 
     def _all_notes(self) -> Iterator[str]:
-        yield from self._notes()
-        yield from self._next_steps
+        notes = list(self._notes())
+        yield from notes
+        yield from (text for text in self._next_steps if text not in notes)
 
     def _exercised_notes(self) -> Iterator[str]:
         if self.exercised is None:

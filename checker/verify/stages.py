@@ -125,6 +125,8 @@ class Stages(Report):
             total.generated += report.result.stats.generated
             total.distinct += report.result.stats.distinct
             total.depth = max(total.depth, report.result.stats.depth)
+        if self._subclass is not None and self._subclass.added is not None:
+            self._warn(*self._subclass.added.unsent())
         self._conclude(excused)
         return self
 
@@ -185,8 +187,10 @@ class Stages(Report):
         """Return True if the test of one core alone stands in for a model.
 
         That test compares the core with the specification. A copy may be wrong itself, which only a cluster can show.
+        Its peers send no added message on their own.
         """
-        return model.is_redundant and self._tests_alone and not self._folder.is_copy
+        adds_messages = self._subclass is not None and self._subclass.adds_messages
+        return model.is_redundant and self._tests_alone and not self._folder.is_copy and not adds_messages
 
     def _test_alone(self, seeds: range) -> _Outcome:
         alone = self._alone

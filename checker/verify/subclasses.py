@@ -22,6 +22,7 @@ from ...impl.tendermint import TendermintCore
 from ...impl.zab import ZabCore
 from ...model.diagnostics import InputError, did_you_mean
 from ..results.decision import read_labels
+from .added_messages import AddedMessages
 from .errors import function_span, short_path
 from .system import ACCEPTED_DOUBTS
 from .targets import import_again, variables_of
@@ -68,6 +69,12 @@ class Subclass:
         self._methods = list(self._own_methods())
         self._refuse_misspellings()
         self.accepted = self._read_accepted()
+        is_watched = self.is_paper and needs_models and not _is_bundled(self.core.__module__)
+        self.added = AddedMessages(protocol, self.core) if is_watched else None
+
+    @property
+    def adds_messages(self) -> bool:
+        return self.added is not None and bool(self.added.kinds)
 
     def _read_accepted(self) -> tuple[str, ...]:
         """Return the labels of the doubts that the class accepts. Raise InputError if one can accept nothing."""
@@ -79,6 +86,8 @@ class Subclass:
     @property
     def make_core(self) -> Any:
         """The constructor of a server. A Paxos server has one `PaxosCore` for each slot of its log."""
+        if self.added is not None:
+            return self.added.core
         return partial(PaxosLog, make_slot=self.core) if self._base is PaxosCore else self.core
 
     @property
@@ -86,6 +95,8 @@ class Subclass:
         if self.is_paper:
             file = getattr(inspect.getmodule(self.core), "__file__", None)
             place = short_path(file) if file else self.core.__module__
+            if self.added is not None and self.adds_messages:
+                return f"{self.name} in {place} {self.added.summary}"
             return f"{self.name} in {place} is a core of the paper's algorithm, so no stage uses an extension"
         inherited = (name for name, _ in self._methods if hasattr(self._base, name))
         overridden = [name for name in inherited if getattr(self.core, name) is not getattr(self._base, name)]

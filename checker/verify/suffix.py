@@ -8,15 +8,15 @@ many rounds, the system seems stuck, and that becomes the walk's finding.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection
-from dataclasses import dataclass
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
 from ..results.check_result import Verdict
 from .choices import RandomChoices
 from .errors import function_span
-from .moves import REQUEST, SEND, TIMER, Move
+from .moves import REQUEST, SEND, TIMER, Move, Output
 from .properties import Property, convergence_of
 from .run import Finding
 from .walk import Walk
@@ -30,9 +30,11 @@ _DELIVERIES_PER_LINK = 20
 """Limits the deliveries of one round of a suffix, so that timers expire even if the nodes never stop answering."""
 _PROBE_INDEX = -1
 """Stands for the index of a probe, which is not among the system's requests."""
+Watcher = Callable[[int, Move, Output], None]
+"""Gets each step of a suffix, with the number of its round. The walk's `network` then has the messages in flight."""
 
 
-def run_suffix(walk: Walk, progress: Property, seed: int) -> None:
+def run_suffix(walk: Walk, progress: Property, seed: int, watch: Watcher | None = None) -> None:
     """Continue a walk until `progress` holds, or else set its finding."""
     system = walk.system
     rng = Random(seed)
@@ -46,9 +48,9 @@ def run_suffix(walk: Walk, progress: Property, seed: int) -> None:
     # A new request can hide a stall, by making the nodes repeat what one has missed. So `converged` must hold first.
     converged = convergence_of(system)
     if converged is not None:
-        _Phase(walk, converged, names, queue, rng).run(probes=deque(), requests=[])
+        _Phase(walk, converged, names, queue, rng, watch).run(probes=deque(), requests=[])
     if walk.finding is None:
-        _Phase(walk, progress, names, queue, rng).run(probes=deque(system.probes), requests=requests)
+        _Phase(walk, progress, names, queue, rng, watch).run(probes=deque(system.probes), requests=requests)
 
 
 def _messages_in_flight(walk: Walk) -> deque[Move]:
@@ -71,11 +73,15 @@ class _Phase:
     queue: deque[Move]
     """The messages in flight, oldest first."""
     rng: Random
+    watch: Watcher | None
+    _turn: int = 0
+    _postponed: list[Move] = field(default_factory=list)
 
     def run(self, probes: deque[tuple[Any, Collection[str]]], requests: list[Move]) -> None:
         """Take rounds until the goal holds. Probes become rarer, so that some are left after a slow recovery."""
         probe_at = 0
         for turn in range(SUFFIX_ROUNDS):
+            self._turn = turn
             # Ask only after the last timeout has had its effect. A leader that is being replaced may lose a request.
             self._deliver()
             if probes and turn >= probe_at and self._try_probe(*probes[0]):
@@ -110,18 +116,21 @@ class _Phase:
         self.walk.suffix_steps += 1
         self.queue.extend(sent for sent in output.effects_of(SEND) if sent.node in self.names)
         self.walk.check_properties()
+        if self.watch is not None:
+            self.walk.network = self.walk.rules.network_of((*self._postponed, *self.queue), ())
+            self.watch(self._turn, move, output)
         return True
 
     def _deliver(self) -> None:
         """Deliver the queued messages and the answers to them. Those that a node postpones stay at the front."""
-        postponed: list[Move] = []
         for _ in range(_DELIVERIES_PER_LINK * len(self.names) ** 2):
             if not self.queue:
                 break
             move = self.queue.popleft()
             if not self._give(move):
-                postponed.append(move)
-        self.queue.extendleft(reversed(postponed))
+                self._postponed.append(move)
+        self.queue.extendleft(reversed(self._postponed))
+        self._postponed.clear()
 
     def _try_probe(self, request: object, nodes: Collection[str]) -> bool:
         """Offer a probe to its nodes in random order, until one takes it. Return False if none does."""

@@ -40,11 +40,16 @@ class Byzantine:
 
 @dataclass(frozen=True)
 class Spec:
-    """A TLA+ module that must allow the events of `Context.trace`. The mapping is found as for `comitia validate`."""
+    """A TLA+ module that must allow the events of `Context.trace`. The mapping is found as for `comitia validate`.
+
+    `loss` names the action that each lost message stands for. It may be a function of the sender, the receiver and the
+    message, which returns that name and a dictionary of the action's arguments.
+    """
 
     module: str | os.PathLike[str]
     constants: Mapping[str, Any] = field(default_factory=dict)
     mapping: str | os.PathLike[str] | None = None
+    loss: str | Callable[[str, str, Any], tuple[str, Mapping[str, Any]]] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -82,6 +87,7 @@ class System:
         self._check_types()
         self._check_bounds()
         self._check_requests()
+        self._check_loss()
 
     def _check_types(self) -> None:
         for name, (expected_type, description) in _TYPES.items():
@@ -124,6 +130,18 @@ class System:
         for name in named_nodes:
             if name not in self.nodes:
                 raise ConfigError(f"the system has no node {name!r}", hint=did_you_mean(str(name), self.nodes))
+
+    def _check_loss(self) -> None:
+        if self.spec is None or (loss := self.spec.loss) is None:
+            return
+        _require(isinstance(loss, str) or callable(loss), "spec.loss", "the name of an action, or a function", loss)
+        if self.capacity != math.inf:
+            problem = "`capacity` drops messages without a step, so `loss` of the spec cannot follow them"
+            raise ConfigError(problem, hint="bound the messages by `constraints` or `timeouts` instead")
+
+    @property
+    def traces_losses(self) -> bool:
+        return self.spec is not None and self.spec.loss is not None
 
     @property
     def faulty(self) -> list[str]:

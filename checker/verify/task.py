@@ -12,12 +12,15 @@ from ..results.check_result import Verdict
 from ..results.decision import Acceptance, ByList, Decision
 from ..targets.code_models import ALONE, paper_stage_sizes, stage_sizes
 from ..targets.protocol_folders import COPY_HINT, ProtocolFolder
-from .errors import CodeError
+from .errors import CodeError, FirstAddedMessage
 from .report import Report
 from .saved_runs import ALONE_FORMAT, SIMULATION_FORMAT, read_saved
 from .system import ACCEPTED_DOUBTS, System
 from .targets import CoreTarget, find_core_target
 from .verification import Verification
+
+GENERAL_MODULES = "RaftGeneral", "PBFTGeneral"
+"""These leave open all that safety does not depend on, so a step that they refuse is hardly ever intended."""
 
 
 class Task:
@@ -49,13 +52,18 @@ class Task:
 
     def run(self, progress: ProgressLine | None = None, seed: int = 0, hunt_seconds: float | None = None) -> None:
         """Do the task. Raise SpecError if the target is unknown, or its code cannot be searched."""
-        self._run(progress, seed, hunt_seconds)
+        try:
+            self._run(progress, seed, hunt_seconds)
+        except FirstAddedMessage:
+            self._run(progress, seed, hunt_seconds)
+        if self._subclass and self._subclass.adds_messages:
+            self.report.add_note(self._subclass.summary)
         folder = self._core_target and self._core_target.folder
         if not (self._subclass and folder and self.report.result.verdict is Verdict.ACTION):
             return
         if self._subclass.reporter is not None:
             self.report.suggest_reporting(self._subclass.reporter)
-        if not folder.is_copy:
+        if not folder.is_copy and self.report.result.violated not in GENERAL_MODULES:
             self.report.suggest_copy(folder.protocol)
 
     def decide(

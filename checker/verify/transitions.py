@@ -168,7 +168,8 @@ class Transitions:
 
         collect_young()
         if move.kind is LOSE:
-            return {(before, (), _NO_CHANGE): ()}
+            output = self.rules.driver.give(Host(before.name), move, Choices())
+            return {(before, (), Change(events=output.effects_of(TRACE))): ()}
         on_copy = partial(self._run_move, self._copy, before, move)
         outcomes = self._determinism.run(partial(all_choices, on_copy), blame)
         # An original must be built by taking its whole past again, so only states near the start are compared.

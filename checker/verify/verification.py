@@ -224,7 +224,7 @@ class Verification(Report):
             replay.saved["variant"] = variant
         with self._active():
             if replay.take(path.choices, path.steps) and path.suffix is not None:
-                replay.add_suffix(path.suffix)
+                replay.add_suffix(path.suffix, Walk(*self._parts))
             if replay.run.finding is None:
                 raise _unrepeatable_error(replay)
             self._report_replay(replay)
@@ -378,7 +378,7 @@ class Verification(Report):
         replay = Replay(run)
         impossible = replay.follow(saved)
         if impossible is None and "suffix" in saved:
-            replay.add_suffix(saved["suffix"])
+            replay.add_suffix(saved["suffix"], Walk(*self._parts))
             impossible = None if self.system.progress else "the suffix, since the system has no `progress`"
 
         count = len(replay.shown)
@@ -415,7 +415,10 @@ class Verification(Report):
             self._headline = f"the code raises {violated}"
         elif verdict is Verdict.DEADLOCK:
             self._headline = f"the system seems stuck: {violated} does not become true once the faults end"
-            self._explanation = f"This is only a suspicion: the run has ended after {SUFFIX_ROUNDS} rounds of timeouts."
+            self._explanation = f"{_loop_text(replay)}\n"
+            self._explanation += (
+                f"This is only a suspicion: the run has ended after {SUFFIX_ROUNDS} rounds of timeouts."
+            )
             self._explanation += "".join(f"\nThe constraint `{text}` may block it." for text in self.system.constraints)
         elif verdict is Verdict.ACTION and self.spec is not None:
             self._headline = f"the code takes a step that {violated} does not allow"
@@ -455,6 +458,14 @@ class Verification(Report):
             answer=self._answer,
             ends_in_violation=self._replay.run.finding is not None,
         )
+
+
+def _loop_text(replay: Replay) -> str:
+    last = len(replay.shown)
+    if not replay.loop_length:
+        return "The system has come to rest: no timer expires, and no node takes a message."
+    steps = f"Steps {last - replay.loop_length + 1} to {last} are" if replay.loop_length > 1 else f"Step {last} is"
+    return f"{steps} one round of what the system keeps doing."
 
 
 def _unrepeatable_error(replay: Replay) -> CodeError:

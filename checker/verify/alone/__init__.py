@@ -15,7 +15,7 @@ raft: Raft's harness. `raft_draws` draws recipes for inputs, which `raft_peers` 
 detects a core that needs other peers.
 
 paper_raft: the harness of a core of figure 2, with its peers in `paper_raft_peers` and its timer rules in
-`paper_raft_timer`.
+`paper_raft_timer`. `extended_raft` and `extended_raft_peers` adapt it to a copy that adds messages.
 
 pbft: PBFT's harness.
 """

@@ -50,6 +50,8 @@ class Harness(ABC):
         """The number of checks of each rule."""
         self.departures: dict[str, str] = {}
         """The first breach of each of `TIMER_RULES`."""
+        self.replaced_messages: set[str] = set()
+        """The kinds of made-up messages that a copy of a paper core does not take, since it has its own."""
 
     @classmethod
     def probe(cls, make_core: MakeCore) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from random import Random
 from typing import ClassVar
 
@@ -20,6 +20,7 @@ from ....impl.raft.tracing import (
     restart_event,
 )
 from ....impl.trace import Event, Header
+from .. import contract
 from ..cores.raft import entry_text
 from ..display import text_of
 from . import paper_raft_timer
@@ -57,7 +58,7 @@ class PaperRaftHarness(Harness):
     FOLLOWED = "Raft"
     MOVES = 50
     RULES: ClassVar[Mapping[str, str]] = {
-        "WriteEveryChange": "The writes add up to the server's term, vote and log.",
+        "WriteEveryChange": contract.RULES["WriteEveryChange"],
         "ApplyCommitted": "The state machine gets the committed entries in order, each once.",
         "SendWellFormed": "A server sends only well-formed messages of figure 2.",
         "ReturnPosition": "A leader returns the index and the term of a command's entry. Any other server refuses it.",
@@ -109,11 +110,13 @@ class PaperRaftHarness(Harness):
         self._applied = 0
         self._leader: str | None = None
         self._ticks_since_leader = TIMEOUT_TICKS
+        self.events += self._start_events()
+
+    def _start_events(self) -> list[Event]:
         if self.events:
-            self.events += crash_event(OWN), restart_event(OWN, self._state)
-        else:
-            arguments = {"i": OWN, "disk": disk_record(self._disk)}
-            self.events.append(Event(OWN, "StartFromDisk", arguments, observe_all(OWN, self._state)))
+            return [crash_event(OWN), restart_event(OWN, self._state)]
+        arguments = {"i": OWN, "disk": disk_record(self._disk)}
+        return [Event(OWN, "StartFromDisk", arguments, observe_all(OWN, self._state))]
 
     # Moves -----------------------------------------------------------------------------------------------------------
 
@@ -138,28 +141,42 @@ class PaperRaftHarness(Harness):
         self._ticks_since_leader += 1
         self._carry_out(Tick(), self._core.tick())
         if self._state.current_term != term:
-            detail = f"the core campaigns, although it has heard its leader {self._ticks_since_leader} ticks ago."
-            self.require("CampaignWithCause", self._ticks_since_leader >= HEARTBEAT_TICKS * 2, detail)
+            self._check_cause()
+
+    def _check_cause(self) -> None:
+        detail = f"the core campaigns, although it has heard its leader {self._ticks_since_leader} ticks ago."
+        self.require("CampaignWithCause", self._ticks_since_leader >= HEARTBEAT_TICKS * 2, detail)
 
     def _propose(self, command: bytes) -> None:
-        is_leader = self._state.role is Role.LEADER
+        was_leader = self._state.role is Role.LEADER
         effects = self._core.propose(command)
         self._carry_out(Proposal(command), effects)
+        self._check_position(command, was_leader, effects)
+
+    def _check_position(self, command: bytes, was_leader: bool, effects: Effects) -> None:
         position = effects.position
         if effects.refused is not None:
             self.require("ReturnPosition", position is None, "the core refuses a command, but returns a position.")
             return
         end = len(self._state.entries), self._state.current_term
-        is_right = is_leader and position is not None and (position.index, position.term) == end
+        is_right = was_leader and position is not None and (position.index, position.term) == end
+        is_right = is_right and self._state.entries[-1].value == command
         self.require("ReturnPosition", is_right, f"the core accepts a command, and returns {position}.")
 
     def _deliver(self, recipe: Json) -> None:
         message = self._peers.make(recipe, self._state)
-        if message is None:
-            return
+        if message is not None:
+            self._receive(message)
+
+    def _receive(self, message: Message) -> Effects:
         self._received.append(message)
         self.events.append(Event(OWN, "MessageArrives", {"i": OWN, "m": message_record(message)}, {}))
-        self._carry_out(Receipt(message), self._core.step(message))
+        effects = self._core.step(message)
+        self._carry_out(Receipt(message), effects)
+        self._check_term(message)
+        return effects
+
+    def _check_term(self, message: Message) -> None:
         term = self._state.current_term
         self.require("EnterLaterTerm", term >= message.term, f"the core stays in term {term}.")
         if isinstance(message, AppendRequest) and message.term == term:
@@ -169,15 +186,21 @@ class PaperRaftHarness(Harness):
         """Let time pass until the core campaigns. Messages of the kind `noise` must not stop it."""
         term = self._state.current_term
         for tick in range(SILENT_TICKS):
-            if noise and tick % (TIMEOUT_TICKS - 1) == 0:
-                sender = next(peer for peer in self._others if peer != self._state.voted_for)
-                self._deliver(NOISES[noise] | {"from": sender})
+            self._make_noise(noise, tick)
             self._tick()
             if self._state.current_term != term:
                 break
+        self._require_campaign(self._state.current_term != term, noise)
+
+    def _make_noise(self, noise: str | None, tick: int) -> None:
+        if noise and tick % (TIMEOUT_TICKS - 1) == 0:
+            sender = next(peer for peer in self._others if peer != self._state.voted_for)
+            self._deliver(NOISES[noise] | {"from": sender})
+
+    def _require_campaign(self, has_acted: bool, noise: str | None) -> None:
         detail = f"the core never campaigns, although it hears {f'only {noise}' if noise else 'nothing'}"
         detail += f" for {SILENT_TICKS:,} ticks."
-        self.require("ActOnSilence", self._state.current_term != term, detail)
+        self.require("ActOnSilence", has_acted, detail)
 
     def _await_heartbeats(self) -> None:
         unserved = set(self._others)
@@ -185,10 +208,16 @@ class PaperRaftHarness(Harness):
             sent_before = len(self._sent)
             self._tick()
             unserved -= {message.dest for message in self._sent[sent_before:]}
+            if self._has_resigned():
+                unserved.clear()
             if not unserved:
                 break
         detail = f"the core sends nothing to {', '.join(sorted(unserved))}, although {SILENT_TICKS:,} ticks pass."
         self.require("ActOnSilence", not unserved, detail)
+
+    def _has_resigned(self) -> bool:
+        """Return True if a leader has stepped down by itself, which figure 2 does not allow."""
+        return False
 
     # The effects of one input ----------------------------------------------------------------------------------------
 
@@ -197,21 +226,36 @@ class PaperRaftHarness(Harness):
         after = self._state = self._core.snapshot()
         sent = (*effects.early, *effects.send)
         for message in sent:
-            is_known = type(message) in PAPER_MESSAGE_TYPES and is_well_formed(message)
-            self.require("SendWellFormed", is_known, "" if is_known else f"the core sends {text_of(message)}.")
+            self._check_sent(message)
         self._sent += sent
         self._peers.watch(after, sent)
 
-        self.events += derive_events(OWN, cause, before, effects, after)
-        if sent or after != before:
-            arguments = {"i": OWN, "sent": [message_record(message) for message in sent]}
-            self.events.append(Event(OWN, "CarryOutEffects", arguments, observe_all(OWN, after)))
+        self.events += self._step_events(cause, before, effects, sent)
         self._write(effects)
         self._apply(effects)
         self._check_leader(cause, before)
         self._timer.watch(cause, before, sent, after)
 
+    def _check_sent(self, message: Message) -> None:
+        is_known = type(message) in PAPER_MESSAGE_TYPES and is_well_formed(message)
+        self.require("SendWellFormed", is_known, "" if is_known else f"the core sends {text_of(message)}.")
+
+    def _step_events(
+        self, cause: Tick | Proposal | Receipt, before: Snapshot, effects: Effects, sent: Sequence[Message]
+    ) -> list[Event]:
+        after = self._state
+        events = derive_events(OWN, cause, before, effects, after)
+        if sent or after != before:
+            arguments = {"i": OWN, "sent": [message_record(message) for message in sent]}
+            events.append(Event(OWN, "CarryOutEffects", arguments, observe_all(OWN, after)))
+        return events
+
     def _check_leader(self, cause: Tick | Proposal | Receipt, before: Snapshot) -> None:
+        self._follow_leader(cause, before)
+        named = self._core.leader
+        self.require("NameLeader", named == self._leader, f"`leader` is {named!r}, and not {self._leader!r}.")
+
+    def _follow_leader(self, cause: Tick | Proposal | Receipt, before: Snapshot) -> None:
         state = self._state
         message = cause.message if isinstance(cause, Receipt) else None
         if state.role is Role.LEADER:
@@ -220,8 +264,6 @@ class PaperRaftHarness(Harness):
             self._leader = message.source
         elif state.current_term != before.current_term or self._leader == OWN:
             self._leader = None
-        named = self._core.leader
-        self.require("NameLeader", named == self._leader, f"`leader` is {named!r}, and not {self._leader!r}.")
 
     def _write(self, effects: Effects) -> None:
         disk = self._disk = self._disk.after(effects.persist)

@@ -45,7 +45,7 @@ def draw_recipe(rng: Random, kind: str, peers: Sequence[str]) -> Json:
     return {"kind": kind, "from": rng.choice(peers), **options}
 
 
-def _recent(items: Sequence[Item], age: int) -> Item:
+def recent(items: Sequence[Item], age: int) -> Item:
     """Return the item that is `age` places before the last one, or else the first."""
     return items[max(0, len(items) - 1 - age)]
 
@@ -83,8 +83,10 @@ class PaperPeers:
                 message = self._vote_response(recipe, state)
             case "acknowledgement":
                 message = self._append_response(recipe)
+            case "duplicate" if self._delivered:
+                return recent(self._delivered, recipe.get("age", 0))
             case _:
-                return _recent(self._delivered, recipe.get("age", 0)) if self._delivered else None
+                return None
         if message is not None:
             self._delivered.append(message)
         return message
@@ -120,7 +122,7 @@ class PaperPeers:
         """Make a peer the leader of `term`. Its log has all commits, and may differ from the core's after them."""
         length = len(self._committed)
         logs = [log for log in (*self._led.values(), state.entries) if log[:length] == self._committed]
-        base = _recent(logs, recipe.get("base", 0))
+        base = recent(logs, recipe.get("base", 0))
         kept = max(length, len(base) - recipe.get("cut", 0))
         self._leaders[term] = recipe["from"]
         self._led[term] = (*base[:kept], Entry(term, NOOP))
@@ -135,28 +137,31 @@ class PaperPeers:
 
     def _vote_response(self, recipe: Json, state: Snapshot) -> VoteResponse | None:
         peer = recipe["from"]
-        requests = [sent for sent in self._sent if isinstance(sent, VoteRequest) and sent.dest == peer]
+        requests = [sent for sent in self._sent if type(sent) is VoteRequest and sent.dest == peer]
         if not requests:
             return None
-        term = _recent(requests, recipe.get("age", 0)).term
+        term = recent(requests, recipe.get("age", 0)).term
         if "refuses" in recipe:
             return VoteResponse(peer, OWN, term + recipe["refuses"], False)
+        return VoteResponse(peer, OWN, term, True) if self._add_vote(peer, term, state) else None
 
+    def _add_vote(self, peer: str, term: int, state: Snapshot) -> bool:
+        """Record that a peer votes for the core. Return False if it cannot."""
         voters = self._voters.get(term, set()) | {peer}
         has_rival = self._leaders.get(term, OWN) != OWN
         lacks_commits = state.entries[: len(self._committed)] != self._committed
         if (has_rival and self._is_majority(voters)) or (lacks_commits and term == state.current_term):
-            return None
+            return False
         self._voters[term] = voters
-        return VoteResponse(peer, OWN, term, True)
+        return True
 
     def _append_response(self, recipe: Json) -> AppendResponse | None:
         peer = recipe["from"]
-        requests = [sent for sent in self._sent if isinstance(sent, AppendRequest) and sent.dest == peer]
+        requests = [sent for sent in self._sent if type(sent) is AppendRequest and sent.dest == peer]
         if not requests:
             return None
-        term = _recent(sorted({request.term for request in requests}), recipe.get("term_age", 0))
-        request = _recent([request for request in requests if request.term == term], recipe.get("age", 0))
+        term = recent(sorted({request.term for request in requests}), recipe.get("term_age", 0))
+        request = recent([request for request in requests if request.term == term], recipe.get("age", 0))
         previous = request.prev_log_index
         if "refuses" not in recipe:
             return AppendResponse(peer, OWN, term, True, previous + len(request.entries))

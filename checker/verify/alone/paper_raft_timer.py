@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....impl.raft import AppendRequest, Message, Role, Snapshot, VoteResponse
+from ....impl.raft import AppendRequest, AppendResponse, Message, Role, Snapshot, VoteResponse
 from ....impl.raft.inputs import Proposal, Receipt, Tick
 from .harness import Harness
 
@@ -27,11 +27,13 @@ class RaftTimer:
         self._expect = harness.expect
         self._waited_ticks = 0
         self._last_restart = "its start"
-        self._has_drawn = False
+        self.draws = 0
+        self._earlier_draws = 0
+        """The number of draws before the current input."""
         self._silent_ticks = dict.fromkeys(peers, 0)
 
     def draw_timeout_ticks(self) -> int:
-        self._has_drawn = True
+        self.draws += 1
         return TIMEOUT_TICKS
 
     def watch(
@@ -41,30 +43,31 @@ class RaftTimer:
         if isinstance(cause, Tick):
             self._waited_ticks += 1
             if after.current_term != before.current_term:
-                self._check_campaign()
+                self.check_campaign(has_drawn=self.draws > self._earlier_draws)
         elif isinstance(cause, Receipt) and (reason := _reason_to_restart(cause.message, before, sent, after)):
             self._restart(reason)
         if before.role is after.role is Role.LEADER:
             self._check_heartbeats(isinstance(cause, Tick), sent)
         else:
             self._silent_ticks = dict.fromkeys(self._silent_ticks, 0)
-        self._has_drawn = False
+        self._earlier_draws = self.draws
 
     def _restart(self, reason: str) -> None:
         self._waited_ticks = 0
         self._last_restart = reason
 
-    def _check_campaign(self) -> None:
+    def check_campaign(self, *, has_drawn: bool) -> None:
+        """Check a campaign that the last tick has caused."""
         detail = (
             f"it campaigns at tick {self._waited_ticks} after {self._last_restart}, with a timeout of {TIMEOUT_TICKS}"
         )
         # The spare tick allows for another way of counting.
         self._expect("WaitForTimeout", self._waited_ticks >= TIMEOUT_TICKS - 1, detail)
-        self._expect("DrawEachTimeout", self._has_drawn, "it campaigns without a call of `draw_timeout_ticks`")
+        self._expect("DrawEachTimeout", has_drawn, "it campaigns without a call of `draw_timeout_ticks`")
         self._restart("its last campaign")
 
     def _check_heartbeats(self, is_tick: bool, sent: Sequence[Message]) -> None:
-        served = {message.dest for message in sent if isinstance(message, AppendRequest)}
+        served = {message.dest for message in sent if type(message) not in (VoteResponse, AppendResponse)}
         for peer, ticks in self._silent_ticks.items():
             self._silent_ticks[peer] = 0 if peer in served else ticks + is_tick
         longest = max(self._silent_ticks.values())
@@ -75,7 +78,7 @@ class RaftTimer:
 def _reason_to_restart(message: object, before: Snapshot, sent: Sequence[Message], after: Snapshot) -> str | None:
     if isinstance(message, AppendRequest) and message.term == after.current_term:
         return "a request of its leader"
-    if any(isinstance(answer, VoteResponse) and answer.vote_granted for answer in sent):
+    if any(type(answer) is VoteResponse and answer.vote_granted for answer in sent):
         return "granting a vote"
     if before.role is Role.LEADER and after.role is not Role.LEADER:
         return "stepping down"

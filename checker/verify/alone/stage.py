@@ -28,6 +28,7 @@ from ..recorded_runs import UnknownStep
 from ..report import Exercised, Report
 from ..saved_runs import saved_alone_run
 from ..subclasses import Subclass
+from .extended_raft import ExtendedRaftHarness
 from .harness import Harness, Json, Unsupported
 from .judge import Finding, Judge
 from .paper_raft import PaperRaftHarness
@@ -64,6 +65,8 @@ class Alone(Report):
         self.broken_timer_rules: set[str] = set()
         is_paper = subclass is not None and subclass.is_paper
         self._harness_class = (PAPER_HARNESSES if is_paper else HARNESSES)[folder.protocol]
+        if folder.protocol == "raft" and subclass is not None and subclass.adds_messages:
+            self._harness_class = ExtendedRaftHarness
         self._make_core = subclass.make_core if subclass else None
         self._judge = Judge(folder, self._harness_class, self._warn)
         self._refused_at: Span | None = None
@@ -112,6 +115,10 @@ class Alone(Report):
                 self.broken_timer_rules.add(rule)
                 text = f"the core breaks the timer rule `{rule}`: {detail}. {harness.TIMER_RULES[rule]}"
                 self._warn(Notice(WarningKind.WEAKER, text, rule, cure="restore the rule, since it serves progress"))
+        for name in sorted(harness.replaced_messages):
+            text = f"the core does not take the {name} of the paper, so only whole clusters have tested its handler"
+            cure = "keep that message as it is, and send your data in a message of its own"
+            self._warn(Notice(WarningKind.LEFT_OUT, text, name, cure=cure))
 
     def _require_unedited(self, finding: Finding) -> None:
         """Raise Unsupported if the broken rule restates one that the copy has edited. The peers assume it too."""

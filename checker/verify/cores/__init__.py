@@ -6,7 +6,7 @@ with the members, requests and bounds of one search. `system_of` combines the tw
 node: `CoreNode`, which gives a core the handlers of a node. Start there.
 batching, signatures: its two subclasses, which add batches and false signatures to a hunt.
 raft, replication, pbft, agreement: their subclasses.
-paper_raft, paper_pbft: the nodes of `PaperRaft` and `PaperPbft`, which have only the papers' algorithms.
+paper_raft, paper_pbft: the nodes of `PaperRaft` and `PaperPbft`, and of their copies that add messages.
 recovery, durable_votes: check the rules of `contract.py` for restarts and for batches.
 forging, pbft_forging, agreement_forging: assemble the messages of a Byzantine member.
 clocks: recognises a subclass with timers of its own.
@@ -20,14 +20,14 @@ from dataclasses import replace
 from operator import methodcaller
 from typing import Any
 
-from ....impl.common.paper_cores import is_paper_core
+from ....impl.common.paper_cores import adds_messages, is_paper_core
 from ...targets.code_models import CodeModel
 from ...targets.protocol_folders import ProtocolFolder, bundled_folder
 from ..system import Byzantine, Spec, System
 from .agreement import HotStuffNode, TendermintNode
 from .node import CoreNode, Ledger, agreement, read_is_answered, reads_are_current
-from .paper_pbft import PaperPbftNode
-from .paper_raft import PaperRaftNode
+from .paper_pbft import ExtendedPbftNode, PaperPbftNode
+from .paper_raft import ExtendedRaftNode, PaperRaftNode
 from .pbft import PbftNode
 from .raft import RaftNode
 from .replication import EPaxosNode, MultiPaxosNode, PaxosNode, ZabNode
@@ -43,6 +43,7 @@ NODES: dict[str, type[CoreNode[Any]]] = {
     "hotstuff": HotStuffNode,
 }
 PAPER_NODES: dict[str, type[CoreNode[Any]]] = {"raft": PaperRaftNode, "pbft": PaperPbftNode}
+EXTENDED_NODES: dict[str, type[CoreNode[Any]]] = {"raft": ExtendedRaftNode, "pbft": ExtendedPbftNode}
 CLOCKS = "a timer may expire at any time; clocks, back-offs, rate limits and statistics are reset after each step"
 
 
@@ -101,6 +102,8 @@ def system_of(
 def _node_class(model: CodeModel, make_core: Callable[..., object] | None) -> type[CoreNode[Any]]:
     """Create a subclass that holds the model. As a class attribute, it is not frozen and copied with each node."""
     base = (PAPER_NODES if is_paper_core(make_core) else NODES)[model.protocol]
+    if adds_messages(make_core):
+        base = EXTENDED_NODES[model.protocol]
     attributes: dict[str, object] = {"model": model}
     if make_core is not None:
         attributes["CORE"] = staticmethod(make_core)

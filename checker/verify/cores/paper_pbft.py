@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ....impl.pbft import PaperPbft
+from ....impl.pbft import Effects, PaperPbft, Snapshot, general_tracing
+from ....impl.pbft.inputs import Input
+from ....impl.trace import Event, Header
 from ..handlers import Context
 from .clocks import changes_clock
-from .node import NEVER, ORDER_OF_VOTES, sort_keys, uncounted
+from .node import NEVER, ORDER_OF_VOTES, sort_keys, trace, uncounted
 from .pbft import PbftNode
 
 
@@ -36,3 +38,20 @@ class PaperPbftNode(PbftNode):
     def forget_time(self) -> None:
         self.core.timers = type(self.core.timers)()
         self.core.refusals = uncounted()
+
+
+class ExtendedPbftNode(PaperPbftNode):
+    """A replica that adds messages. PBFTGeneral.tla judges it."""
+
+    @classmethod
+    def header(cls) -> Header:
+        return general_tracing.make_header(cls.config(), cls.model.faulty)
+
+    def _restart_event(self) -> Event:
+        return general_tracing.restart_event(self.core.replica_id, self.core.snapshot())
+
+    def _trace_requests(self, ctx: Context) -> None:
+        """Trace nothing, since the specification has no clients."""
+
+    def _trace_step(self, ctx: Context, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
+        trace(ctx, general_tracing.derive_events(ctx.name, self.core.config, before, effects, after))

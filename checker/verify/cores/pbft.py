@@ -15,7 +15,7 @@ from ....impl.pbft.inputs import Executed, Input, Receipt, Tick
 from ....impl.pbft.state import Snapshot
 from ....impl.pbft.tracing import Tracer, _History, make_header
 from ....impl.simulator.adapters import PbftAdapter
-from ....impl.trace import Header, record
+from ....impl.trace import Event, Header, record
 from ..handlers import Context
 from ..introspection import attributes
 from .clocks import uses_clock
@@ -113,11 +113,17 @@ class PbftNode(SigningNode[PbftCore]):
         """The batch whose outcome is the core's next input."""
 
         if disk is not None:
-            trace(ctx, [self._tracer.restart_event(self.core)])
+            trace(ctx, [self._restart_event()])
             self.drive(ctx, PbftAdapter.tick)
             return
 
         ctx.save(DurableState())
+        self._trace_requests(ctx)
+
+    def _restart_event(self) -> Event:
+        return self._tracer.restart_event(self.core)
+
+    def _trace_requests(self, ctx: Context) -> None:
         if ctx.name == min(self.correct_nodes()):  # One replica traces the requests of all clients.
             requests = map(request_of, self.model.commands)
             trace(ctx, (self._tracer.send_request(request.sender, request.content) for request in requests))
@@ -148,16 +154,19 @@ class PbftNode(SigningNode[PbftCore]):
         self._before = after
         self._execution = effects.apply
 
-        for event in self._tracer.derive_events(ctx.name, cause, before, effects, after):
-            observed = dict(event.observations)
-            if event.action == "Execute":
-                observed[f"history[{ctx.name}]"] = self._tracer.history_of(0, self.machine.save())
-            ctx.trace(event.action, event.args, observed)
+        self._trace_step(ctx, cause, before, effects, after)
         self.report(ctx, isinstance(cause, Executed))
         if effects.persist is not None and self.model.is_wide:
             disk = ctx.saved
             execute = partial(_execute, _machine_from(disk))
             check_pbft_recovery(self.core, disk, lambda: self._new_core(ctx, disk), execute)
+
+    def _trace_step(self, ctx: Context, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
+        for event in self._tracer.derive_events(ctx.name, cause, before, effects, after):
+            observed = dict(event.observations)
+            if event.action == "Execute":
+                observed[f"history[{ctx.name}]"] = self._tracer.history_of(0, self.machine.save())
+            ctx.trace(event.action, event.args, observed)
 
     def _current_input(self, message: Any) -> Input:
         """Return the input behind the current effects. After a batch, the adapter itself gives the core the outcome."""

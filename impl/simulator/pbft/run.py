@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ...pbft import Authentication, ClientCore, Effects, PbftCore, Refusal, Request, Scheme, Snapshot
+from ...common.paper_cores import adds_messages, kind_of_message
+from ...pbft import Authentication, ClientCore, Effects, PbftCore, Refusal, Request, Scheme, Snapshot, general_tracing
 from ...pbft.authentication import Keyring, SymmetricKeyring
 from ...pbft.inputs import Input
 from ...pbft.messages import (
@@ -27,7 +28,7 @@ from ...pbft.messages import (
     fault_of,
 )
 from ...pbft.tracing import Tracer, make_header
-from ...trace import Header
+from ...trace import Event, Header
 from .. import simulation
 from ..byzantine import AttackSimulation, Budget, Theme
 from ..byzantine.service import entries_of
@@ -105,6 +106,7 @@ class _PbftSimulation(AttackSimulation):
         self._scenario = scenario
         self._config = scenario.config
         self._make_core = make_core
+        self._is_general = adds_messages(make_core)
         self._make_client = make_client
         self._make_keyring = make_keyring
         self._scheme = Scheme.AUTHENTICATORS if scenario.has_macs else scheme
@@ -138,6 +140,8 @@ class _PbftSimulation(AttackSimulation):
     # Members and messages --------------------------------------------------------------------------------------------
 
     def make_header(self, faulty: Sequence[str]) -> Header:
+        if self._is_general:
+            return general_tracing.make_header(self._config, faulty)
         return make_header(self._config, faulty, self.operations())
 
     def make_keys(self, member: str) -> Authentication:
@@ -176,12 +180,18 @@ class _PbftSimulation(AttackSimulation):
     # Tracing and checking --------------------------------------------------------------------------------------------
 
     def check_step(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
-        self.recorder.record(self._tracer.derive_events(node, cause, before, effects, after))
+        if self._is_general:
+            self.recorder.record(general_tracing.derive_events(node, self._tracer.config, before, effects, after))
+        else:
+            self.recorder.record(self._tracer.derive_events(node, cause, before, effects, after))
         self.report_finding(self._oracles.stepped(node, self.correct[node].core, cause, before, effects, after))
         if effects.restore is not None and self.quorum:
             self.transfers.installed(node, len(effects.restore))
 
     def answered(self, member: str, source: str, message: Any, refusal: Enum | None) -> None:
+        if self._is_general and general_tracing.is_added_kind(kind_of_message(message)):
+            # Only the core knows the shape and the limits of such a message.
+            self._cluster.collusion.malformed.pop(id(message), None)
         super().answered(member, source, message, refusal)
         if not (refusal is Refusal.NOT_WANTED and member in self.quorum and isinstance(message, StateBody)):
             return
@@ -202,7 +212,10 @@ class _PbftSimulation(AttackSimulation):
                 core.abandon_view()
 
     def check_restart(self, node: str, after: Snapshot) -> None:
-        self.recorder.record([self._tracer.restart_event(self.correct[node].core)])
+        if self._is_general:
+            self.recorder.record([general_tracing.restart_event(node, after)])
+        else:
+            self.recorder.record([self._tracer.restart_event(self.correct[node].core)])
         self.report_finding(self._oracles.restarted(node, after))
 
     def claim_in(self, core: Any, message: Any) -> Signed[Any] | None:
@@ -228,11 +241,15 @@ class _PbftSimulation(AttackSimulation):
         if request not in self._signed:
             self._signed.add(request)
             self._oracles.asked(request)
-            self.recorder.record([self._tracer.send_request(request.client, request)])
+            self._record_client(self._tracer.send_request(request.client, request))
 
     def accepted(self, request: Request, result: bytes) -> None:
-        self.recorder.record([self._tracer.accept_reply(request.client, request, entries_of(result))])
+        self._record_client(self._tracer.accept_reply(request.client, request, entries_of(result)))
         super().accepted(request, result)
+
+    def _record_client(self, event: Event) -> None:
+        if not self._is_general:  # PBFTGeneral.tla has no clients.
+            self.recorder.record([event])
 
     def state_in(self, message: Any) -> tuple[int, int] | None:
         """Return the bytes of state in the message and in the whole transfer. PBFT sends a state in one message."""

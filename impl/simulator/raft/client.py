@@ -42,6 +42,8 @@ class Client:
         self._commands: deque[bytes] = deque()
         # For each server, the proposals that it has accepted but not yet answered. Each maps its log index to its term.
         self._pending: dict[str, dict[int, int]] = {node_id: {} for node_id in nodes}
+        # For each server, the commands that it has passed on to its leader. A copy of the paper core may do that.
+        self._forwarded: dict[str, set[bytes]] = {node_id: set() for node_id in nodes}
         self._propose_later()
 
     def set_commands(self, commands: Iterable[bytes]) -> None:
@@ -51,6 +53,7 @@ class Client:
     def server_crashed(self, node_id: str) -> None:
         """Forget a server's pending proposals. The connection is lost, so their answers will never come."""
         self._pending[node_id].clear()
+        self._forwarded[node_id].clear()
 
     def server_applied(self, node_id: str, committed: CommittedEntry) -> bool:
         """Return True if an entry that a server has applied acknowledges one of this client's commands.
@@ -58,9 +61,11 @@ class Client:
         The term must match too, because another leader may have put a different entry at that index.
         """
         term = self._pending[node_id].pop(committed.index, None)
-        if term != committed.entry.term or not isinstance(committed.entry.value, bytes):
+        command = committed.entry.value
+        if not isinstance(command, bytes) or not (term == committed.entry.term or command in self._forwarded[node_id]):
             return False
-        self.acknowledged.append(committed.entry.value)
+        self._forwarded[node_id].discard(command)
+        self.acknowledged.append(command)
         return True
 
     def _propose_later(self) -> None:
@@ -78,6 +83,9 @@ class Client:
         def answered(effects: Effects) -> None:
             if effects.position is not None:
                 self._pending[node_id][effects.position.index] = effects.position.term
+                return
+            if effects.refused is None and effects.send:
+                self._forwarded[node_id].add(command)
                 return
             assert effects.refused is not None, "a proposal gets neither a position nor a refusal"
             leader = node.core.leader if node.core is not None else None

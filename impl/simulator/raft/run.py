@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import cast
 
-from ...common.paper_cores import is_paper_core
+from ...common.paper_cores import adds_messages, is_paper_core
 from ...raft import Effects, Message, PaperRaft, RaftCore, Role, Snapshot
+from ...raft.general_tracing import named_added_kinds
 from ...raft.inputs import Input
 from ..entry import scenario_of
 from ..faults import FaultInjector
@@ -18,7 +19,7 @@ from .oracles import Oracles
 from .outcome import LAST_COMMANDS, Run
 from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario, suits_paper_core
 from .service_run import ServiceSimulation
-from .traces import BasicTrace, ExtendedTrace
+from .traces import BasicTrace, ExtendedTrace, GeneralTrace
 
 
 def simulate(
@@ -48,7 +49,9 @@ def simulate(
 class _RaftSimulation(Simulation[Message]):
     def __init__(self, seed: int, scenario: RaftScenario, make_core: CoreFactory, judge: Judging) -> None:
         commands = [f"v{number}".encode() for number in range(1, scenario.commands + LAST_COMMANDS + 1)]
-        self._trace = (ExtendedTrace if scenario.is_extended else BasicTrace)(scenario.node_ids, commands)
+        is_general = is_paper_core(make_core) and (adds_messages(make_core) or named_added_kinds(make_core))
+        trace_class = GeneralTrace if is_general else ExtendedTrace if scenario.is_extended else BasicTrace
+        self._trace = trace_class(scenario.node_ids, commands)
         super().__init__(seed, scenario, self._trace.header, judge)
         stream = self.randomness.stream
         self._scenario = scenario

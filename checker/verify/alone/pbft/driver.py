@@ -7,10 +7,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from .....impl.common.paper_cores import adds_messages, kind_of_message
 from .....impl.common.printing import brief
 from .....impl.pbft import DurableState, Effects, Execution, Outcome, PbftCore
 from .....impl.pbft.effects import Persist, Send
 from .....impl.pbft.encoding import Digest, digest_of
+from .....impl.pbft.general_tracing import is_added_kind
 from .....impl.pbft.inputs import Executed, Input, Receipt, Tick, give
 from .....impl.pbft.messages import (
     Checkpoint,
@@ -70,6 +72,8 @@ class Driver:
         self.disk = disk
         self.sends: list[Send] = []
         self.ticks = 0
+        self.awaits_answer = False
+        """True once a copy of the paper core has sent an added message, which no made-up peer answers."""
         self.views_of_peers = dict.fromkeys(peers.names, 0)
         """The highest view in any statement of each peer."""
 
@@ -153,7 +157,7 @@ class Driver:
         is_empty = not (effects.persist or effects.send or effects.apply) and effects.restore is None
         if is_empty and (effects.refused is not None or isinstance(cause, Tick)):
             return effects
-        _require_known_kinds(effects.send)
+        self._note_added_kinds(effects.send)
         before = self.state
         old_disk = self.disk
         self.state = self.core.snapshot()
@@ -184,6 +188,12 @@ class Driver:
         if effects.persist is not None:
             self._check_recovery()
         return effects
+
+    def _note_added_kinds(self, sends: Iterable[Send]) -> None:
+        for kind in filter(is_added_kind, (kind_of_message(send.message) for send in sends)):
+            if not adds_messages(self.core):
+                raise Unsupported(f"the core sends its own kind of message, {kind.__name__}")
+            self.awaits_answer = True
 
     def _record_again(self, new_view: Signed[Any]) -> None:
         statements = self.evidence.statements(new_view)
@@ -260,7 +270,7 @@ class Driver:
         config = self._peers.config
         content = message.content if isinstance(message, Signed) else None
         receivers = {content.client} if isinstance(content, Reply) else set(config.replicas)
-        if fault := fault_of(message, config):
+        if not is_added_kind(kind_of_message(message)) and (fault := fault_of(message, config)):
             problem = f"is {fault}"
         elif not receivers.issuperset(send.dests):
             problem = f"goes to {', '.join(send.dests)}"
@@ -337,13 +347,6 @@ def _without_history(step: Event) -> Event:
     return replace(
         step, observations={path: value for path, value in step.observations.items() if "history" not in path}
     )
-
-
-def _require_known_kinds(sends: Iterable[Send]) -> None:
-    for send in sends:
-        content = send.message.content if isinstance(send.message, Signed) else send.message
-        if content is not None and type(content).__module__ != Prepare.__module__:
-            raise Unsupported(f"the core sends its own kind of message, {type(content).__name__}")
 
 
 def stored_batches(disk: DurableState) -> set[tuple[int, Digest]]:

@@ -211,6 +211,8 @@ class PbftHarness(Harness):
             if ticks > (PATIENT_TIMEOUTS * timeout if duty.rule in PERIODIC_RULES else base_timeout // 2):
                 if self._duties.waive_for_liars(duty):
                     continue
+                if driver.awaits_answer:
+                    return
                 raise BrokenRule(duty.rule, f"the core does not {duty.step}, despite {ticks} ticks and retransmissions")
             pause = STATUS_TICKS if ticks else 1
             waited[duty.step] = ticks + pause

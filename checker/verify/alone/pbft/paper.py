@@ -95,7 +95,8 @@ class TimedDriver(Driver):
         waited, timeout = self._waited_ticks, self._timeout_ticks
         time = f"after {waited} of {timeout} ticks, counted since {self._last_restart}"
         if self.state.view == before.view:
-            self._expect("LeaveAtTimeout", waited < timeout + SPARE_TICKS, f"it stays in its view {time}")
+            is_in_time = waited < timeout + SPARE_TICKS or self.awaits_answer
+            self._expect("LeaveAtTimeout", is_in_time, f"it stays in its view {time}")
             return
         self._expect("WaitForTimeout", waited >= timeout - SPARE_TICKS, f"it leaves its view {time}")
         primary = self.core.config.primary(before.view)
