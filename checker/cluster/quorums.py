@@ -76,9 +76,7 @@ class PbftQuorums:
                 self._vouched.add(part)
             elif isinstance(part, tuple) and fault_of_batch(part, self._config) is None:
                 self._vouched.add(pbft.digest_of(part))
-            elif (
-                isinstance(part, Signed) and isinstance(part.content, pbft.ViewChange) and self._keys.is_authentic(part)
-            ):
+            elif isinstance(part, Signed) and self._keys.is_authentic(part):
                 self._note(part.sender, part.content)
 
     def _check_certificates(self, persist: pbft.Persist) -> Iterator[str]:

@@ -415,10 +415,8 @@ class Verification(Report):
             self._headline = f"the code raises {violated}"
         elif verdict is Verdict.DEADLOCK:
             self._headline = f"the system seems stuck: {violated} does not become true once the faults end"
-            self._explanation = f"{_loop_text(replay)}\n"
-            self._explanation += (
-                f"This is only a suspicion: the run has ended after {SUFFIX_ROUNDS} rounds of timeouts."
-            )
+            self._explanation = f"{_loop_text(replay)}\nThis is only a suspicion: "
+            self._explanation += f"the run has ended after {SUFFIX_ROUNDS} rounds of timeouts."
             self._explanation += "".join(f"\nThe constraint `{text}` may block it." for text in self.system.constraints)
         elif verdict is Verdict.ACTION and self.spec is not None:
             self._headline = f"the code takes a step that {violated} does not allow"

@@ -1,7 +1,9 @@
 """Derives the events of specs/pbft/PBFTGeneral.tla from the steps of a copy of `PaperPbft` that adds messages.
 
 The meaning of an added message is unknown. So a replica's votes are those of the paper that it signs and sends, also
-within another message, and those that it counts as its own in its log. docs/reference/pbft-logs.md describes the events.
+within another message, and those that it counts as its own in its log.
+
+docs/reference/pbft-logs.md describes the events.
 """
 
 from __future__ import annotations
@@ -71,9 +73,8 @@ def derive_events(node: str, config: Config, before: Snapshot, effects: Effects,
         report = _event(node, "reported", view=change.view, stable=change.stable.sequence, prepared=prepared)
         ranked += [((change.view, 0), _event(node, "view_change", view=change.view)), ((change.view, 0), report)]
     for vote in dict.fromkeys(votes):
-        ranked.append(
-            ((vote.view, 2 if type(vote) is Commit else 1), _event(node, EVENTS[type(vote)], **_ballot(vote)))
-        )
+        place = 2 if type(vote) is Commit else 1
+        ranked.append(((vote.view, place), _event(node, EVENTS[type(vote)], **_ballot(vote))))
     events = [event for _, event in sorted(ranked, key=lambda pair: pair[0])]
 
     for checkpoint in dict.fromkeys(content for content in sent if type(content) is Checkpoint):

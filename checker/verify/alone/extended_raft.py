@@ -34,6 +34,7 @@ from .paper_raft_timer import TIMEOUT_TICKS
 from .raft_logs import OWN, last_term
 
 ANSWER_SHARE = 0.15
+STALE_SHARE = 0.6
 IDLE_TICKS = 0, TIMEOUT_TICKS - 1, 2 * TIMEOUT_TICKS
 """The times since an answering peer has started. It may be loyal to a leader for a while."""
 MAX_EXCHANGES = 3
@@ -70,6 +71,8 @@ class ExtendedRaftHarness(PaperRaftHarness):
         if rng.random() >= ANSWER_SHARE:
             return super().draw(rng)
         options = {"age": rng.choice((0, 0, 0, 1, 3)), "idle": rng.choice(IDLE_TICKS)}
+        if rng.random() < STALE_SHARE:
+            options["stale"] = rng.choice((0, 1, 1, 2))
         return {"kind": "answer", "from": rng.choice(self._others), **options}
 
     def header(self) -> Header:
@@ -87,10 +90,10 @@ class ExtendedRaftHarness(PaperRaftHarness):
         if move["kind"] != "answer":
             super().take(move)
         elif requests := [message for message in self._sent if message.dest == move["from"]]:
-            self._answer(recent(requests, move.get("age", 0)), move.get("idle", 0))
+            self._answer(recent(requests, move.get("age", 0)), move)
 
-    def _answer(self, request: Message, idle_ticks: int) -> None:
-        effects = self._answering.answer(request, self._state, idle_ticks)
+    def _answer(self, request: Message, recipe: Json) -> None:
+        effects = self._answering.answer(request, self._state, recipe)
         self._require_supported(request, effects)
         for message in effects.send:
             if message.dest == OWN:
@@ -154,7 +157,7 @@ class ExtendedRaftHarness(PaperRaftHarness):
             first = len(self._sent)
             for request in requests:
                 if self._state.current_term == term:
-                    self._answer(request, idle_ticks)
+                    self._answer(request, {"idle": idle_ticks})
         return True
 
     def _has_resigned(self) -> bool:

@@ -16,6 +16,7 @@ from ....impl.raft import (
     AppendResponse,
     DurableState,
     Effects,
+    Entry,
     Message,
     Role,
     Snapshot,
@@ -24,8 +25,11 @@ from ....impl.raft import (
 )
 from ....impl.raft.general_tracing import value_of
 from ....impl.trace import Event, Value
-from .paper_raft_peers import PaperPeers
+from .harness import Json
+from .paper_raft_peers import PaperPeers, recent
 from .raft_logs import OWN, FullLog, last_term, shared_length
+
+STALE_ENTRIES = 2
 
 
 def log_record(log: FullLog) -> Value:
@@ -74,12 +78,12 @@ class ExtendedPeers(PaperPeers):
         self.matched[peer, term] = max(self.matched[peer, term], index)
         self._events.append(_event("PeerAcknowledges", peer=peer, term=term, index=index))
 
-    def answer(self, request: Message, state: Snapshot, idle_ticks: int) -> Effects:
-        """Give a message of the core to its receiver, after `idle_ticks`. Return no effects if they break a fact."""
+    def answer(self, request: Message, state: Snapshot, recipe: Json) -> Effects:
+        """Give a message of the core to its receiver. Return its effects, or none if they would break a fact."""
         peer = request.dest
-        disk = self._disk_of(peer, state)
+        disk = self._disk_of(peer, state, recipe)
         server = self._start_peer(peer, disk)
-        for _ in range(idle_ticks):
+        for _ in range(recipe.get("idle", 0)):
             server.tick()
         if server.snapshot().current_term != disk.term:
             return Effects()
@@ -100,9 +104,17 @@ class ExtendedPeers(PaperPeers):
         self._delivered += [message for message in effects.send if message.dest == OWN]
         return effects
 
-    def _disk_of(self, peer: str, state: Snapshot) -> DurableState:
-        """Return a disk in the core's term, with those of the core's entries that the peer has acknowledged."""
+    def _disk_of(self, peer: str, state: Snapshot, recipe: Json) -> DurableState:
+        """Return a disk in the core's term, with those of the core's entries that the peer has acknowledged.
+
+        With `stale`, the log goes on as that of an earlier leader, which may have had entries that the core never got.
+        """
         term = state.current_term
         leader = self._leaders.get(term, OWN)
         vote = OWN if peer in self._voters.get(term, ()) else None if leader == OWN else leader
-        return DurableState(term, vote, state.entries[: shared_length(self._acknowledged[peer], state.entries)])
+        log = state.entries[: shared_length(self._acknowledged[peer], state.entries)]
+        earlier = [led for led, entries in self._led.items() if led < term and entries[: len(log)] == log]
+        if earlier and "stale" in recipe:
+            led = recent(earlier, recipe["stale"])
+            log = self._led[led] + (Entry(led, b"y"),) * (0 if self._leaders[led] == OWN else STALE_ENTRIES)
+        return DurableState(term, vote, log)

@@ -118,13 +118,9 @@ class ExtendedRaftNode(PaperRaftNode):
     def _check_step(self, ctx: Context, cause: Input, before: Snapshot, effects: Effects) -> None:
         received = cause.message if isinstance(cause, Receipt) else None
         assert effects.refused is not Refusal.UNSUPPORTED, f"the core refuses its own {type(received).__name__}"
-        after = self.core.snapshot()
+        disk, after = ctx.saved, self.core.snapshot()
         # The events assume this, and the test of one core alone does not reach each handler of an added message.
-        if (ctx.saved.term, ctx.saved.voted_for, ctx.saved.entries) != (
-            after.current_term,
-            after.voted_for,
-            after.entries,
-        ):
+        if (disk.term, disk.voted_for, disk.entries) != (after.current_term, after.voted_for, after.entries):
             raise BrokenRule("WriteEveryChange", "the core changes its term, vote or log, but does not persist that.")
         if self.model.has_spec:
             trace(ctx, general_tracing.derive_events(ctx.name, received, before, effects, after))

@@ -1,4 +1,4 @@
-"""Traces a run of Raft as in the paper, for one of three specifications. Each reports a step only once it is durable."""
+"""Traces a run of Raft as in the paper, for each specification. All report a step only once it is durable."""
 
 from __future__ import annotations
 

@@ -229,9 +229,9 @@ class Extended(PaperPbft):
 RAFT_EXTENSIONS = {"pre-vote": PRE_VOTE, "backtracking": BACKTRACKING, "hand-over": HAND_OVER, "forwarding": FORWARDING}
 RAFT_BUGS = {
     "pre-vote": (
-        "            super()._start_election()\n",
-        "            super()._start_election()\n            if self.role is Role.CANDIDATE:\n"
-        "                self._become_leader()\n",
+        "            self.supporters = frozenset()\n            super()._start_election()\n",
+        "            super()._start_election()\n            self.votes_granted |= self.supporters\n"
+        "            self.supporters = frozenset()\n",
     ),
     "backtracking": (
         "            self._send_entries(peer)\n        return self._effects()\n",
@@ -244,17 +244,14 @@ RAFT_BUGS = {
         "        if message.term == self.current_term:\n            self._become_leader()\n",
     ),
     "forwarding": (
-        "        if self.role is Role.LEADER:\n            self.log.append(Entry(self.current_term, message.command))\n",
-        "        if self.voted_for == self.node_id:\n            self.log.append(Entry(self.current_term, message.command))\n",
+        "        if self.role is Role.LEADER:\n            self.log.append(",
+        "        if self.voted_for == self.node_id:\n            self.log.append(",
     ),
 }
 """For each extension, an old text and its replacement."""
 PBFT_EXTENSIONS = {"prepared-proof": PREPARED_PROOF, "suspicion": SUSPICION}
 PBFT_BUGS = {
-    "prepared-proof": (
-        "        if not self._proves_prepared(proof):\n            return Refusal.BAD_CERTIFICATE\n",
-        "",
-    ),
+    "prepared-proof": ("if not self._proves_prepared(proof):", "if False:"),
     "suspicion": ("len(suspects) >= self.config.witness", "len(suspects) > self.config.quorum"),
 }
 

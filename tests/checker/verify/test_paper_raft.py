@@ -112,9 +112,9 @@ def test_a_copy_as_the_target_gets_the_right_command(target, copy, monkeypatch):
     assert result.exit_code != 0 and "verify raft --core my_raft.py:PaperRaft" in result.output
 
 
-def test_a_message_beyond_figure_2_is_named(copy):
+def test_a_message_that_is_sent_but_never_handled_is_named(copy):
     edits = [("    Snapshot,\n", "    Snapshot,\n    PreVoteRequest,\n"), ("= VoteRequest(", "= PreVoteRequest(")]
-    assert comitia.verify("raft", core=write_copy(copy, edits)).violated == "SendWellFormed"
+    assert comitia.verify("raft", core=write_copy(copy, edits)).violated == "AcceptOwnMessages"
 
 
 def test_a_saved_run_repeats_only_on_the_same_kind_of_core(copy):
