@@ -98,6 +98,7 @@ Besides, `CORE_RUNNERS` may import the cores and the simulator.
 """
 CORE_RUNNERS = (
     "checker/cluster",
+    "checker/verify/added_messages",
     *(f"checker/verify/{name}" for name in ("alone", "cores", "simulations", "stages", "subclasses", "targets")),
 )
 

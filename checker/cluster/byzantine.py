@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from ...impl import agreement, hotstuff, pbft, tendermint
-from ...impl.common.paper_cores import is_paper_core, kind_of_message
+from ...impl.common.paper_cores import is_paper_core
 from ...impl.pbft import general_tracing
 from ...impl.pbft.tracing import make_header
 from ...impl.signing import Authentication, Scheme, SymmetricKeyring
@@ -141,7 +141,7 @@ class PbftDriver(ByzantineDriver):
         before, after = self._states[name], core.snapshot()
         self._states[name] = after
         self.general_events += general_tracing.derive_events(name, core.config, before, effects, after)
-        kinds = (kind_of_message(send.message) for send in effects.send)
+        kinds = (general_tracing.kind_of_message(send.message) for send in effects.send)
         self.added_kinds.update(filter(general_tracing.is_added_kind, kinds))
 
     def tick(self, name: str) -> None:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from ...impl.common.paper_cores import ADDED_KINDS, kind_of_message
+from ...impl.common.paper_cores import ADDED_KINDS
 from ...impl.pbft import general_tracing as general_pbft
 from ...impl.raft import general_tracing as general_raft
 from ...model.warning_kinds import Notice, WarningKind
@@ -38,7 +38,7 @@ class AddedMessages:
         def call(*arguments: object) -> Any:
             effects = method(*arguments)
             for sent in effects.send:
-                self._note(kind_of_message(sent if self._is_raft else sent.message))
+                self._note(type(sent) if self._is_raft else general_pbft.kind_of_message(sent.message))
             return effects
 
         return call

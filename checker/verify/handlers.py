@@ -214,7 +214,8 @@ class Driver:
         # meantime it is still there, though, and a property that reads the messages would see it.
         is_lossy = system.keeps_messages or (system.capacity != math.inf and not system.ordered)
         is_free = system.losses == math.inf or (is_lossy and not reads_messages)
-        self._may_lose_all = is_free and not system.traces_losses
+        self._loss = None if system.spec is None else system.spec.loss
+        self._may_lose_all = is_free and self._loss is None
         """True if any message may fail to arrive, at no cost in any budget and without a step of the specification."""
 
     def give(self, host: Host, move: Move, choices: Choices, *, reads_events: bool = True) -> Output:
@@ -230,7 +231,7 @@ class Driver:
         self.choices = choices
         self.reads_events = reads_events
 
-        if move.kind is LOSE and self.system.traces_losses:
+        if move.kind is LOSE and self._loss is not None:
             output.effects.append((TRACE, self._loss_event(move)))
 
         # A handler always runs to its end, since it could catch an exception that stood for a crash. A crash within it
@@ -268,8 +269,7 @@ class Driver:
 
     def _loss_event(self, move: Move) -> str:
         """Return the event that the loss of a message stands for. No node takes that step."""
-        assert self.system.spec is not None
-        loss = self.system.spec.loss
+        loss = self._loss
         if isinstance(loss, str):
             return json.dumps({"action": loss})
         step = call_user_code("`loss`", loss, move.source, move.node, self.freezer.thaw(move.payload))

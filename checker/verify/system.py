@@ -140,10 +140,6 @@ class System:
             raise ConfigError(problem, hint="bound the messages by `constraints` or `timeouts` instead")
 
     @property
-    def traces_losses(self) -> bool:
-        return self.spec is not None and self.spec.loss is not None
-
-    @property
     def faulty(self) -> list[str]:
         return [] if self.byzantine is None else sorted(self.byzantine.members)
 

@@ -9,11 +9,9 @@ implementation judge such a copy: see `general_tracing` in the protocol's packag
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Iterator
+from contextlib import suppress
 from types import CodeType, FunctionType, ModuleType
-
-from ..signing import Signed
 
 MARKER = "PAPER_CORE_OF"
 ADDED_KINDS = "_added_message_kinds"
@@ -28,11 +26,6 @@ def is_paper_core(core: object) -> bool:
 def adds_messages(core: object) -> bool:
     """Return True if `verify` has found that this paper core adds messages."""
     return bool(getattr(core, ADDED_KINDS, ()))
-
-
-def kind_of_message(message: object) -> type:
-    """Return the class of a message, or of its content if it is signed."""
-    return type(message.content) if isinstance(message, Signed) else type(message)
 
 
 def named_classes(core: object) -> set[type]:
@@ -59,7 +52,10 @@ def _named_values(function: FunctionType) -> list[object]:
     names = set(_names_in(function.__code__))
     values = [function.__globals__[name] for name in names & function.__globals__.keys()]
     values += [vars(module).get(name) for module in values if isinstance(module, ModuleType) for name in names]
-    return [*values, *inspect.getclosurevars(function).nonlocals.values()]
+    for cell in function.__closure__ or ():
+        with suppress(ValueError):  # The enclosing function has not assigned that name yet.
+            values.append(cell.cell_contents)
+    return values
 
 
 def _names_in(code: CodeType) -> Iterator[str]:

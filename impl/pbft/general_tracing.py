@@ -24,6 +24,11 @@ SPEC = "PBFTGeneral"
 _Vote = PrePrepare | Prepare | Commit
 
 
+def kind_of_message(message: object) -> type:
+    """Return the class of a message, or of its content if it is signed."""
+    return type(message.content) if isinstance(message, Signed) else type(message)
+
+
 def is_added_kind(kind: type) -> bool:
     """Return True unless the bundled cores have this kind of message."""
     return kind.__module__ != Prepare.__module__

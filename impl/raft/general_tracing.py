@@ -33,13 +33,13 @@ def is_added_kind(kind: type) -> bool:
 
 
 def named_added_kinds(core: object) -> set[type]:
-    """Return the added kinds of messages that a core's code names. Each message has a `dest`."""
-    return {kind for kind in named_classes(core) if is_added_kind(kind) and _takes_dest(kind)}
+    """Return the added kinds of messages that a core's code names. A message has a `source` and a `dest`."""
+    return {kind for kind in named_classes(core) if is_added_kind(kind) and _is_addressed(kind)}
 
 
-def _takes_dest(kind: type) -> bool:
+def _is_addressed(kind: type) -> bool:
     constructors = filter(inspect.isfunction, (kind.__init__, kind.__new__))
-    return any("dest" in inspect.signature(constructor).parameters for constructor in constructors)
+    return any({"source", "dest"} <= inspect.signature(method).parameters.keys() for method in constructors)
 
 
 def make_header(nodes: Sequence[str]) -> Header:

@@ -47,7 +47,8 @@ MORE_EVIDENCE = {
 
 def pbft_notes(header: Header, rule: str | None) -> list[str]:
     """Return the notes on a broken rule. They never change the verdict."""
-    if header.spec != SPEC or rule not in BY_RULE:
+    # Only the trace of a core, which nobody logs by hand, has an empty list of observed variables.
+    if header.spec != SPEC or rule not in BY_RULE or header.observed == ():
         return []
     notes = [MORE_EVIDENCE[rule]] if rule in MORE_EVIDENCE else []
     notes.append(f"If this is no bug, check the logging: {BY_RULE[rule]}")

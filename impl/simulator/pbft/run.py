@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ...common.paper_cores import adds_messages, kind_of_message
+from ...common.paper_cores import adds_messages
 from ...pbft import Authentication, ClientCore, Effects, PbftCore, Refusal, Request, Scheme, Snapshot, general_tracing
 from ...pbft.authentication import Keyring, SymmetricKeyring
 from ...pbft.inputs import Input
@@ -189,7 +189,7 @@ class _PbftSimulation(AttackSimulation):
             self.transfers.installed(node, len(effects.restore))
 
     def answered(self, member: str, source: str, message: Any, refusal: Enum | None) -> None:
-        if self._is_general and general_tracing.is_added_kind(kind_of_message(message)):
+        if self._is_general and general_tracing.is_added_kind(general_tracing.kind_of_message(message)):
             # Only the core knows the shape and the limits of such a message.
             self._cluster.collusion.malformed.pop(id(message), None)
         super().answered(member, source, message, refusal)

@@ -72,9 +72,9 @@ def test_that_action_excuses_no_message_that_was_never_sent(losses, search, chan
 
 
 def test_a_loss_that_the_specification_refuses_is_the_last_step_and_replays(channel, tmp_path):
-    system = channel(lambda sender, dest, number: ("Lose", {"n": 1}), losses=2)
+    system = channel(lambda sender, dest, number: ("Lose", {"n": 9}))
     result = comitia.verify(system)
-    assert result.verdict == "action" and "Lose" in result.report
+    assert result.verdict == "action" and "step 2 reports Lose" in result.report
     result.save(tmp_path / "bug.json")
     assert comitia.verify(system, replay=tmp_path / "bug.json").verdict == "action"
 
