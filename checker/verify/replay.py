@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import operator
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Any
 
@@ -108,10 +108,13 @@ class Replay:
         loop = self._find_loop(scout, progress, seed)
         self.loop_length = len(loop)
 
-        def watch(_turn: int, move: Move, output: Output) -> None:
+        def watch(_turn: int, move: Move, output: Output, in_flight: Iterable[Move]) -> None:
+            if not loop.start <= walk.suffix_steps <= loop.stop:
+                return
+            walk.network = self._rules.network_of(in_flight, ())
             if walk.suffix_steps == loop.start:
                 self._skip_to(loop.start)
-            elif walk.suffix_steps - 1 in loop:
+            else:
                 self._observe(move, output)
 
         run_suffix(walk, progress, seed, watch if loop else None)
@@ -122,7 +125,7 @@ class Replay:
         steps: list[tuple[int, Move]] = []
         Replay(scout).follow(self.saved)
         self._rules.driver.trace_stacks = self._trace_stacks
-        run_suffix(scout, progress, seed, lambda turn, move, _: steps.append((turn, move)))
+        run_suffix(scout, progress, seed, lambda turn, move, *_: steps.append((turn, move)))
         is_stuck = scout.finding is not None and scout.finding.verdict is check_result.Verdict.DEADLOCK
         return loop_of(steps) if is_stuck else range(0)
 

@@ -8,8 +8,9 @@ many rounds, the system seems stuck, and that becomes the walk's finding.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, field
+from itertools import chain
 from random import Random
 from typing import Any
 
@@ -30,8 +31,8 @@ _DELIVERIES_PER_LINK = 20
 """Limits the deliveries of one round of a suffix, so that timers expire even if the nodes never stop answering."""
 _PROBE_INDEX = -1
 """Stands for the index of a probe, which is not among the system's requests."""
-Watcher = Callable[[int, Move, Output], None]
-"""Gets each step of a suffix, with the number of its round. The walk's `network` then has the messages in flight."""
+Watcher = Callable[[int, Move, Output, Iterable[Move]], None]
+"""Gets each step of a suffix, with the number of its round and the messages in flight after it."""
 
 
 def run_suffix(walk: Walk, progress: Property, seed: int, watch: Watcher | None = None) -> None:
@@ -117,8 +118,7 @@ class _Phase:
         self.queue.extend(sent for sent in output.effects_of(SEND) if sent.node in self.names)
         self.walk.check_properties()
         if self.watch is not None:
-            self.walk.network = self.walk.rules.network_of((*self._postponed, *self.queue), ())
-            self.watch(self._turn, move, output)
+            self.watch(self._turn, move, output, chain(self._postponed, self.queue))
         return True
 
     def _deliver(self) -> None:

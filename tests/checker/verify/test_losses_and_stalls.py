@@ -6,6 +6,7 @@ from dataclasses import replace
 import comitia
 import pytest
 from comitia import Spec, System
+from comitia.checker.verify import suffix
 
 CHANNEL = r"""---- MODULE Channel ----
 EXTENDS Naturals, Sequences
@@ -151,7 +152,8 @@ def test_a_round_has_each_timer():
     assert {"client times out: retry", "other times out: retry"} <= set(loop_in(result))
 
 
-def test_a_loop_without_timers_is_shown_once():
+def test_a_loop_without_timers_is_shown_once(monkeypatch):
+    monkeypatch.setattr(suffix, "_DELIVERIES_PER_LINK", 1)
     result = comitia.verify(replace(STUCK, nodes={"client": Echo, "server": Server}), search="hunt")
     assert sorted(loop_in(result)) == sorted(EXCHANGE)
 
