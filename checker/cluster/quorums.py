@@ -37,7 +37,7 @@ class PbftQuorums:
         # The highest view for which each sender has sent a VIEW-CHANGE.
         self._views_asked: dict[str, int] = {}
         self._view = 0
-        # The digests that added messages have named. Such a message may prove a commit in a way that is unknown here.
+        # The digests that added messages without COMMITs have named. These may prove a commit in some other way.
         self._vouched: set[bytes] = set()
 
     def violations(self, core: pbft.PbftCore, message: object, effects: pbft.Effects) -> Iterator[str]:
@@ -69,15 +69,20 @@ class PbftQuorums:
             self._views_asked[sender] = max(content.view, self._views_asked.get(sender, 0))
 
     def _note_added(self, message: object) -> None:
+        """Count the genuine votes within a message that a copy of the paper core adds."""
         if isinstance(message, pbft.Outcome) or not is_added_kind(kind_of_message(message)):
             return
-        for part in parts_of(message):
+        parts = list(parts_of(message))
+        statements = [part for part in parts if isinstance(part, Signed)]
+        for statement in filter(self._keys.is_authentic, statements):
+            self._note(statement.sender, statement.content)
+        if any(type(statement.content) is pbft.Commit for statement in statements):
+            return
+        for part in parts:
             if isinstance(part, bytes):
                 self._vouched.add(part)
             elif isinstance(part, tuple) and fault_of_batch(part, self._config) is None:
                 self._vouched.add(pbft.digest_of(part))
-            elif isinstance(part, Signed) and self._keys.is_authentic(part):
-                self._note(part.sender, part.content)
 
     def _check_certificates(self, persist: pbft.Persist) -> Iterator[str]:
         for slot in persist.slots:

@@ -100,6 +100,8 @@ class StageSizes:
     hunt_steps: int
     alone_runs: int = 0
     measures_tolerance: bool = True
+    recovery_seeds: int = 0
+    """The runs of `impl/simulator/raft/recovery.py`, for a paper core that adds messages."""
 
 
 def stage_sizes(protocol: str) -> StageSizes:

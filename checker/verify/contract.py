@@ -7,6 +7,7 @@ RULES = {
     "SendOnlyDurable": "A vote or an acknowledgement leaves only if the disk has what it reports.",
     "WriteEveryChange": "The writes add up to the server's term, vote and log.",
     "DropFalseSignatures": "A replica verifies a signature before it saves it or sends it on.",
+    "VerifyAddedMessages": "A replica stores and executes nothing for a message that has only false signatures.",
 }
 
 

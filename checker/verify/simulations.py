@@ -15,6 +15,7 @@ from ...impl.simulator import OracleViolation
 from ...impl.simulator.byzantine import AttackScenario
 from ...impl.simulator.paxos import PaxosScenario
 from ...impl.simulator.raft import RaftScenario
+from ...impl.simulator.raft.recovery import RECOVERY, RecoveryScenario, recovery_scenario
 from ...impl.simulator.registry import SIMULATORS
 from ...impl.simulator.scenarios import Scenario
 from ...impl.simulator.tolerance import SERVERS_DOWN, tolerance_scenarios
@@ -30,6 +31,7 @@ from ..conformance.reports.text import text_report
 from ..page.run import ShownRun
 from ..results.check_result import Stats, Verdict
 from ..targets.protocol_folders import ProtocolFolder
+from .contract import RULES, BrokenRule
 from .edited_rules import edited_rules
 from .errors import CodeError, failure_span, failure_text, reportable
 from .raft_copies import hidden_edits
@@ -46,6 +48,13 @@ LOST_TOLERANCE = "the core tolerates fewer faults than the original"
 SERVICE_BUDGETS = (TOLERANCE, OVERLOAD, "timing", *STALLS)
 """A core that exceeds one of these may stall where the original serves. The other budgets only measure its cost."""
 WEAKER_CURE = "undo the change that costs this, unless your deployment can do without it"
+
+
+def _cluster_text(scenario: Scenario) -> str:
+    """Return a line about a Raft cluster that is unusual in a way that its servers' states do not show."""
+    if isinstance(scenario, RecoveryScenario) and scenario.lost_servers:
+        return f"Of {scenario.nodes} servers, only {scenario.nodes - scenario.lost_servers} are up after the faults.\n"
+    return "The cluster has only one server.\n" if isinstance(scenario, RaftScenario) and scenario.nodes == 1 else ""
 
 
 class Simulations(Report):
@@ -104,6 +113,7 @@ class Simulations(Report):
         simulator = SIMULATORS[self._protocol]
         mix, seed = saved["mix"], saved["seed"]
         is_known = seed < len(self._tolerance_scenarios) if mix == SERVERS_DOWN else mix in simulator.scenario_names
+        is_known |= mix == RECOVERY and self._protocol == "raft"
         if saved["protocol"] != self._protocol or not is_known:
             raise TraceError(f"the saved run is no simulation of {self._protocol}")
         if self._is_paper and not simulator.suits_paper_core(self._scenario(mix, seed)):
@@ -121,10 +131,16 @@ class Simulations(Report):
         except OracleViolation as violation:
             verdict = Verdict.DEADLOCK if violation.oracle in (*STALLS, TOLERANCE) else Verdict.INVARIANT
             self._find(verdict, violation.oracle, f"the guarantee `{violation.oracle}` is violated")
-            self._explanation = f"At {violation.time_ms} ms: {violation.detail}\n"
+            self._explanation = (
+                f"At {violation.time_ms} ms: {violation.detail}\n{_cluster_text(self._scenario(mix, seed))}"
+            )
             lines = violation.trace_lines
             if not lines[1:]:  # The first line is the trace's header.
                 return 0
+        except BrokenRule as broken:
+            self._find(Verdict.INVARIANT, broken.rule, broken.headline)
+            self._explanation = broken.explanation(RULES[broken.rule])
+            return 0
         except BaseException as failure:
             text = failure_text(reportable(failure))
             self._find(Verdict.ASSERT, text, f"the code raises {text}", failure_span(failure))
@@ -140,7 +156,10 @@ class Simulations(Report):
 
     def _scenario(self, mix: str, seed: int) -> Scenario:
         simulator = SIMULATORS[self._protocol]
-        scenario = self._tolerance_scenarios[seed] if mix == SERVERS_DOWN else simulator.scenario(mix, seed)
+        if mix == RECOVERY:
+            scenario = recovery_scenario(seed, loses_servers=not self.has_lost_tolerance)
+        else:
+            scenario = self._tolerance_scenarios[seed] if mix == SERVERS_DOWN else simulator.scenario(mix, seed)
         is_full_subclass = self._subclass is not None and not self._is_paper
         if isinstance(scenario, RaftScenario) and is_full_subclass and not self._hidden_edits:
             scenario = with_fields(scenario, is_extended=True)

@@ -11,7 +11,8 @@ The complete searches leave out `raft/paper`, and the models that find no known 
 protocol gets those too, because its specification may be wrong. After a pass, `bounds`, `unreached` and `untaken`
 describe the model `small`.
 
-A paper core gets the models, mixes and hunt that need no extension.
+A paper core gets the models, mixes and hunt that need no extension. A copy of Raft that adds messages also gets many
+short simulations in which only a majority survives.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from shlex import quote
 from typing import NamedTuple
 
 from ...impl.simulator.entry import RANDOM
+from ...impl.simulator.raft.recovery import RECOVERY
 from ...impl.simulator.registry import SIMULATORS
 from ...model.diagnostics import quantity
 from ...model.structs import replace
@@ -76,6 +78,7 @@ class Stages(Report):
         self._subclass = subclass
         self._progress = progress
         self._is_paper = subclass is not None and subclass.is_paper
+        self._adds_messages = subclass is not None and subclass.adds_messages
         self._sizes = (paper_stage_sizes if self._is_paper else stage_sizes)(folder.protocol)
         models = models_of(folder.protocol, is_paper=self._is_paper)
         self._models = sorted(models, key=lambda model: model.distinct)
@@ -168,6 +171,11 @@ class Stages(Report):
         yield from (self._search_stage(model) for model in models if model not in first_models)
         if sizes.measures_tolerance:
             yield "servers down", self._measure_tolerance
+        if sizes.recovery_seeds and self._adds_messages:
+            yield (
+                "recovery of a majority",
+                partial(self._simulate, [(RECOVERY, n) for n in range(sizes.recovery_seeds)]),
+            )
         if further_runs := [(mix, seed) for seed in range(1, sizes.seeds_per_mix) for mix in mixes]:
             yield "further seeds of the mixes", partial(self._simulate, further_runs)
         suitable_seeds = (seed for seed in count() if self._suits(RANDOM, seed))
@@ -189,8 +197,7 @@ class Stages(Report):
         That test compares the core with the specification. A copy may be wrong itself, which only a cluster can show.
         Its peers send no added message on their own.
         """
-        adds_messages = self._subclass is not None and self._subclass.adds_messages
-        return model.is_redundant and self._tests_alone and not self._folder.is_copy and not adds_messages
+        return model.is_redundant and self._tests_alone and not self._folder.is_copy and not self._adds_messages
 
     def _test_alone(self, seeds: range) -> _Outcome:
         alone = self._alone

@@ -8,6 +8,7 @@ effects         the contract with the driver
 messages        the messages and their validation
 authentication  signatures and MACs; `ed25519` has the keys for production, and needs `cryptography`
 tracing         trace events
+general_tracing those of a copy of `paper` that adds messages
 recording       the log that any PBFT can write, for `pbft/PBFTGeneral`
 
 The replica keeps its state in `log` (votes by sequence number), `checkpoints`, `view_change` and `clients` (pending

@@ -3,7 +3,8 @@
 `paper` has figure 2 and nothing else, as `PaperRaft`. Read that first.
 
 `core` has the whole protocol, `effects` the contract with its driver, and `messages` the messages. The inputs are
-those of `comitia.impl.replication`, and `inputs` adds Raft's own. `tracing` turns the core's steps into trace events.
+those of `comitia.impl.replication`, and `inputs` adds Raft's own. `tracing` turns the core's steps into trace events,
+and `general_tracing` those of a copy of `paper` that adds messages.
 
 The core keeps parts of its state in other modules:
 

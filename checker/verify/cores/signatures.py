@@ -75,6 +75,18 @@ def false_copies(value: Any, place: str) -> Iterator[Any]:
             )
 
 
+def wholly_false(value: Any, place: str) -> Any:
+    """Return a copy of a value in which each signature that no other signature covers is false."""
+    if isinstance(value, Signed):
+        return replace(value, proof=Signature(_false_signature(place)))
+    if isinstance(value, Votes) and type(value.signatures) is tuple:
+        return replace(value, signatures=(_false_signature(place),) * len(value.signatures))
+    if type(value) is tuple:
+        return tuple(wholly_false(element, place) for element in value)
+    changes = {name: wholly_false(getattr(value, name), f"{place}.{name}") for name in field_names(type(value))}
+    return replace(value, **changes) if changes else value
+
+
 def _false_signature(place: str) -> bytes:
     return (FALSE + place.encode())[:MAX_PROOF_BYTES]
 

@@ -50,6 +50,10 @@ class Client:
         """Propose `commands` from now on, and no others."""
         self._commands = deque(commands)
 
+    def avoid(self, servers: Collection[str]) -> None:
+        """Begin no further attempt with these servers."""
+        self._contacts = [node_id for node_id in self._contacts if node_id not in servers]
+
     def server_crashed(self, node_id: str) -> None:
         """Forget a server's pending proposals. The connection is lost, so their answers will never come."""
         self._pending[node_id].clear()

@@ -17,6 +17,7 @@ from .client import Client
 from .node import CoreFactory, RaftNode
 from .oracles import Oracles
 from .outcome import LAST_COMMANDS, Run
+from .recovery import MAX_FAULTS_MS, RecoveryScenario, crossed_pair
 from .scenarios import SCENARIOS, RaftScenario, ServiceScenario, draw_scenario, suits_paper_core
 from .service_run import ServiceSimulation
 from .traces import BasicTrace, ExtendedTrace, GeneralTrace
@@ -57,6 +58,8 @@ class _RaftSimulation(Simulation[Message]):
         self._scenario = scenario
         self._last_commands = commands[scenario.commands :]
         self._oracles = Oracles()
+        self._durable: dict[str, Snapshot] = {}
+        """The state of each server after its last durable step."""
         self._nodes = {
             node_id: RaftNode(node_id, scenario, make_core, self.clock, self.network, self, stream)
             for node_id in scenario.node_ids
@@ -86,6 +89,7 @@ class _RaftSimulation(Simulation[Message]):
     # Callbacks from the nodes ----------------------------------------------------------------------------------------
 
     def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
+        self._durable[node] = after
         self.recorder.record(self._trace.stepped(node, cause, before, effects, after))
         self.report_finding(self._oracles.stepped(node, before, effects, after))
 
@@ -114,7 +118,7 @@ class _RaftSimulation(Simulation[Message]):
             node.start()
             self._trace_start(node, is_restart=False)
         self.clock.run_until(self._scenario.safety_phase_ms)
-        self._faults.stop()
+        self._end_faults()
         self._client.set_commands(())
         self._require(self._has_converged, "not converged without new work")
         self._client.set_commands(self._last_commands)
@@ -124,6 +128,23 @@ class _RaftSimulation(Simulation[Message]):
         for node_id, node in self._nodes.items():
             if node.core is not None:
                 self.report_finding(self._oracles.finished(node_id, node.core.snapshot()))
+
+    def _end_faults(self) -> None:
+        scenario = self._scenario
+        if not isinstance(scenario, RecoveryScenario):
+            self._faults.stop()
+            return
+        if scenario.ends_in_outage:
+            self.clock.run_until(MAX_FAULTS_MS, lambda: bool(crossed_pair(self._durable)))
+            self.network.reset(scenario.link)
+        kept = crossed_pair(self._durable)
+        others = [name for name in self._nodes if name not in kept]
+        lost = self.randomness.stream("lost servers").sample(others, scenario.lost_servers)
+        for name, node in self._nodes.items():
+            if node.core is not None and (scenario.ends_in_outage or name in lost):
+                node.crash()
+        self._faults.stop(lost)
+        self._client.avoid(lost)
 
     def _has_converged(self) -> bool:
         """Return True if the latest term has a leader, and all servers have committed its whole log."""

@@ -101,14 +101,17 @@ class TakeOver:
 
 
 class Extended(PaperRaft):
+    left = 0
+
     # A leader hands over after three commits of its term, to the first follower that has its whole log.
     def _on_append_response(self, response):
         super()._on_append_response(response)
-        if self.role is not Role.LEADER:
+        if self.role is not Role.LEADER or self.left == self.current_term:
             return
         served = sum(entry.term == self.current_term for entry in self.log[: self.commit_index])
         if served >= 3 and self.match_index[response.source] == len(self.log):
             self._outbox.append(TakeOver(self.node_id, response.source, self.current_term))
+            self.left = self.current_term
             self._become_follower()
             self.leader = None
 
@@ -185,6 +188,35 @@ class Extended(PaperPbft):
         return None
 """
 
+COMMIT_PROOF = """
+# One message in place of the COMMITs that a slower replica has missed.
+@dataclass(frozen=True)
+class CommitProof:
+    commits: tuple
+
+
+class Extended(PaperPbft):
+    def _on_status(self, message):
+        super()._on_status(message)
+        for vote, slot in self._assignments():
+            if vote.sequence > message.content.executed and self._committed_local(slot):
+                self._send(CommitProof(tuple(_matching(slot.commits, vote.digest))), message.sender)
+
+    def _receive(self, message):
+        if not isinstance(message, CommitProof):
+            return super()._receive(message)
+        commits = message.commits
+        if type(commits) is not tuple or any(fault_of(commit, self.config) for commit in commits):
+            return Refusal.MALFORMED
+        if not all(isinstance(commit, Signed) and type(commit.content) is Commit for commit in commits):
+            return Refusal.MALFORMED
+        # With MACs, a COMMIT convinces only its receivers.
+        for commit in commits:
+            if commit.sender in self.others and self.authentication.is_authentic(commit):
+                self._on_commit(commit)
+        return None
+"""
+
 SUSPICION = """
 from comitia.impl.signing import is_number, is_signed
 
@@ -249,9 +281,10 @@ RAFT_BUGS = {
     ),
 }
 """For each extension, an old text and its replacement."""
-PBFT_EXTENSIONS = {"prepared-proof": PREPARED_PROOF, "suspicion": SUSPICION}
+PBFT_EXTENSIONS = {"prepared-proof": PREPARED_PROOF, "commit-proof": COMMIT_PROOF, "suspicion": SUSPICION}
 PBFT_BUGS = {
     "prepared-proof": ("if not self._proves_prepared(proof):", "if False:"),
+    "commit-proof": (" and self.authentication.is_authentic(commit):", ":"),
     "suspicion": ("len(suspects) >= self.config.witness", "len(suspects) > self.config.quorum"),
 }
 

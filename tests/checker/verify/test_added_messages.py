@@ -2,6 +2,7 @@
 
 import importlib
 import sys
+from dataclasses import replace
 from itertools import count
 
 import comitia
@@ -20,6 +21,19 @@ STICKY = (
     "        elif not (isinstance(message, VoteRequest) and self.leader not in (None, self.node_id)):\n"
     "            return super().step(message)\n",
 )
+STALLS = {
+    "pre-vote": (
+        "if self.leader is None and message.log_end",
+        "if message.term >= self.current_term and message.log_end",
+    ),
+    "hand-over": (
+        "            self._become_follower()\n            self.leader = None\n\n    def step(",
+        "\n    def propose(self, command):\n"
+        "        if self.left == self.current_term:\n            return Effects(refused=Refusal.NOT_LEADER)\n"
+        "        return super().propose(command)\n\n    def step(",
+    ),
+}
+"""A server ignores a poll of an earlier term. A leader refuses commands for ever, if its successor misses the call."""
 NUMBERS = count()
 
 
@@ -106,6 +120,25 @@ def test_a_pre_vote_that_never_ends_is_a_stall(write, shrink):
     shrink(seeds_per_mix=1)
     bug = "message.log_end >= self._log_end()", "message.log_end > self._log_end()"
     assert comitia.verify("raft", core=write("pre-vote", bug)).verdict == "deadlock"
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("extension", STALLS)
+def test_a_majority_that_cannot_recover_is_a_stall(extension, write, shrink, tmp_path):
+    shrink(recovery_seeds=200)
+    core = write(extension, STALLS[extension])
+    result = comitia.verify("raft", core=core)
+    assert result.verdict == "deadlock" and result.stages[-1]["name"] == "recovery of a majority", result.report
+    result.save(tmp_path / "stall.json")
+    assert comitia.verify("raft", core=core, replay=tmp_path / "stall.json").verdict == "deadlock"
+    assert comitia.verify("raft", core=write(extension), replay=tmp_path / "stall.json")
+
+
+@pytest.mark.pinned
+def test_a_replica_that_trusts_the_signatures_in_an_added_message_is_found(write, shrink):
+    shrink(seeds_per_mix=1)
+    result = comitia.verify("pbft", core=write("commit-proof", PBFT_BUGS["commit-proof"]))
+    assert result.violated == "VerifyAddedMessages", result.report
 
 
 @pytest.mark.pinned
@@ -217,3 +250,21 @@ def test_a_replica_that_trusts_an_added_message_is_refused_in_a_cluster(load):
     cluster.send("d", "b", module.PreparedProof(module.PreparedCertificate(0, 1, vote.digest, b"false", empty)))
     cluster.deliver(kind=module.PreparedProof)
     assert "CommitAfterPrepared" in str(cluster.validate())
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("is_forged", [False, True])
+def test_a_cluster_counts_only_the_genuine_commits_within_an_added_message(is_forged, load):
+    module = load("commit-proof", PBFT_BUGS["commit-proof"])
+    cluster = Cluster("pbft", "abcd", core=module.Extended)
+    cluster.mark_faulty("d")
+    cluster.passes = lambda packet: packet.kind != "Commit"
+    cluster.submit(b"x")
+    cluster.deliver()
+    commits = [packet.message for packet in cluster.sent if (packet.kind, packet.dest) == ("Commit", "b")]
+    if is_forged:
+        commits = [replace(cluster.sign("d", commit.content), sender=commit.sender) for commit in commits]
+    cluster.send("d", "b", module.CommitProof(tuple(commits)))
+    cluster.deliver()
+    assert cluster.cores["b"].executed == 1
+    assert ("ExecuteAfterQuorum" in str(cluster.validate())) == is_forged
