@@ -54,6 +54,7 @@ class Task:
         """Do the task. Raise SpecError if the target is unknown, or its code cannot be searched."""
         try:
             self._run(progress, seed, hunt_seconds)
+            self._look_for_added_messages()
         except FirstAddedMessage:
             self._run(progress, seed, hunt_seconds)
         if self._subclass and self._subclass.adds_messages:
@@ -65,6 +66,17 @@ class Task:
             self.report.suggest_reporting(self._subclass.reporter)
         if not folder.is_copy and self.report.result.violated not in GENERAL_MODULES:
             self.report.suggest_copy(folder.protocol)
+
+    def _look_for_added_messages(self) -> None:
+        """After an unmet duty of a PBFT copy, watch it in a cluster. Alone, it may never send its own message."""
+        subclass, target = self._subclass, self._core_target
+        if subclass is None or target is None or subclass.added is None or subclass.adds_messages:
+            return
+        from .alone.pbft.duties import RULES
+        from .simulations import Simulations
+
+        if self.report.result.violated in RULES:
+            Simulations(target.folder, subclass).run([("calm", 0)], lambda stats: None)
 
     def decide(
         self, accepted: tuple[str, ...], acceptance: Acceptance, *, is_strict: bool, code: int | None = None

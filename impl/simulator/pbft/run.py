@@ -109,7 +109,8 @@ class _PbftSimulation(AttackSimulation):
         self._is_general = adds_messages(make_core)
         self._make_client = make_client
         self._make_keyring = make_keyring
-        self._scheme = Scheme.AUTHENTICATORS if scenario.has_macs else scheme
+        # An added message may forward COMMITs, which only signatures allow.
+        self._scheme = Scheme.AUTHENTICATORS if scenario.has_macs and not self._is_general else scheme
         super().__init__(seed, scenario, judge)
         self._twins = twins_scenario(seed, scenario.replica_ids, scenario.faulty)
         self._oracles = Oracles(self.history, scenario.edited_rules)

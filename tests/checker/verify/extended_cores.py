@@ -210,9 +210,10 @@ class Extended(PaperPbft):
             return Refusal.MALFORMED
         if not all(isinstance(commit, Signed) and type(commit.content) is Commit for commit in commits):
             return Refusal.MALFORMED
-        # With MACs, a COMMIT convinces only its receivers.
+        if not all(map(self.authentication.is_authentic, commits)):
+            return Refusal.BAD_SIGNATURE
         for commit in commits:
-            if commit.sender in self.others and self.authentication.is_authentic(commit):
+            if commit.sender in self.others:
                 self._on_commit(commit)
         return None
 """
@@ -284,7 +285,7 @@ RAFT_BUGS = {
 PBFT_EXTENSIONS = {"prepared-proof": PREPARED_PROOF, "commit-proof": COMMIT_PROOF, "suspicion": SUSPICION}
 PBFT_BUGS = {
     "prepared-proof": ("if not self._proves_prepared(proof):", "if False:"),
-    "commit-proof": (" and self.authentication.is_authentic(commit):", ":"),
+    "commit-proof": ("if not all(map(self.authentication.is_authentic, commits)):", "if False:"),
     "suspicion": ("len(suspects) >= self.config.witness", "len(suspects) > self.config.quorum"),
 }
 

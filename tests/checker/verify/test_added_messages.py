@@ -116,6 +116,27 @@ def test_a_follower_may_ignore_candidates_while_it_has_a_leader(write, shrink):
     assert result, result.report
 
 
+@pytest.mark.pinned
+def test_a_replica_may_keep_its_commit_until_it_has_collected_the_others(write, shrink):
+    shrink(alone_runs=25)
+    edit = (
+        "class Extended(PaperPbft):\n",
+        """class Extended(PaperPbft):
+    def _send(self, message, *dests):
+        if not (self.is_primary and isinstance(message, Signed) and type(message.content) is Commit):
+            super()._send(message, *dests)
+
+    def _finish_execution(self, execution, outcome):
+        if self.is_primary and execution.sequence in self.log:
+            self._send(CommitProof(tuple(self.log[execution.sequence].commits.values())), *self.others)
+        super()._finish_execution(execution, outcome)
+
+""",
+    )
+    result = comitia.verify("pbft", core=write("commit-proof", edit))
+    assert result, result.report
+
+
 def test_a_pre_vote_that_never_ends_is_a_stall(write, shrink):
     shrink(seeds_per_mix=1)
     bug = "message.log_end >= self._log_end()", "message.log_end > self._log_end()"

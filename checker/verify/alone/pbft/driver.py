@@ -9,7 +9,7 @@ from typing import Any
 
 from .....impl.common.paper_cores import adds_messages
 from .....impl.common.printing import brief
-from .....impl.pbft import DurableState, Effects, Execution, Outcome, PbftCore
+from .....impl.pbft import DurableState, Effects, Execution, Outcome, PbftCore, Scheme
 from .....impl.pbft.effects import Persist, Send
 from .....impl.pbft.encoding import Digest, digest_of
 from .....impl.pbft.general_tracing import is_added_kind, kind_of_message
@@ -270,10 +270,13 @@ class Driver:
         config = self._peers.config
         content = message.content if isinstance(message, Signed) else None
         receivers = {content.client} if isinstance(content, Reply) else set(config.replicas)
-        if not is_added_kind(kind_of_message(message)) and (fault := fault_of(message, config)):
+        is_added = is_added_kind(kind_of_message(message))
+        if not is_added and (fault := fault_of(message, config)):
             problem = f"is {fault}"
         elif not receivers.issuperset(send.dests):
             problem = f"goes to {', '.join(send.dests)}"
+        elif is_added and self.core.authentication.scheme is Scheme.AUTHENTICATORS:
+            problem = ""  # It may forward COMMITs, which needs signatures.
         else:
             # Only MACs differ by receiver.
             dests = send.dests if type(content) in self.core.authentication.never_shown else send.dests[:1]

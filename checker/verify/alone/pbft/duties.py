@@ -15,7 +15,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from .....impl.common.paper_cores import is_paper_core
+from .....impl.common.paper_cores import adds_messages, is_paper_core
 from .....impl.pbft.encoding import digest_of
 from .....impl.pbft.messages import (
     BatchBody,
@@ -75,6 +75,8 @@ class Duties:
         self._config = peers.config
         self._core = driver.core
         self._is_paper = is_paper_core(driver.core)
+        self._may_collect = adds_messages(driver.core)
+        """True if the core may keep its votes, to send them later within a message of its own."""
         self._rules = peers.rules if self._is_paper else driver.core
         self._liars: set[str] = set()
         # By type, view and sequence number, and then by sender. The entry of a sender that equivocates is None.
@@ -195,7 +197,8 @@ class Duties:
         recovered = self._recovered.get(place)
         is_primary_trusted = core.primary not in self._liars
         if is_primary_trusted and not core.is_primary and recovered is None:
-            yield Duty("MustPrepare", Prepare(*place) in heard, f"send PREPARE for {slot.sequence}")
+            is_kept = self._may_collect and self._peers.replica in slot.prepares
+            yield Duty("MustPrepare", Prepare(*place) in heard or is_kept, f"send PREPARE for {slot.sequence}")
         prepares = [vote for vote in self._votes_for(Prepare(*place)) if self._may_prepare(vote.sender)]
         if (
             is_primary_trusted
@@ -203,7 +206,7 @@ class Duties:
             and len(prepares) + (not core.is_primary) >= self._rules._prepares_needed()
         ):
             is_sent = slot.is_prepared and (
-                Commit(*place) in heard or (recovered is not None and recovered.is_prepared)
+                Commit(*place) in heard or self._may_collect or (recovered is not None and recovered.is_prepared)
             )
             yield Duty("MustCommit", is_sent, f"send COMMIT for {slot.sequence}", prepares)
         commits = self._votes_for(Commit(*place))
@@ -365,11 +368,14 @@ class Duties:
             return
         place = state.view, slot.sequence, slot.digest
         if not self._core.is_primary:
-            if (slot.has_body and self._core.primary not in self._liars) or Prepare(*place) in self._peers.heard:
+            has_voted = (slot.has_body and self._core.primary not in self._liars) or Prepare(
+                *place
+            ) in self._peers.heard
+            if has_voted and not self._may_collect:
                 yield "PREPARE", Prepare(*place) in self._sent(Prepare, peer)
         elif PrePrepare(*place) in self._peers.heard and (slot.sequence, slot.digest) in stored_batches(
             self._driver.disk
         ):
             yield "proposal", any(sent.pre_prepare.content == PrePrepare(*place) for sent in self._sent(Proposal, peer))
-        if slot.is_prepared:
+        if slot.is_prepared and not self._may_collect:
             yield "COMMIT", Commit(*place) in self._sent(Commit, peer)
