@@ -1,4 +1,4 @@
-"""`comitia new`: creates a project from the template or from a bundled protocol, or adopts existing models."""
+"""`comitia new`: creates a project from a template or from a bundled protocol, or adopts existing models."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from ...model.diagnostics import InputError, quantity
 from ...model.files import is_folder
 from .. import suite
 from ..control.workers import AUTO
+from ..suite.library_jobs import LIBRARIES, PACKAGE, job_files
 from ..targets.catalog import MODELS, bundled_protocols, specs_folder
 from .output import require_output_folder, write_files
 from .verdict_options import stop_after_option
@@ -31,9 +32,10 @@ PYTEST_STEP = "      - run: python -m pytest\n"
 @click.option(
     "--from",
     "protocol",
-    type=click.Choice(bundled_protocols()),
+    type=click.Choice([*bundled_protocols(), *LIBRARIES]),
     metavar="PROTOCOL",
-    help="Copy the specifications and the suite of a bundled protocol, such as `raft`.",
+    help="Copy the specifications and the suite of a bundled protocol, such as `raft`."
+    f" With {' or '.join(f'`{name}`' for name in LIBRARIES)}, write a CI job for a system on that Go library.",
 )
 @click.option("--adopt", is_flag=True, help=f"Only draft a {MODELS} for the models that FOLDER already has.")
 @stop_after_option(default=ADOPTION_SECONDS, show_default=True, help="With --adopt, the time for each check.")
@@ -93,8 +95,8 @@ def _adopt(ctx: click.Context, folder: Path, seconds: float, workers: int) -> No
 
 
 def _create(ctx: click.Context, folder: Path, protocol: str | None) -> None:
-    texts = _project_files(protocol)
-    if os.path.lexists(folder / AGENTS):  # a repository's own instructions are no reason to refuse the rest
+    texts = job_files(protocol, folder) if protocol in LIBRARIES else _project_files(protocol)
+    if AGENTS in texts and os.path.lexists(folder / AGENTS):  # A repository's own are no reason to refuse the rest.
         del texts[AGENTS]
         click.echo(f"{folder / AGENTS} exists, and stays as it is.")
     existing = (name for name in texts if os.path.lexists(folder / name))
@@ -105,8 +107,15 @@ def _create(ctx: click.Context, folder: Path, protocol: str | None) -> None:
     write_files(folder, texts, is_edit=True)
 
     ctx.meta["report"] = {"files": [str(folder / name) for name in texts]}
-    step = f"comitia test {shlex.quote(str(folder))}" if protocol is None else f"read {folder / 'README.md'}"
-    click.echo(f"Wrote {len(texts)} files to {folder}. Next: {step}")
+    click.echo(f"Wrote {len(texts)} files to {folder}. Next: {_next_step(folder, protocol)}")
+
+
+def _next_step(folder: Path, protocol: str | None) -> str:
+    if protocol is None:
+        return f"comitia test {shlex.quote(str(folder))}"
+    if protocol in LIBRARIES:
+        return f"cd {shlex.quote(str(folder))} && go mod tidy && sh {PACKAGE}/check.sh"
+    return f"read {folder / 'README.md'}"
 
 
 def _project_files(protocol: str | None) -> dict[str, str]:

@@ -244,7 +244,8 @@ class Summary(Struct, frozen=False):
             parts = [self._describe_count(verdict) for verdict in Verdict if self._verdicts[verdict]]
             if missing := self.total - self._verdicts.total():
                 parts.append(f"{missing} not finished")
-            self._print(f"{self.total} traces: {', '.join(parts)}")
+            share = f"; {self.exercised.judged_share}" if self.exercised.unjudged and not self._broken else ""
+            self._print(f"{self.total} traces: {', '.join(parts)}{share}")
         for line in self._rule_lines():
             self._print(printable(line))
         for text in self._rule_reports:

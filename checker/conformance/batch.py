@@ -28,9 +28,11 @@ from ..control.interrupts import STOP_REQUESTS
 from ..page.options import DiagramOptions
 from ..results.decision import Acceptance, by_argument, decide
 from ..results.escaping import printable
+from ..results.exercised import Exercised
 from .acceptance import explanation
 from .binding.configured_invariants import with_configured_invariants
 from .binding.expectations import unobserved
+from .early_end import UNJUDGED, has_judged_enough
 from .judgement import Judgement, error_judgement
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.foreign import is_foreign, unknown_format
@@ -305,7 +307,7 @@ class Judge:
         while result.verdict is Verdict.DOES_NOT_CONFORM and (name := result.waivable) is not None:
             mapping = validator.mapping
             if name in mapping.unwaivable or (name in mapping.waivers and name not in mapping.waiver_conditions):
-                texts.append(f"  {name} cannot be waived, so the rest of the run is not checked.")
+                texts.append(f"  The specification cannot go on without {name}, so the rest is not checked.")
                 break
             key = (validator, name)
             if key not in self._lenient:
@@ -476,14 +478,17 @@ def judgements(
 
 
 def _as_one_job(judge: Judge, singly: Iterable[Judgement]) -> Iterator[Judgement]:
-    """Settle the doubt about a variable that one run does not observe, if another run does."""
+    """Settle a run's doubts by the other runs: about a variable that it does not observe, and about its early end."""
+    job = Exercised()
     observed: set[str] = set()
     held: list[Judgement] = []
     try:
         for judgement in singly:
             variables = judgement.data.get("account", {}).get("variables", ())
             observed.update(unobserved(entry["name"]).label for entry in variables if entry["used"])
-            if held or any(reason.subject.startswith("variable ") for reason in judgement.decision.reasons):
+            job += judgement.exercised
+            subjects = [reason.subject for reason in judgement.decision.reasons]
+            if held or any(subject.startswith(("variable ", UNJUDGED.subject)) for subject in subjects):
                 held.append(judgement)
             else:
                 yield judgement
@@ -491,6 +496,8 @@ def _as_one_job(judge: Judge, singly: Iterable[Judgement]) -> Iterator[Judgement
         yield from held
         raise
 
+    if has_judged_enough(job, sum(UNJUDGED.label in judgement.decision.doubts for judgement in held)):
+        observed.add(UNJUDGED.label)
     lenient = replace(judge, accepted=(*judge.accepted, *observed), _pages=Counter())
     for judgement in held:
         is_settled = any(reason.label in observed for reason in judgement.decision.reasons)

@@ -27,6 +27,7 @@ from .binding.initial_state import start_mid_run
 from .binding.messages import Messages
 from .binding.waivers import Use
 from .diagnosis.causes import explain_violation, find_causes, find_refusals
+from .early_end import EarlyEnd, find_early_end
 from .replay.candidates import BudgetsLeft, Taken, steps_of
 from .replay.search import MAX_FRONTIER, Search, StepLimitReached
 from .replay.situations import SituationCounter
@@ -61,6 +62,9 @@ class Follower:
     """The first event that broke each waived rule."""
     _error: SpecError | None = None
     """The first evaluation error. It becomes the verdict if no behaviour matches the run."""
+    _end: EarlyEnd | None = None
+    _unjudged: int = 0
+    """The number of events from that end on, which are only counted."""
 
     def take(self, trace: Trace) -> Result | None:
         """Replay the next batch of events. Return a result if they decide the verdict, else None. Raises TraceError."""
@@ -79,10 +83,13 @@ class Follower:
             self._absent = [name for name in self._absent if name in absent]
 
             for event in binder.events():
-                result = self._step(event, binder)
+                result = self._step(event, binder) if self._end is None else None
                 if result is not None:
                     return run_result(replace(result, earlier=self.events), binder.subject, Account(), [])
-                self.events += 1
+                if self._end is None:
+                    self.events += 1
+                else:
+                    self._unjudged += 1
         return None
 
     def finish(self, seconds: float, *, is_interrupted: bool = False) -> Result:
@@ -92,7 +99,7 @@ class Follower:
         counts = min(self._frontier.values(), key=_cost, default=Counter())
         account = binder.finish()
         final_state = next((state for (state, _), steps in self._frontier.items() if steps is counts), None)
-        if final_state is not None:
+        if final_state is not None and self._end is None:
             with binder.subject.active():
                 enter_end(account, binder.subject, final_state)
 
@@ -108,8 +115,12 @@ class Follower:
             seconds=seconds,
             warnings=() if self._error is None else (evaluation_warning(self._error),),
             earlier=self.events,
+            later=self._unjudged,
             is_interrupted=is_interrupted,
         )
+        if self._end is not None:
+            with binder.subject.active():
+                result = result.with_end(self._end, binder.subject)
         self._situations.counts = Counter({name: count for (kind, name), count in counts.items() if kind == REACHED})
         return run_result(result.with_situations(self._situations), binder.subject, account, self._absent)
 
@@ -167,8 +178,8 @@ class Follower:
         for name in self._situations.in_steps(event, before, steps):
             counts[REACHED, name] += 1
 
-    def _failure(self, search: Search, trace: Trace, verdict: Verdict) -> Result:
-        """Return the result for a search that could not match the only event of `trace`."""
+    def _failure(self, search: Search, trace: Trace, verdict: Verdict) -> Result | None:
+        """Return the result for a search that could not match the only event of `trace`, unless a waiver covers it."""
         if self._error is not None:
             return Result(Verdict.ERROR, trace, 0, error=self._error)
 
@@ -185,6 +196,9 @@ class Follower:
         again = Search(search.subject, search.events, search.silent, search.max_steps, initial=states)
         if fits_with_full_budgets(again):
             return replace(result, warnings=warning_tuple(BUDGETS_USED_UP))
+        self._end = find_early_end(again)
+        if self._end is not None:
+            return None
         seconds = self.validator.hint_seconds
         causes = find_causes(again, find_refusals(again, seconds), seconds, 0)
         if self.events:

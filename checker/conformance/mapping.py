@@ -77,6 +77,7 @@ DERIVED_SETTINGS = (
     "written_keys",
     "emptied_lists",
     "waiver_conditions",
+    "stops",
     "excuses",
     "names_invariants",
     "configured",
@@ -266,10 +267,12 @@ class Mapping:
     """Each rule that a run may break → the reason."""
     waiver_conditions: dict[str, str] = field(default_factory=dict)
     """Each of those rules that only some steps may break → the `where` condition of these steps."""
+    stops: set[str] = field(default_factory=set)
+    """The rules whose waivers have `stop`."""
     excuses: dict[str, Excuse] = field(default_factory=dict)
     """Each predicate of `at_end` that some runs need not satisfy → these runs."""
     unwaivable: tuple[str, ...] = ()
-    """The rules that tie an event's fields to the state, so that the invariants mean nothing without them."""
+    """The rules that tie an event's fields to the state, so that a run cannot be judged beyond a breach."""
     at_end: tuple[str, ...] = ()
     """Predicates that hold in the last state of a run that has checked enough."""
     situations: tuple[Situation, ...] = ()
@@ -277,6 +280,11 @@ class Mapping:
     """The top-level keys in `source`, and those of its `[log]` table, such as `log.skew`."""
     emptied_lists: tuple[str, ...] = field(default=(), compare=False)
     """The keys that `source` sets to `[]` in vain, since the entries of `extends` stay."""
+
+    @property
+    def stopping(self) -> set[str]:
+        """Return the rules whose waivers end a run, instead of removing the guard (see `early_end.py`)."""
+        return self.waivers.keys() & {*self.stops, *self.unwaivable}
 
     def waiving(self, waivers: MappingType[str, str]) -> Mapping:
         """Return a mapping that also waives these rules in all steps. A reason of the mapping stays."""
@@ -423,23 +431,28 @@ class _Reader:
         return mapping
 
     def _add_waiver(self, mapping: Mapping, name: str, form: object) -> None:
-        """Add an entry of `[waivers]`: a reason, or a table with the reason and either `where` or `runs`."""
+        """Add an entry of `[waivers]`: a reason, or a table with the reason and `where`, `stop` or `runs`."""
         title = f"the waiver `{name}`"
         table: dict[str, Any] = form if isinstance(form, dict) else {"reason": form}
-        self._check_keys(table, ["reason", "where", "runs"], title)
+        self._check_keys(table, ["reason", "where", "stop", "runs"], title)
         if "reason" not in table:
             raise self._error(name, f"{title} has no reason", 'reason = "…"')
         reason = self._text(table["reason"], name)
 
+        if not isinstance(table.get("stop", False), bool):
+            raise self._error("stop", f"{title} is malformed", "stop = true")
+
         if "runs" not in table:
             mapping.waivers[name] = reason
+            if table.get("stop"):
+                mapping.stops.add(name)
             if "where" in table:
                 mapping.waiver_conditions[name] = self._text(table["where"], "where")
-        elif name in mapping.at_end and name not in mapping.unwaivable and "where" not in table:
+        elif name in mapping.at_end and name not in mapping.unwaivable and not table.keys() & {"where", "stop"}:
             mapping.excuses[name] = Excuse(reason, tuple(self._texts(self._list(table["runs"], "runs"), "runs")))
         else:
             raise self._error(
-                "runs", f"{title} cannot have `runs`", "`runs` for a name in `at_end`, `where` for a rule"
+                "runs", f"{title} cannot have `runs`", "`runs` for a name in `at_end`, `where` or `stop` for a rule"
             )
 
     def _read_base(self, name: str) -> Source:

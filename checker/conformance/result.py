@@ -23,6 +23,7 @@ from .binding.waiver_conditions import suggested_condition
 from .binding.waivers import Use, add_uses
 from .diagnosis.causes import Causes, other_dead_ends
 from .diagnosis.refusal import Refusal
+from .early_end import EarlyEnd, unjudged_doubts
 from .mapping import Excuse, Mapping
 from .protocols.raft_states import MISTAKES
 from .protocols.unlogged import optional_events
@@ -103,13 +104,15 @@ class Result:
     waiver_conditions: dict[str, str] = field(default_factory=dict)
     """The `where` of each narrow waiver."""
     suggested_waiver: str | None = None
-    """A `where` with which a waiver of the broken rule would cover the refused step."""
+    """A `where` with which a waiver of the broken rule would cover the refused step. Empty for none."""
     excuses: dict[str, Excuse] = field(default_factory=dict)
     """The mapping's waivers of predicates of `at_end`."""
     excused: dict[str, str] = field(default_factory=dict)
     """Those predicates that are false, and waived for this run, each with its reason."""
     waived: dict[str, Use] = field(default_factory=dict)
     """The uses of those waivers. They are complete only if the trace conforms."""
+    end: EarlyEnd | None = None
+    """The waived step at which a run that conforms has ended. Only the events before it were judged."""
     situations: dict[str, SituationCount] = field(default_factory=dict)
     time_order: Result | None = None
     """The failure in the order of the timestamps, if the run conforms in another order."""
@@ -141,7 +144,22 @@ class Result:
     def exercised(self) -> Exercised:
         """Return the run's situations and waivers. The record is empty unless all events that were read conform."""
         is_counted = self.verdict is Verdict.CONFORMS or (self.is_interrupted and self.refused is None)
-        return Exercised(1, self.situations, self.waiver_counts) if is_counted else Exercised()
+        unjudged = self.events - self.judged
+        return Exercised(1, self.situations, self.waiver_counts, self.events, unjudged) if is_counted else Exercised()
+
+    @property
+    def judged(self) -> int:
+        """Return the number of events that a run which conforms has before any early end."""
+        return self.events if self.end is None else self.earlier + self.explained
+
+    def with_end(self, end: EarlyEnd, subject: Subject) -> Result:
+        """Mark a result that conforms as ending at a waived step."""
+        waived = dict(self.waived)
+        add_uses(waived, [(end.rule, Use(1, end.event))])
+        result = replace(self, end=end, waived=waived)
+        unmet = [predicate.name for predicate in subject.false_at_end(end.state)]
+        doubts = unjudged_doubts(result.judged, result.events, unmet)
+        return replace(result, warnings=warning_tuple(*self.warnings, *doubts))
 
     def with_gaps(self, account: Account) -> Result:
         """Add an account of files that lie outside the run."""
@@ -165,11 +183,15 @@ class Result:
         return replace(self, account=account, warnings=warning_tuple(*kept), excused=excused)
 
     def with_suggested_waiver(self, subject: Subject) -> Result:
-        """Suggest a narrow waiver, if an event of a log breaks a rule that can be waived."""
+        """Suggest a waiver, if an event of a log breaks a rule."""
         event = self.refused
-        if event is None or event.root == TRACE_ROOT or self.rule in (None, *subject.mapping.unwaivable):
+        if event is None or event.root == TRACE_ROOT or self.rule is None or self.refusals[0].step is None:
             return self
-        return replace(self, suggested_waiver=suggested_condition(subject.module, self.refusals[0].step))
+        refusal = self.refusals[0]
+        assert refusal.step is not None
+        node = None if event.node is None else subject.node(event.node)
+        state = dict(zip(subject.variables, refusal.current, strict=False))
+        return replace(self, suggested_waiver=suggested_condition(subject.module, refusal.step, node, state))
 
     def with_other_dead_ends(self, search: Search, seconds: float) -> Result:
         """Add the other suspects, if nothing orders the run. A correct event may wait for one that is refused."""
@@ -208,6 +230,8 @@ class Result:
     @property
     def refused(self) -> Event | None:
         """Return the event that no behaviour matches, or None if all events match."""
+        if self.end is not None:
+            return None
         violation = self.violation or self.causes.ruled_out
         if violation is not None:
             return violation.event

@@ -28,6 +28,7 @@ from .binding.expectations import enter_end
 from .binding.initial_state import start_mid_run
 from .binding.subject import Subject
 from .diagnosis.causes import explain_dead_end
+from .early_end import find_early_end, search_until
 from .mapping import Mapping
 from .replay.invariants import Invariants
 from .replay.search import Cut, Observer, Search, StepLimitReached
@@ -122,11 +123,20 @@ class RunSearch:
         if final_verdict is None:
             return None
 
+        end = find_early_end(search) if final_verdict is Verdict.DOES_NOT_CONFORM else None
+        if end is not None:
+            recorded = len(search.findings.order)
+            search = search_until(search, end)
+            swaps.add(search.events[index].event for index in search.findings.order[recorded:])
+            final_verdict = Verdict.CONFORMS
+
         search.findings.error = search.findings.error or segments.earlier.error
         result = _result_so_far(segments, search, final_verdict)
         absent = absent_events(self.mapping, segments.names)
         account = account or segments.binder.finish()
-        if final_verdict is Verdict.CONFORMS and search.last is not None:
+        if end is not None:
+            result = result.with_end(end, self.subject)
+        elif final_verdict is Verdict.CONFORMS and search.last is not None:
             enter_end(account, self.subject, search.last.state)
         log = self.mapping.log
         if final_verdict is Verdict.CONFORMS and log is not None and not log.sending:

@@ -39,6 +39,7 @@ from .logs.mapped import mapped
 from .logs.runs import read_run
 from .mapping import STUTTER, SUFFIX, Mapping, mapping_beside, read_mapping
 from .protocols.copied_mapping import migrate_copied_mapping
+from .protocols.older_copy import without_later_checks
 from .protocols.raft_founding import check_founded
 from .protocols.raft_states import MISTAKES
 from .protocols.unlogged import optional_events
@@ -121,7 +122,7 @@ class Validator:
         warn: Warn | None = None,
     ) -> None:
         self.module = module
-        self.mapping = migrate_copied_mapping(module, mapping or Mapping())
+        self.mapping = without_later_checks(module, migrate_copied_mapping(module, mapping or Mapping()))
         self.max_steps = max_steps
         self.hint_seconds = hint_seconds
         self._warn = warn
@@ -204,7 +205,7 @@ class Validator:
 
             # An infinite behaviour must return to the same state, also in the variables that the trace leaves out.
             # These may need several rounds of the loop to repeat.
-            if trace.loop and not closes_loop(trace.loop, statistics.states):
+            if trace.loop and result.end is None and not closes_loop(trace.loop, statistics.states):
                 again = partial(self.validate, explained=explained, hinted=hinted, covering=covering)
                 return _judge_open_loop(result, trace, trace.loop, partial(again, announce=announce, searched=searched))
 

@@ -101,11 +101,15 @@ class Exercised:
     traces: int = 0
     situations: dict[str, SituationCount] = field(default_factory=dict)
     waivers: dict[str, WaiverCount] = field(default_factory=dict)
+    events: int = 0
+    unjudged: int = 0
+    """The number of those events that come after a waiver has ended their run."""
 
     def __add__(self, other: Exercised) -> Exercised:
         situations = _added(self.situations, other.situations)
         waivers = _added(self.waivers, other.waivers)
-        return Exercised(self.traces + other.traces, situations, waivers)
+        events, unjudged = self.events + other.events, self.unjudged + other.unjudged
+        return Exercised(self.traces + other.traces, situations, waivers, events, unjudged)
 
     def __radd__(self, start: int) -> Exercised:
         return self if start == 0 else NotImplemented  # `sum` starts with 0
@@ -177,7 +181,14 @@ class Exercised:
         lines = [*situations, *waivers]
         if self.used_waiver_lines():
             lines.append(NOT_COVERED)
+        if self.unjudged:
+            lines.append(f"{self.judged_share}, since a waived step can end its run")
         return lines
+
+    @property
+    def judged_share(self) -> str:
+        judged = self.events - self.unjudged
+        return f"judged {judged:,} of {self.events:,} events ({100 * judged // self.events} %)"
 
     def used_waiver_lines(self) -> list[str]:
         return [self._waiver_line(waiver) for waiver in self.waivers.values() if waiver.uses]
@@ -264,6 +275,8 @@ class Exercised:
             "never": self.never,
             "untested": self.untested,
             "waivers": list(map(asdict, self.waivers.values())),
+            "events": self.events,
+            "unjudged": self.unjudged,
         }
 
     @staticmethod
@@ -273,7 +286,7 @@ class Exercised:
             return Exercised()
         situations = {entry["name"]: SituationCount.from_data(entry) for entry in data["situations"]}
         waivers = {entry["rule"]: WaiverCount(**entry) for entry in data["waivers"]}
-        return Exercised(data["traces"], situations, waivers)
+        return Exercised(data["traces"], situations, waivers, data.get("events", 0), data.get("unjudged", 0))
 
 
 def _entries(items_by_rule: dict[str, list[str]]) -> Iterator[str]:

@@ -659,6 +659,15 @@ SendAcknowledgement(i, term, index) ==
 Acknowledgers(i, k) == {j \in Server : matchIndex[i][j] >= k}
 
 (*****************************************************************************)
+(* The only voter i may commit, alone, the entry k that adds a second one.   *)
+(* Every quorum of either membership contains i.                             *)
+(*****************************************************************************)
+AddsSecondVoter(Q, i, k) ==
+  /\ k = LastMembership(i).since /\ LastMembership(i).old = {}
+  /\ PreviousMembership(i).voters = {i}
+  /\ IsJointQuorum(Q, PreviousMembership(i).voters, PreviousMembership(i).old)
+
+(*****************************************************************************)
 (* A leader commits an entry only when a majority of the voters has          *)
 (* acknowledged it.                                                          *)
 (*                                                                           *)
@@ -670,6 +679,7 @@ CommitOnQuorum(leader, index) ==
       acknowledged == Acknowledgers(leader, index)
   IN  \/ IsJointQuorum(acknowledged, voters, old_voters)
       \/ IsPreviousQuorum(acknowledged, leader, index)
+      \/ AddsSecondVoter(acknowledged, leader, index)
 
 (*****************************************************************************)
 (* A leader commits an entry of an earlier term only together with one of    *)
@@ -976,6 +986,16 @@ KeepEntryTerm(server, index, entry_term) ==
 ReportEntryTerm(i, index, entry_term) ==
   index \in 1..Len(log[i]) /\ KeepEntryTerm(i, index, entry_term) /\ UNCHANGED vars
 
+(*****************************************************************************)
+(* A server writes no entry whose term is later than the term in which it    *)
+(* acts, as the leader or for its leader.                                    *)
+(*****************************************************************************)
+NoEntryOfLaterTerm(server, term, entry_term) ==
+  LET current_role == role[server] IN entry_term <= term
+
+ReportWriter(i, term, entry_term) ==
+  NoEntryOfLaterTerm(i, term, entry_term) /\ UNCHANGED vars
+
 ReportLastEntry(i, index, entry_term) ==
   NameTrueLastEntry(i, index, entry_term) /\ UNCHANGED vars
 
@@ -1031,12 +1051,35 @@ DropLogAtSnapshot(server, first_kept, last_kept, replaced_term) ==
 ReportKeptEntries(i, index, entry_term) ==
   DropLogAtSnapshot(i, Len(log[i]) + 1, index, entry_term) /\ UNCHANGED vars
 
+(*****************************************************************************)
+(* A server uses the voters that its log has at that index.                  *)
+(*****************************************************************************)
+UseLoggedVoters(server, index, voters, old_voters) ==
+  LET logged_voters     == MembershipAt(log[server], index).voters
+      logged_old_voters == MembershipAt(log[server], index).old
+  IN  voters = logged_voters /\ old_voters = logged_old_voters
+
+ReportVoters(i, index, voters, old_voters) ==
+  /\ index <= Len(log[i])
+  /\ UseLoggedVoters(i, index, ListedServers(voters), ListedServers(old_voters))
+  /\ UNCHANGED vars
+
+(*****************************************************************************)
+(* No server panics, and the test's own checks hold.                         *)
+(*****************************************************************************)
+NeverFail(message) == message = NoOp
+
+ReportFailure(i, message) == NeverFail(message) /\ UNCHANGED vars
+
 MachineNext ==
   \E i \in Server :
      \/ RestartMachine(i)
      \/ LoseMachine(i)
      \/ \E t \in Term, c \in Server \cup {Nil}, k \in Index : ReportDisk(i, t, c, k)
      \/ \E t \in Term : ReportTerm(i, t)
+     \/ \E t, u \in Term : ReportWriter(i, t, u)
+     \/ \E m \in CommandText : ReportFailure(i, m)
+     \/ \E k \in Index, new, old \in ServerList : ReportVoters(i, k, new, old)
      \/ \E t \in Term, c \in Server : ReportErasedVote(i, t, c)
      \/ \E k \in Index, t \in Term, v \in CommandText, new, old \in ServerList :
            ReportEntry(i, k, t, v, new, old)

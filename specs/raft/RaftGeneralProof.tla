@@ -904,22 +904,26 @@ Usable(i, k, x) ==
               ELSE x \in k..N(i)
 
 WinnersUse  == \A i \in Server : Elect(i) => \A x \in Int : x = WinAt(i) => Usable(i, N(i), x)
+
+\* A sole voter counts for its change by the membership just before it.
 CountersUse ==
-  \A i \in Server, k \in Index : Count(i, k) => \A x \in Int : x = CountAt(i, k) => Usable(i, k, x)
+  \A i \in Server, k \in Index : Count(i, k) => \A x \in Int : x = CountAt(i, k) =>
+     \/ Usable(i, k, x)
+     \/ ~ Deferred /\ x = k - 1 /\ Since(W(i), N(i)) = k /\ Since(W(i), k) = k
 
 CountersAreClose ==
   \A i \in Server, k \in Index : ~ Deferred /\ Count(i, k) => \A x \in Int : x = CountAt(i, k) =>
-     /\ k <= x
+     /\ k - 1 <= x
      /\ \E f \in chosen : Older(f.term, f.index, currentTerm[i], k) /\ Close(currentTerm[i], x, f.index)
 
 ChosenAreClose ==
   \A e \in chosen : ~ Deferred /\ e.term > T0 =>
-     /\ e.index <= e.at
+     /\ e.index - 1 <= e.at
      /\ \E f \in chosen : Before(f, e) /\ Close(e.term, e.at, f.index)
 
 CountsAreCurrent ==
   \A t \in Term, k, x \in Index, f \in chosen :
-     t > T0 /\ Exists(t, k) /\ k <= x /\ Older(f.term, f.index, t, k) /\ Close(t, x, f.index)
+     t > T0 /\ Exists(t, k) /\ k - 1 <= x /\ Older(f.term, f.index, t, k) /\ Close(t, x, f.index)
        => Current(t, x, t, k)
 
 WinsUseLast == \A e \in wins : ~ Deferred => e.at = e.lastIndex
@@ -992,7 +996,7 @@ LEMMA EndsAtEntry /\ Runs => WinnersUse /\ CountersUse
 HIDE DEF WinByQuorum, CommitOnQuorum, WinAt, CountAt, AtInForce, AtPrevious
 LEMMA \A i \in Server, k \in Index :
         /\ CountersUse!(i, k) /\ CountersAreAhead!(i, k) /\ NewEntriesAreClose!(currentTerm[i], CountAt(i, k))
-        /\ LeaderHasTermLog /\ TermsAscend /\ ChosenExist
+        /\ NewEntriesAreClose!(currentTerm[i], k) /\ LeaderHasTermLog /\ TermsAscend /\ ChosenExist
         => CountersAreClose!(i, k)
 LEMMA CountersAreClose /\ OnChoose => ChosenAreClose'
 LEMMA LeaderHasTermLog /\ TermLogsAreCopies /\ OnChange => ChosenAreClose'

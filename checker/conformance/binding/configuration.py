@@ -153,9 +153,9 @@ def check_waivers(module: ResolvedModule, mapping: Mapping, rules: Collection[st
             name = min(names)
             raise MappingError(f"`{name}` cannot be waived: {reason}", mapping.place(name))
 
-    forbidden = waived.intersection(mapping.unwaivable)
-    refuse(forbidden, "without it, the specification's state would differ from the system's")
     not_guards = waived.difference(rules)
+    refuse(not_guards.intersection(mapping.unwaivable), "it is listed under `unwaivable`, and is no guard")
+    refuse(not_guards.intersection(mapping.stops, mapping.invariants), "only the waiver of a guard can have `stop`")
     refuse(not_guards & labelled, "it is the set from which the step chooses, or a formula with primes")
     properties = not_guards.intersection(mapping.properties)
     if properties:

@@ -131,7 +131,7 @@ class Subject(OpenModel):
         self._nodes: dict[str, Value] = {}
 
         self.labels = read_labels(module, None if mapping.waivers else warn)
-        self.waived = frozenset(mapping.waivers)
+        self.waived = frozenset(mapping.waivers.keys() - mapping.stopping)
         self._waiver_conditions = WaiverConditions(module, mapping)
         self.waived_invariants = self._waived_invariants()
         self._waiver_conditions.check(self.waived_invariants, partial(self._guards, given=()))
@@ -156,7 +156,7 @@ class Subject(OpenModel):
     def _waived_invariants(self) -> Rules:
         """Return the waived names that are invariants, and no rules. Raises MappingError if one is neither."""
         rules: Rules = frozenset()
-        if self.waived or self.mapping.unwaivable:
+        if self.mapping.waivers or self.mapping.unwaivable:
             rules = self._guards(action=None, given=())
         labelled = {label.name for label in self.labels.values()}
         check_waivers(self.module, self.mapping, rules, labelled)
@@ -394,6 +394,18 @@ class Subject(OpenModel):
             return any(state[:width] == after[:width] for state in self._stricter_steps[key](before, step.values))
         return False
 
+    def stops_at(self, rule: str, step: Step, state: State) -> bool:
+        """Return True if a waiver ends the run at a step that breaks `rule`. Raises MappingError."""
+        return rule in self.mapping.stopping and self._waiver_conditions.covers(rule, step, state, self.program)
+
+    def protecting_rule(self, step: Step, state: State) -> str | None:
+        """Return a waived rule that would have refused a step which cannot be evaluated."""
+        for rule in sorted(self.waived):
+            with suppress(*EVALUATION_FAILURES):
+                if not self.indexed(self.program, step.action, step.given, self.waived - {rule})(state, step.values):
+                    return rule
+        return None
+
     def waiver_error(self, step: Step, state: State, error: SpecError) -> MappingError | None:
         """Return an error in the mapping if the `error` of a step comes from the `where` of a waiver.
 
@@ -401,7 +413,7 @@ class Subject(OpenModel):
         until the step can be evaluated.
         """
         widened: Rules = frozenset()
-        for rule in sorted(self._waiver_conditions.rules):
+        for rule in sorted(self._waiver_conditions.rules & self.waived):
             widened |= {rule}
             waiver = Waiver(self.problem, self.labels, widened)
             calls = self.occurrences(step.action, step.given, self.waived - widened)

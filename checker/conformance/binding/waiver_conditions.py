@@ -6,7 +6,6 @@ actions. In an action that lacks a parameter which the condition reads, the rule
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from collections.abc import Mapping as MappingType
@@ -16,12 +15,16 @@ from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Source
 from ....model.syntax.parser import parse_expression
+from ....model.values import Value
+from ...interpreted.failures import reproduced
+from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES
 from ..conditions import references
 from ..mapping import Mapping, MappingError
 from .bound import Step
+from .values import look_up
 
-SHORT_VALUE = re.compile(r'[0-9]+|"[\w.:-]{0,24}"', re.ASCII)
-"""Matches the JSON of a value that is written alike in TLA+, and is short enough for a suggestion."""
+WORD = re.compile(r"[\w-]+", re.ASCII)
 
 
 class WaiverConditions:
@@ -57,6 +60,24 @@ class WaiverConditions:
             if names and not any(names <= {param.name for param in action.params} for action in guarded):
                 raise self._error(rule, "reads parameters that no action with this rule has", expected)
 
+    def covers(self, rule: str, step: Step, state: State, program: Program) -> bool:
+        """Evaluate the condition of a rule's waiver, if it has one, for a step. Raises MappingError."""
+        if rule not in self.rules:
+            return True
+        arguments = {ir.Local(parameter.name): value for parameter, value in _arguments(self._module, step).items()}
+        condition = self.resolved([rule], {local.name: local for local in arguments}).get(rule)
+        if condition is None:
+            return False
+
+        def holds(program: Program) -> bool:
+            test = program.compile_test(condition, action=True, parameters=list(arguments))
+            return test(state, state, *arguments.values())
+
+        try:
+            return holds(program)
+        except EVALUATION_FAILURES as failure:
+            raise self.evaluation_error(rule, step, reproduced(failure, program, holds)) from failure
+
     def evaluation_error(self, rule: str, step: Step, cause: SpecError) -> MappingError:
         problem = f"cannot be evaluated for {step.title}: {cause.message}"
         return self._error(rule, problem, cause.expected or "a value for each step that breaks the rule", cause.hint)
@@ -81,15 +102,26 @@ def _actions(module: ResolvedModule, mapping: Mapping) -> Iterator[ir.Definition
             yield definition
 
 
-def suggested_condition(module: ResolvedModule, step: Step | None) -> str | None:
-    """Return a condition that holds for the arguments of a step, or None if it has no short ones."""
-    if step is None or step.action is None or step.action.name not in module.definitions:
-        return None
-    # The step's own action may have further parameters, for the fields that an event's `where` reads.
-    parameters = module.definitions[step.action.name].params
-    equations = [
-        f"{parameters[position].name} = {json.dumps(value)}"
-        for position, value in sorted(zip(step.given, step.values, strict=True))
-        if position < len(parameters) and type(value) in (int, str) and SHORT_VALUE.fullmatch(json.dumps(value))
-    ]
-    return r" /\ ".join(equations) or None
+def suggested_condition(module: ResolvedModule, step: Step, node: Value | None, state: MappingType[str, Value]) -> str:
+    """Return a condition that holds for a step, and for the same fault in other runs. It may be empty.
+
+    Nodes, numbers and commands differ from run to run. So it compares only with the strings that the specification
+    spells out, such as roles: those among the arguments, and those that the variables have for the acting node.
+    """
+    if step.action is None or step.action.name not in module.definitions:
+        return ""
+    values = {parameter.name: value for parameter, value in _arguments(module, step).items()}
+    actor = next((name for name, value in values.items() if type(value) is type(node) and value == node), None)
+    if node is not None and actor is not None:
+        values |= {f"{name}[{actor}]": look_up(value, ((node,),)) for name, value in state.items()}
+    literals = {text: f'"{value}"' for text, value in values.items() if type(value) is str and WORD.fullmatch(value)}
+    code = "".join(source.text for source in module.sources)
+    return r" /\ ".join(f"{text} = {word}" for text, word in literals.items() if text != actor and word in code)
+
+
+def _arguments(module: ResolvedModule, step: Step) -> dict[ir.Local, Value]:
+    """Return the given arguments of a step, without those for the fields that an event's `where` reads."""
+    definition = None if step.action is None else module.definitions.get(step.action.name)
+    parameters = () if definition is None else definition.params
+    given = sorted(zip(step.given, step.values, strict=True), key=lambda pair: pair[0])
+    return {parameters[position]: value for position, value in given if position < len(parameters)}

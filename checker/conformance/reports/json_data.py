@@ -61,6 +61,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "refusals": [_refusal_object(refusal, Origins(result, refusal)) for refusal in result.refusals],
         "broken": broken_objects(result),
         "waived": list(map(_waiver_object, result.waiver_counts.values())),
+        "judged_up_to": None if result.end is None else result.end.event.reference() | {"rule": result.end.rule},
         "exercised": result.exercised.data(),
         "notes": protocol_notes(result),
         "time_order": _unless_none(_time_order_object, result.time_order),

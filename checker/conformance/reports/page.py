@@ -53,7 +53,7 @@ def trace_run(run: ShownRun, result: Result, search: Search) -> ShownRun:
     marks = [] if refusal is None else _refusal_marks(refusal)
     if violation is not None:
         marks += _violation_marks(search.subject.problem, violation.invariant)
-    matching = result.events if result.verdict is Verdict.CONFORMS else result.earlier + result.explained
+    matching = result.judged if result.verdict is Verdict.CONFORMS else result.earlier + result.explained
     return replace(
         run,
         problem=search.subject.problem,

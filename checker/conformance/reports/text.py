@@ -49,6 +49,7 @@ MAX_SILENT_STEPS = 10
 STATE_HEADING = "The state before event"
 OTHER_ORDER = ", but not in the order of its timestamps"
 SHARED_CLOCK = "This is a bug, unless the clocks differ. If the nodes share a clock, set `skew = 0` under [log]."
+HOW_TO_STOP = "give its waiver `stop = true`"
 WIDTH = 110
 """The values of a rule share a line up to this length."""
 
@@ -79,7 +80,8 @@ def provisional_report(result: Result) -> str:
 def withheld_report(result: Result, decision: Decision, explanation: Sequence[str]) -> str:
     """Return the report on a run that conforms, but whose warnings have withheld the pass."""
     title = f"{result.trace.source.name}: {decision.summary}"
-    lines = (*explanation, f"A behaviour matches what was checked: {_statistics(result)}")
+    extent = [] if result.end is None else [f"The run is {_extent(result)}."]
+    lines = (*explanation, *extent, f"A behaviour matches what was checked: {_statistics(result)}")
     return "\n".join(map(printable, (title, *_indented(lines))))
 
 
@@ -161,6 +163,8 @@ def _ruled_out_lines(result: Result) -> Iterator[str]:
 
 def continued_report(result: Result, rule: str) -> str:
     """Return the short report on a run that was replayed again with a further rule waived."""
+    if result.end is not None:
+        return f"{INDENT}Without {rule}, the run is {_extent(result)}."
     if result.verdict is Verdict.CONFORMS:
         uses = ", ".join(f"{use.count:,} × {name}" for name, use in result.waived.items())
         return f"{INDENT}Without {rule}, the rest of the run conforms. In all, it breaks {uses}."
@@ -177,7 +181,8 @@ def _lines(result: Result) -> Iterator[str]:
     name = result.trace.source.name
     if result.verdict is Verdict.CONFORMS:
         order = "" if result.time_order is None else OTHER_ORDER
-        yield f"{name}: {result.exercised.qualified(result.verdict)}{order}: {_statistics(result)}"
+        extent = "" if result.end is None else f", {_extent(result)}"
+        yield f"{name}: {result.exercised.qualified(result.verdict)}{order}{extent}: {_statistics(result)}"
         for remark in time_remarks(result):
             yield from remark.text.split("\n")
         yield from _silent_step_lines(result)
@@ -201,6 +206,13 @@ def _lines(result: Result) -> Iterator[str]:
     yield from _waiver_lines(result)
     if not result.is_interrupted:
         yield from (INDENT + line for line in result.exercised.lines())
+
+
+def _extent(result: Result) -> str:
+    assert result.end is not None
+    event = result.end.event
+    place = f"line {event.line}" if event.source.name == result.trace.source.name else event.where
+    return f"judged up to {place}, which breaks {result.end.rule}"
 
 
 def _clock_lines(result: Result) -> Iterator[str]:
@@ -285,18 +297,26 @@ def _waiver_lines(result: Result) -> Iterator[str]:
     if result.waivers and result.verdict is not Verdict.CONFORMS:
         yield ""
         conditions = {rule: " ".join(text.split()) for rule, text in result.waiver_conditions.items()}
-        titles = (f"{rule} (where {conditions[rule]})" if rule in conditions else rule for rule in result.waivers)
+        # The conditions of the other rules have no bearing on this refusal.
+        shown = conditions if result.rule is None else conditions.keys() & {result.rule}
+        titles = (f"{rule} (where {conditions[rule]})" if rule in shown else rule for rule in result.waivers)
         yield f"{INDENT}Waived: {', '.join(titles)}"
         if needs_waived_rule(result):
-            yield f"{INDENT}The step cannot be evaluated. The specification may rely on a waived rule for that."
+            yield f"{INDENT}The step cannot be evaluated. If an earlier waived step is to blame, {HOW_TO_STOP}."
+        elif result.waived:
+            yield f"{INDENT}This may follow from the waived breach of {', '.join(result.waived)}. If so, {HOW_TO_STOP}."
 
 
 def _suggested_waiver_lines(result: Result) -> Iterator[str]:
-    if result.suggested_waiver is not None and result.rule not in result.waivers:
-        yield ""
-        yield f"{INDENT}If this is a known fault, waive only the steps that show it, under [waivers] in the mapping:"
-        key = result.rule if str(result.rule).isidentifier() else json.dumps(result.rule)
-        yield f"{INDENT * 2}{key} = {{ where = '{result.suggested_waiver}', reason = \"…\" }}"
+    if result.suggested_waiver is None or result.rule in result.waivers:
+        return
+    key = result.rule if str(result.rule).isidentifier() else json.dumps(result.rule)
+    where = f"where = '{result.suggested_waiver}', " if result.suggested_waiver else ""
+    yield ""
+    yield f"{INDENT}If this is a known fault, waive it under [waivers] in the mapping:"
+    yield f'{INDENT * 2}{key} = {{ {where}reason = "…" }}'
+    scope = "in such steps, unless you narrow its" if where else "unless you narrow it with"
+    yield f"{INDENT}That also hides any other fault against this rule{'' if where else ','} {scope} `where`."
 
 
 def _statistics(result: Result) -> str:

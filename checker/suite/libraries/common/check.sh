@@ -1,0 +1,11 @@
+#!/bin/sh
+# Records runs of a cluster under faults in runs/, and validates them against the rules of Raft.
+# Usage: sh check.sh [-runs N] [-seed N]
+set -eu
+cd "$(dirname "$0")"
+rm -f runs/seed-*
+go test -count=1 -timeout=0 -run '^TestRecord$' -args -logs=runs "$@"
+cd ..
+# shellcheck disable=SC2046
+exec comitia validate raftcheck/runs/*.ndjson --spec raft/RaftGeneral --mapping raftcheck/mapping.toml \
+    $(sed -n 's/^[A-Za-z][A-Za-z0-9_-]*/--require=&/p' raftcheck/required.txt | tr -d '\r')

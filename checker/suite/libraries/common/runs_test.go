@@ -1,0 +1,94 @@
+package raftcheck
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+var (
+	folder    = flag.String("logs", "", "the folder for the logs of the runs")
+	runs      = flag.Int("runs", defaultRuns, "the number of runs")
+	firstSeed = flag.Int64("seed", time.Now().UnixNano()/1000%1e9, "the seed of the first run")
+	scratch   = flag.String("scratch", "", "make one run in this process, with its stores in this folder")
+)
+
+const runTimeout = 2 * time.Minute
+
+var cause = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+
+// TestRecord writes the log of each run. It judges nothing: check.sh passes the logs to Comitia.
+func TestRecord(t *testing.T) {
+	if *folder == "" {
+		t.Skip("run check.sh")
+	}
+	if *scratch != "" {
+		log, err := os.OpenFile(runFile(*firstSeed, "ndjson"), os.O_WRONLY|os.O_APPEND, 0)
+		check(err)
+		run(*firstSeed, *scratch, log)
+		return
+	}
+	check(os.MkdirAll(*folder, 0o777))
+	var running sync.WaitGroup
+	slots := make(chan struct{}, parallelRuns)
+	for seed := *firstSeed; seed < *firstSeed+int64(*runs); seed++ {
+		slots <- struct{}{}
+		running.Add(1)
+		go func(seed int64, scratch string) {
+			defer running.Done()
+			record(seed, scratch)
+			<-slots
+		}(seed, t.TempDir())
+	}
+	running.Wait()
+}
+
+// record makes a run in a process of its own. A panic then ends only that run, and becomes its last event.
+func record(seed int64, scratch string) {
+	log, err := os.OpenFile(runFile(seed, "ndjson"), os.O_WRONLY|os.O_APPEND|os.O_CREATE|os.O_TRUNC, 0o666)
+	check(err)
+	defer log.Close()
+
+	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
+	defer cancel()
+	process := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestRecord$",
+		"-logs="+*folder, "-scratch="+scratch, fmt.Sprint("-seed=", seed))
+	process.Env = append(os.Environ(), "GOMAXPROCS=1")
+	output, err := process.CombinedOutput()
+	if err == nil {
+		return
+	}
+	check(os.WriteFile(runFile(seed, "txt"), output, 0o666))
+	message := err.Error()
+	if ctx.Err() != nil {
+		message = fmt.Sprint("the run did not end within ", runTimeout)
+	} else if line := cause.Find(output); line != nil {
+		message, _, _ = strings.Cut(string(line), " [recovered")
+	}
+	writeFailure(log, message)
+	fmt.Printf("%s: %s\n", runFile(seed, "txt"), message)
+}
+
+// writeFailure ends a log. Each event needs a node, so it names the first.
+func writeFailure(log io.Writer, message string) {
+	writeEvent(log, "failed", serverID(0), fields{"message": message})
+}
+
+func runFile(seed int64, extension string) string {
+	return filepath.Join(*folder, fmt.Sprintf("seed-%d.%s", seed, extension))
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}

@@ -1,0 +1,248 @@
+package raftcheck
+
+import (
+	"math/rand"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+var faults = []func(*cluster){
+	(*cluster).cutOffLeader, (*cluster).cutOffLeader, (*cluster).cutOffLeader, (*cluster).cutOffFollowers,
+	(*cluster).cutOffFollowers, (*cluster).cutLinks, (*cluster).slowNetwork, (*cluster).restartSome,
+	(*cluster).restartSome, (*cluster).changeMembers, (*cluster).takeSnapshots, (*cluster).transfer,
+}
+
+var lastFaults = []func(*cluster){(*cluster).deposeSlowLeader, (*cluster).snapshotOverConflict}
+
+// wait lets time pass, with some commands. Many bugs need a fault just after a vote or an election, so it adds those.
+func (c *cluster) wait(duration time.Duration) {
+	for end := time.After(duration); ; {
+		select {
+		case <-end:
+			return
+		case <-time.After(upTo(3 * timeout)):
+			for _, leader := range c.leaders() {
+				c.propose(leader, pick(1, 1, 2))
+			}
+		case voter := <-c.voted:
+			if c.hasFaults.Load() && voter.Raft != nil && oneIn(12) {
+				c.restart(voter)
+			}
+		case leader := <-c.elected:
+			if c.hasFaults.Load() && leader.Raft != nil {
+				c.troubleNewLeader(leader)
+			}
+		}
+	}
+}
+
+func (c *cluster) troubleNewLeader(leader *server) {
+	switch rand.Intn(8) {
+	case 0, 1:
+		time.Sleep(upTo(c.latency * 2))
+		c.separate(c.withOthers(leader, pick(0, 1, 1)))
+		c.propose(leader, pick(0, 1, 2))
+	case 2:
+		time.Sleep(upTo(c.latency * 2))
+		c.restart(leader)
+	case 3, 4:
+		c.askForChange(leader)
+	case 5:
+		go leader.Snapshot()
+	}
+}
+
+// leader waits a while for a leader. Without one, it returns any server.
+func (c *cluster) leader() *server {
+	for tries := 0; tries < 20; tries++ {
+		if leaders := c.leaders(); len(leaders) > 0 {
+			return pick(leaders...)
+		}
+		if tries == 8 {
+			c.heal()
+		}
+		c.wait(timeout / 2)
+	}
+	return pick(c.servers...)
+}
+
+// others returns some servers other than s.
+func (c *cluster) others(s *server, count int) (others []*server) {
+	for _, n := range rand.Perm(serverCount) {
+		if c.servers[n] != s && len(others) < count {
+			others = append(others, c.servers[n])
+		}
+	}
+	return others
+}
+
+func (c *cluster) withOthers(s *server, count int) []*server { return append(c.others(s, count), s) }
+
+// separate divides the network into a group and the rest, in place of any earlier cuts.
+func (c *cluster) separate(group []*server) {
+	isInside := map[*server]bool{}
+	for _, s := range group {
+		isInside[s] = true
+	}
+	c.cutWhere(func(from, to *server) bool { return isInside[from] != isInside[to] })
+}
+
+func (c *cluster) cutWhere(isCut func(from, to *server) bool) {
+	cut := map[[2]raft.ServerAddress]bool{}
+	for _, from := range c.servers {
+		for _, to := range c.servers {
+			cut[[2]raft.ServerAddress{from.address, to.address}] = isCut(from, to)
+		}
+	}
+	c.update(func() { c.cut = cut })
+}
+
+func (c *cluster) heal() {
+	c.update(func() { c.cut, c.latency, c.isLossy = nil, timeout/12, false })
+}
+
+// cutOffLeader leaves a leader with entries that its successor lacks. The next fault may find it still cut off.
+func (c *cluster) cutOffLeader() {
+	leader := c.leader()
+	c.separate(c.withOthers(leader, pick(0, 0, 1, 1, 2)))
+	if oneIn(3) {
+		c.askForChange(leader)
+	}
+	c.propose(leader, pick(1, 2, 5))
+	c.wait(timeout + upTo(4*timeout))
+	if oneIn(2) {
+		c.heal()
+		c.wait(upTo(3 * timeout))
+	}
+}
+
+// cutOffFollowers lets followers fall behind, and reconnects them, sometimes as the leader goes.
+func (c *cluster) cutOffFollowers() {
+	leader := c.leader()
+	c.separate(c.others(leader, pick(1, 2)))
+	c.propose(leader, 3)
+	c.wait(timeout + upTo(2*timeout))
+	if oneIn(2) {
+		c.takeSnapshots()
+	}
+	if c.heal(); oneIn(2) {
+		c.separate([]*server{leader})
+	}
+	c.wait(3 * timeout)
+}
+
+func (c *cluster) cutLinks() {
+	c.cutWhere(func(_, _ *server) bool { return oneIn(3) })
+	c.wait(5 * timeout)
+	c.heal()
+}
+
+// slowNetwork makes rivals campaign in the same term.
+func (c *cluster) slowNetwork() {
+	leader := c.leader()
+	c.heal()
+	c.update(func() { c.latency, c.isLossy = timeout*2/3, true })
+	c.restart(leader)
+	c.wait(7 * timeout)
+	c.heal()
+}
+
+func (c *cluster) restartSome() {
+	leader := c.leader()
+	c.propose(leader, 2)
+	time.Sleep(upTo(c.latency * 3))
+	victims := c.withOthers(pick(leader, pick(c.servers...)), pick(0, 0, 1, 2, serverCount))
+	for _, s := range victims {
+		c.crash(s)
+	}
+	c.wait(upTo(2 * timeout))
+	for _, s := range victims {
+		c.start(s)
+	}
+	c.wait(2 * timeout)
+}
+
+func (c *cluster) changeMembers() {
+	c.heal()
+	leader := c.leader()
+	for n := pick(1, 2, 3); n > 0; n-- {
+		c.askForChange(leader)
+	}
+	c.propose(leader, 1)
+	c.wait(2 * timeout)
+}
+
+// askForChange adds, demotes or removes a server. It favours large clusters.
+func (c *cluster) askForChange(leader *server) {
+	voters := votersOf(leader.GetConfiguration().Configuration())
+	isVoter := map[raft.ServerID]bool{}
+	for _, id := range voters {
+		isVoter[id] = true
+	}
+	s := pick(c.servers...)
+	for isVoter[s.id] && len(voters) < pick(3, 4, 4, serverCount) {
+		s = pick(c.servers...)
+	}
+	switch {
+	case !isVoter[s.id] && oneIn(4):
+		go leader.AddNonvoter(s.id, s.address, 0, timeout)
+	case !isVoter[s.id]:
+		go leader.AddVoter(s.id, s.address, 0, timeout)
+	case oneIn(2):
+		go leader.DemoteVoter(s.id, 0, timeout)
+	default:
+		go leader.RemoveServer(s.id, 0, timeout)
+	}
+}
+
+// takeSnapshots takes them under load, so that they race with commands.
+func (c *cluster) takeSnapshots() {
+	leader := c.leader()
+	c.propose(leader, 2)
+	time.Sleep(upTo(c.latency * 3))
+	for _, s := range c.withOthers(leader, pick(0, 2, serverCount)) {
+		go s.Snapshot()
+	}
+	c.wait(timeout)
+}
+
+func (c *cluster) transfer() {
+	c.heal()
+	leader := c.leader()
+	c.propose(leader, 2)
+	go leader.LeadershipTransfer()
+	c.wait(2 * timeout)
+}
+
+// deposeSlowLeader cuts off a leader whose slow clock keeps it from stepping down, and then lets it meet its successor.
+func (c *cluster) deposeSlowLeader() {
+	c.hasFaults.Store(false)
+	c.heal()
+	leader := c.leader()
+	slow := c.others(leader, 1)[0]
+	slow.isSlow = true
+	c.restart(slow)
+	c.wait(2 * timeout)
+	go leader.LeadershipTransferToServer(slow.id, slow.address)
+	c.wait(2 * timeout)
+	c.separate([]*server{slow})
+	c.propose(slow, 2)
+	c.wait(4 * timeout)
+	c.heal()
+	for n := 0; n < 20; n++ {
+		c.propose(slow, 1)
+		time.Sleep(timeout / 5)
+	}
+}
+
+// snapshotOverConflict gives a deposed leader a snapshot that ends within its stale entries.
+func (c *cluster) snapshotOverConflict() {
+	c.hasFaults.Store(false)
+	c.heal()
+	leader := c.leader()
+	c.separate([]*server{leader})
+	c.propose(leader, 12)
+	c.wait(4 * timeout)
+	c.takeSnapshots()
+}

@@ -1,0 +1,5 @@
+package raftcheck
+
+import "github.com/hashicorp/raft"
+
+func setPreVote(*raft.Config, bool) {}
