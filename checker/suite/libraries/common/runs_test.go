@@ -62,7 +62,7 @@ func record(seed int64, scratch string) {
 	defer cancel()
 	process := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestRecord$",
 		"-logs="+*folder, "-scratch="+scratch, fmt.Sprint("-seed=", seed))
-	process.Env = append(os.Environ(), "GOMAXPROCS=1")
+	process.Env = append(os.Environ(), "GOMAXPROCS=1", "GODEBUG=randseednop=0")
 	output, err := process.CombinedOutput()
 	if err == nil {
 		return
@@ -85,10 +85,4 @@ func writeFailure(log io.Writer, message string) {
 
 func runFile(seed int64, extension string) string {
 	return filepath.Join(*folder, fmt.Sprintf("seed-%d.%s", seed, extension))
-}
-
-func check(err error) {
-	if err != nil {
-		panic(err)
-	}
 }

@@ -37,18 +37,6 @@ func (d *disk) keepMemory(earlier disk) {
 	}
 }
 
-// closeAll closes each part once, even if it has several roles.
-func closeAll(parts ...interface{}) {
-	closed := map[string]bool{}
-	for _, part := range parts {
-		name := fmt.Sprintf("%T %p", part, part)
-		if closer, ok := part.(io.Closer); ok && !closed[name] {
-			closed[name] = true
-			check(closer.Close())
-		}
-	}
-}
-
 // faultyLogs delays writes, and fails some. It spares those from whose failure the library does not recover: the write
 // of a configuration, and that after a deletion.
 type faultyLogs struct {
@@ -60,6 +48,9 @@ type faultyLogs struct {
 func (s *faultyLogs) IsMonotonic() bool { return isMonotonic(s.LogStore) }
 
 func (s *faultyLogs) DeleteRange(from, to uint64) error {
+	if from == 0 {
+		return nil // The store is empty. InmemStore would take its last index for 2^64 - 1 afterwards.
+	}
 	s.hasDeleted.Store(true)
 	return s.LogStore.DeleteRange(from, to)
 }

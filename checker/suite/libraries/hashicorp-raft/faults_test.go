@@ -123,7 +123,7 @@ func (c *cluster) cutOffFollowers() {
 	c.separate(c.others(leader, pick(1, 2)))
 	c.propose(leader, 3)
 	c.wait(timeout + upTo(2*timeout))
-	if oneIn(2) {
+	if !oneIn(3) {
 		c.takeSnapshots()
 	}
 	if c.heal(); oneIn(2) {
@@ -219,21 +219,26 @@ func (c *cluster) transfer() {
 func (c *cluster) deposeSlowLeader() {
 	c.hasFaults.Store(false)
 	c.heal()
-	leader := c.leader()
-	slow := c.others(leader, 1)[0]
+	slow := c.others(c.leader(), 1)[0]
 	slow.isSlow = true
 	c.restart(slow)
-	c.wait(2 * timeout)
-	go leader.LeadershipTransferToServer(slow.id, slow.address)
-	c.wait(2 * timeout)
+	for tries := 0; tries < 6 && slow.State() != raft.Leader; tries++ {
+		leader := c.leader()
+		go leader.AddVoter(slow.id, slow.address, 0, timeout)
+		c.wait(timeout)
+		go leader.LeadershipTransferToServer(slow.id, slow.address)
+		c.wait(timeout)
+	}
 	c.separate([]*server{slow})
 	c.propose(slow, 2)
-	c.wait(4 * timeout)
-	c.heal()
-	for n := 0; n < 20; n++ {
-		c.propose(slow, 1)
-		time.Sleep(timeout / 5)
+	for tries := 0; tries < 6 && len(c.leaders()) < 2; tries++ {
+		c.wait(timeout)
 	}
+	c.heal()
+	for n := 0; n < 40 && slow.State() == raft.Leader; n++ {
+		time.Sleep(timeout / 25)
+	}
+	c.propose(slow, 1)
 }
 
 // snapshotOverConflict gives a deposed leader a snapshot that ends within its stale entries.

@@ -202,8 +202,4 @@ func (p *pipeline) serve(send func(*exchange) error) {
 	}
 }
 
-func oneIn(n int) bool { return rand.Intn(n) == 0 }
-
 func upTo(limit time.Duration) time.Duration { return time.Duration(rand.Int63n(int64(limit) + 1)) }
-
-func pick[T any](choices ...T) T { return choices[rand.Intn(len(choices))] }

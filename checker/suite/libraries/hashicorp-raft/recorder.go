@@ -7,6 +7,7 @@ package raftcheck
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -481,17 +482,27 @@ func (n *node) confirmRestore() {
 	}
 }
 
-// logKeptEntries logs what the log store still holds beside an installed snapshot. That must agree with it.
+// logKeptEntries logs what the log still holds beside an installed snapshot. That must agree with it.
 func (n *node) logKeptEntries() {
-	e := n.lastStored()
-	if e == nil || n.incoming.index == 0 {
+	if e := n.lastStored(); e != nil && e.Index < n.incoming.index {
+		n.logLoaded(e)
+	}
+	if n.replacedTerm == 0 || n.replacedTerm == n.incoming.term {
 		return
 	}
-	if e.Index < n.incoming.index {
-		n.logLoaded(e)
-	} else if n.replacedTerm != 0 && n.replacedTerm != n.incoming.term {
-		writeEvent(n.out, "entries_kept", n.id, fields{"index": e.Index, "entry_term": n.replacedTerm})
+	// The library remembers its last entry even if the store has dropped it.
+	if last := statistic(n.server, "last_log_index"); last >= n.incoming.index &&
+		statistic(n.server, "last_log_term") != n.incoming.term {
+		writeEvent(n.out, "entries_kept", n.id, fields{"index": last, "entry_term": n.replacedTerm})
 	}
+}
+
+func statistic(server *raft.Raft, name string) uint64 {
+	value, err := strconv.ParseUint(server.Stats()[name], 10, 64)
+	if err != nil {
+		panic(err)
+	}
+	return value
 }
 
 func (n *node) compare(index uint64, state string) {
