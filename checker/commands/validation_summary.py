@@ -21,6 +21,7 @@ from ..conformance.account import COLUMNS
 from ..conformance.batch import CHOSEN_SPEC
 from ..conformance.binding.subject import HOW_TO_CHECK
 from ..conformance.judgement import Judgement
+from ..conformance.mapping import MappingError
 from ..conformance.mutation import score_lines
 from ..conformance.replay.coverage import coverage_lines
 from ..conformance.result import Verdict
@@ -87,6 +88,8 @@ class Summary(Struct, frozen=False):
     """The number of runs that conform, but not in the order of their timestamps."""
     _explained: set[str] = field(default_factory=set)
     """The labels of the warnings whose report has withheld a pass."""
+    _mapping_errors: Counter[str] = field(default_factory=Counter)
+    """The number of traces that each error of the mapping has left unchecked."""
     _failures: int = 0
     """The number of failing traces that `_report_failure` has had."""
     _rule_reports: list[str] = field(default_factory=list)
@@ -116,6 +119,8 @@ class Summary(Struct, frozen=False):
             self._report_success(judgement)
         elif judgement.has_matched:
             self._report_withheld(judgement)
+        elif (judgement.data.get("error") or {}).get("kind") == MappingError.kind:
+            self._report_mapping_error(judgement)
         elif not (self._is_job and judgement.rules):
             self._report_failure(judgement)
         elif has_new_rule:
@@ -129,6 +134,12 @@ class Summary(Struct, frozen=False):
             self._report(judgement.remark if self._reordered <= MAX_REPORTS else judgement.remark_title)
         elif self.total <= MAX_LINES:
             self._report(judgement.title)
+
+    def _report_mapping_error(self, judgement: Judgement) -> None:
+        """Print an error once, and do not blame the traces for it."""
+        self._mapping_errors[judgement.text] += 1
+        if self._mapping_errors[judgement.text] == 1:
+            self._report_failure(judgement)
 
     def _report_withheld(self, judgement: Judgement) -> None:
         """Explain each doubt once, since the runs of a job have the same logger and the same mapping."""
@@ -241,7 +252,11 @@ class Summary(Struct, frozen=False):
             return
         self._has_printed_verdicts = True
         if self.total > 1:
-            parts = [self._describe_count(verdict) for verdict in Verdict if self._verdicts[verdict]]
+            unchecked = self._mapping_errors.total()
+            counts = self._verdicts - Counter({Verdict.MALFORMED: unchecked})
+            parts = [self._describe_count(verdict, counts[verdict]) for verdict in Verdict if counts[verdict]]
+            if unchecked:
+                parts.append(f"{unchecked} not checked because of the mapping")
             if missing := self.total - self._verdicts.total():
                 parts.append(f"{missing} not finished")
             share = f"; {self.exercised.judged_share}" if self.exercised.unjudged and not self._broken else ""
@@ -268,8 +283,7 @@ class Summary(Struct, frozen=False):
             more = len(groups) - MAX_WARNINGS
             click.echo(f"and {quantity(more, 'more warning')}; `--json` shows all", err=True)
 
-    def _describe_count(self, verdict: Verdict) -> str:
-        count = self._verdicts[verdict]
+    def _describe_count(self, verdict: Verdict, count: int) -> str:
         singular, plural = WORDS.get(verdict, (str(verdict), str(verdict)))
         text = f"{count} {singular if count == 1 else plural}"
         if verdict is Verdict.CONFORMS and self._reordered:

@@ -27,6 +27,7 @@ TOO_LITTLE = "checks too little"
 NOT_COVERED = "The specification's proofs and model checks do not cover a run that breaks a waived rule."
 WIDTH = 116
 WAIVED = "remove the waiver, or else require the rule's situations by their names"
+OTHER_FORM = "log {}, since only those show the wrong choice"
 ONE_FILE = "log to one file, since the order of events is partly unknown"
 
 
@@ -133,8 +134,15 @@ class Exercised:
     @property
     def untested(self) -> list[str]:
         """Return the rules that are waived, or have a situation which no run has reached."""
-        unreached = {rule for name in self._unreached for rule in self.situations[name].tests}
+        situations = [self.situations[name] for name in self._unreached]
+        unreached = {rule for one in situations for rule in one.tests if not self._is_unseen(one, rule)}
         return sorted(unreached | self._rules.intersection(self.waivers))
+
+    def _is_unseen(self, situation: SituationCount, rule: str) -> bool:
+        """Return True if only states show a situation, while the logged events have tested its rule in another."""
+        others = self.situations.values()
+        needs_states = not situation.count and situation.obstacle == OTHER_FORM.format("states")
+        return needs_states and any(other.count and rule in other.tests for other in others)
 
     @property
     def _rules(self) -> set[str]:
@@ -244,7 +252,7 @@ class Exercised:
         choices_by_advice: dict[str, list[str]] = {}
         for name in self._unreached:
             situation = self.situations[name]
-            if rule in situation.tests:
+            if rule in situation.tests and not self._is_unseen(situation, rule):
                 advice = situation.obstacle or (ONE_FILE if situation.unordered == self.traces else situation.hint)
                 choices = choices_by_advice.setdefault(advice or f"reach the situation {name}", [])
                 if situation.choice:
@@ -255,8 +263,10 @@ class Exercised:
         return items
 
     def _unseen(self, rule: str) -> str:
-        situations = self.situations.values()
-        return ", ".join(situation.unseen for situation in situations if situation.unseen and rule in situation.tests)
+        situations = [situation for situation in self.situations.values() if rule in situation.tests]
+        choices = [situation.unseen for situation in situations if situation.unseen]
+        choices += [f"{one.choice or one.name} (needs states)" for one in situations if self._is_unseen(one, rule)]
+        return ", ".join(choices)
 
     def _waiver_line(self, waiver: WaiverCount) -> str:
         title = f"waived {waiver.rule} ({waiver.reason})" if waiver.reason else f"waived {waiver.rule}"

@@ -27,10 +27,22 @@ BY_RULE = {
 }
 """The notes for a state that is not suspicious in itself."""
 OMITTED_VOTE = "This line has no `vote`, which means none. If the node still has its vote, repeat it in every line."
+OLDER_SNAPSHOT = (
+    "This can be harmless, if the node keeps its log and applies the commands after the snapshot again. Its readers "
+    "then see old data for a while. If your Raft does so by design, waive the rule."
+)
+LATER_TERM = (
+    "Likely cause: a leader has learnt of a later term, and another of its threads still appends or replicates."
+)
+FOREIGN_ENTRY = (
+    "If the node has created this entry itself, the entry's term is wrong for its writer: the node was not elected in "
+    "that term. A deposed leader does that if it takes its successor's term, and still appends."
+)
+FOR_ANY_LOG = {"InstallNewerSnapshot": OLDER_SNAPSHOT, "NoEntryOfLaterTerm": LATER_TERM}
 HALF_QUORUM = (
     "Exactly half of the voters have the entry. Some Rafts commit then by design (a flexible quorum), since every "
     "majority that elects a leader meets that half. The specification and its proof cover only majorities, so test "
-    "such a Raft with an odd number of voters. In any other Raft, the majority is miscounted."
+    "such a Raft with an odd number of voters throughout. In any other Raft, the majority is miscounted."
 )
 
 
@@ -41,6 +53,10 @@ def raft_notes(event: Event | None, refusals: Sequence[Refusal]) -> list[str]:
         return []
 
     notes = [HALF_QUORUM] if _is_half_quorum(breach) else []
+    if breach.name in FOR_ANY_LOG:
+        notes.append(FOR_ANY_LOG[breach.name])
+    if _is_foreign_entry(event, breach):
+        notes.append(FOREIGN_ENTRY)
     # An event that was derived from a `state` line carries the suspicions of `raft_suspicions.py`. Show the
     # first one that explains this rule, and those that apply to every report.
     suspicions = event.fields.get(DERIVED)
@@ -54,6 +70,13 @@ def raft_notes(event: Event | None, refusals: Sequence[Refusal]) -> list[str]:
         notes += causes[:1]
         notes += [suspicion.text for suspicion in suspicions if not suspicion.rules]
     return notes
+
+
+def _is_foreign_entry(event: Event, breach: Breach) -> bool:
+    """Test whether a node that does not lead has written an entry of its term, which the leader lacks."""
+    rules = ("LeaderHasEntry", "CopyValueExactly", "CopyMembershipExactly")
+    has_own_term = "entry_term" in event.args and event.args["entry_term"] == event.args.get("term")
+    return breach.name in rules and has_own_term and DERIVED not in event.fields
 
 
 def _is_half_quorum(breach: Breach) -> bool:

@@ -30,7 +30,7 @@ from ....model.syntax.parser import parse_expression
 from ....model.warning_kinds import Notice
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ...results.exercised import SituationCount
+from ...results.exercised import OTHER_FORM, SituationCount
 from ..account import advice
 from ..binding.bound import Step
 from ..binding.disjuncts import CallGraph
@@ -308,7 +308,7 @@ class SituationCounter:
         """Say what must change before this run can show the situation, apart from the order of its events."""
         name = situation.name
         if situation.needs_log is not None and situation.needs_log not in self._log_forms:
-            return f"log {situation.needs_log}, since only those show the wrong choice"
+            return OTHER_FORM.format(situation.needs_log)
         if name in self._situations.unfit:
             return f"redefine the situation in your mapping: {self._situations.unfit[name]}"
         if is_advisory(situation) and name in self._failures:

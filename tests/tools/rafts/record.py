@@ -1,33 +1,24 @@
-"""Builds the driver of a third-party Raft, and records its runs for `comitia validate --spec raft/RaftGeneral`.
+"""Builds the driver of Canonical's libraft, and records its runs for `comitia validate --spec raft/RaftGeneral`.
 
-    python -m tests.tools.rafts.record etcd runs/ --count 30
+    python -m tests.tools.rafts.record libraft runs/ --count 30
 
-It needs a C compiler, or Debian's golang-go, and the library's package from Debian 12.
+It needs a C compiler, and the library's package from Debian 12.
 """
 
 from __future__ import annotations
 
 import argparse
-import os
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 HERE = Path(__file__).parent
-DRIVERS = {
-    "libraft": (HERE / "libraft.c", "libraft-dev", "0.15.0"),
-    "libraft-states": (HERE / "libraft.c", "libraft-dev", "0.15.0"),
-    "hashicorp": (HERE / "hashicorp.go", "golang-github-hashicorp-raft-dev", "1.1.2"),
-    "etcd": (HERE.parents[2] / "docs" / "examples" / "etcd" / "main.go", "golang-etcd-server-dev", "3.4.23"),
-}
-OFFLINE = {"GO111MODULE": "off", "GOPROXY": "off", "GOPATH": "/usr/share/gocode"}
+DRIVERS = {"libraft": [], "libraft-states": ["-DSTATES"]}
 
 
-def missing(name: str) -> str | None:
-    """Return a message if the driver cannot be built here."""
-    source, package, version = DRIVERS[name]
-    compiler = "cc" if source.suffix == ".c" else "go"
+def missing_package(package: str, version: str, compiler: str) -> str | None:
+    """Return a message unless the compiler and that version of a Debian package are installed."""
     if shutil.which(compiler) and shutil.which("dpkg-query"):
         query = ["dpkg-query", "--show", "--showformat=${Version}", package]
         if subprocess.run(query, capture_output=True, text=True, check=False).stdout.startswith(version):
@@ -35,14 +26,16 @@ def missing(name: str) -> str | None:
     return f"needs Debian's {package} {version} and `{compiler}`"
 
 
+def missing() -> str | None:
+    """Return a message if the driver cannot be built here."""
+    return missing_package("libraft-dev", "0.15.0", "cc")
+
+
 def record(name: str, folder: Path, count: int) -> list[Path]:
     """Build the driver in `folder`, and return the logs of the first `count` seeds."""
     folder.mkdir(parents=True, exist_ok=True)
-    source, program = DRIVERS[name][0], folder.resolve() / name
-    build = ["cc", "-o", program, source, "-lraft"] if source.suffix == ".c" else ["go", "build", "-o", program, source]
-    if name.endswith("-states"):
-        build.append("-DSTATES")
-    subprocess.run(build, env=os.environ | OFFLINE, check=True)
+    program = folder.resolve() / name
+    subprocess.run(["cc", "-o", program, HERE / "libraft.c", "-lraft", *DRIVERS[name]], check=True)
     logs = [folder / f"{name}-{seed}.ndjson" for seed in range(count)]
     for seed, log in enumerate(logs):
         with log.open("wb") as output:
@@ -57,7 +50,7 @@ def main() -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--count", type=int, default=30)
     options = parser.parse_args()
-    if message := missing(options.name):
+    if message := missing():
         sys.exit(message)
     record(options.name, options.folder, options.count)
 

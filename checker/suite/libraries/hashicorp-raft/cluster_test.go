@@ -134,7 +134,7 @@ func (c *cluster) retry(name string, task func(leader *server) error) {
 	panic(fmt.Sprintf("without any fault, the cluster could not %s: %v", name, err))
 }
 
-// restore returns the cluster to a backup. That is safe only while the leader stays, so its clock is slow meanwhile.
+// restore returns the cluster to a backup. That is safe only while the leader stays, so it comes before the faults.
 func (c *cluster) restore() {
 	c.retry("restore a backup", func(leader *server) error {
 		if err := leader.Apply(c.nextCommand(), 0).Error(); err != nil {

@@ -173,15 +173,18 @@ func (c *cluster) changeMembers() {
 	c.wait(2 * timeout)
 }
 
-// askForChange adds, demotes or removes a server. It favours large clusters.
-func (c *cluster) askForChange(leader *server) {
-	voters := votersOf(leader.GetConfiguration().Configuration())
+func votersAt(s *server) map[raft.ServerID]bool {
 	isVoter := map[raft.ServerID]bool{}
-	for _, id := range voters {
+	for _, id := range votersOf(s.GetConfiguration().Configuration()) {
 		isVoter[id] = true
 	}
-	s := pick(c.servers...)
-	for isVoter[s.id] && len(voters) < pick(3, 4, 4, serverCount) {
+	return isVoter
+}
+
+// askForChange adds, demotes or removes a server. It favours large clusters.
+func (c *cluster) askForChange(leader *server) {
+	isVoter, s := votersAt(leader), pick(c.servers...)
+	for isVoter[s.id] && len(isVoter) < pick(3, 4, 4, serverCount) {
 		s = pick(c.servers...)
 	}
 	switch {
@@ -224,10 +227,12 @@ func (c *cluster) deposeSlowLeader() {
 	c.restart(slow)
 	for tries := 0; tries < 6 && slow.State() != raft.Leader; tries++ {
 		leader := c.leader()
-		go leader.AddVoter(slow.id, slow.address, 0, timeout)
-		c.wait(timeout)
-		go leader.LeadershipTransferToServer(slow.id, slow.address)
-		c.wait(timeout)
+		if votersAt(leader)[slow.id] {
+			go leader.LeadershipTransferToServer(slow.id, slow.address)
+		} else {
+			go leader.AddVoter(slow.id, slow.address, 0, timeout)
+		}
+		c.wait(2 * timeout)
 	}
 	c.separate([]*server{slow})
 	c.propose(slow, 2)

@@ -274,6 +274,7 @@ func (n *node) load() error {
 
 func (n *node) logBootstrap(first *raft.Log) {
 	n.last = position{first.Index, first.Term}
+	n.entries[n.last] = describe(first)
 	n.log("bootstrapped", first.Term, fields{"index": first.Index}, describe(first).content)
 }
 
@@ -290,7 +291,7 @@ func (n *node) logDisk() {
 
 // --- elections
 
-// logCampaign is called for the node's own vote and for each request, which the library does in any order.
+// logCampaign is called for the new term, the node's own vote and each request. The first of these counts.
 func (n *node) logCampaign(term uint64, last position) {
 	if term > n.campaignTerm || term == n.campaignTerm && last != n.advertised {
 		n.campaignTerm, n.advertised = term, last

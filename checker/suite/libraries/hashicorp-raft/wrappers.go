@@ -39,6 +39,8 @@ func (s stableStore) SetUint64(key []byte, term uint64) error {
 			if term < n.savedTerm {
 				n.enter(n.savedTerm)
 				n.log("entered_term", term)
+			} else if term > n.savedTerm && n.server != nil && n.server.State() == raft.Candidate {
+				n.logCampaign(term, n.last)
 			}
 			n.savedTerm = term
 		}
