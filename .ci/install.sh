@@ -63,6 +63,11 @@ install_programs() {
     if ! command -v go >/dev/null; then
         if command -v brew >/dev/null; then step brew install --quiet go; else install_package golang-go; fi
     fi
+    # The jobs for HashiCorp's and etcd's Raft run against the versions of Debian 12.
+    if grep -qs '^12\.' /etc/debian_version; then
+        [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] || install_package golang-github-hashicorp-raft-dev
+        [ -d /usr/share/gocode/src/go.etcd.io/etcd/raft ] || install_package golang-etcd-server-dev
+    fi
 }
 
 # Put Debian's etcd into the folder $1, and on the PATH. It is only unpacked, since installing it starts a service.

@@ -25,6 +25,8 @@ FIELDS = {
     "machine_lost": "",
     "saved": "index vote",
     "entries_kept": "index entry_term",
+    "uses_voters": "index voters",
+    "failed": "message",
 }
 # A script lists events as `NODE EVENT TERM FIELD…`.
 VOTED = "1 bootstrapped 0 0 [1,2,3]; 1 campaigned 1 0 0; 2 voted 1 1;"

@@ -17,14 +17,18 @@ from .raft_events import COMMITTED, COPIED, HELD, OVERTAKEN, RIVAL, SUCCEEDED, T
 
 ROOT = Path(__file__).parents[2]
 RECORDED = ROOT / "tests" / "testdata" / "conformance" / "etcd.ndjson"
-"""The start of the run that docs/examples/etcd prints for the seed 3."""
+"""The start of a run of etcd's raft 3.4.23."""
 
 REMOVAL = "1 configured 1 2 1 [1,3]; 2 configured 1 2 1 [1,3]; 1 acknowledged 1 2; 2 acknowledged 1 2; 1 committed 1 2"
 JOINT = COMMITTED + "1 configured 1 2 1 [1] [1,2,3]; 1 acknowledged 1 2;"
 APPLIED = TWO + '1 applied 1 2 "y";'
 LONE = '1 bootstrapped 0 0 [1]; 1 campaigned 1 0 0; 1 elected 1; 1 appended 1 1 1 ""; 1 restarted 1 1 1 null;'
+GROWN = LONE.replace("1 restarted 1 1 1 null", "1 acknowledged 1 1; 1 committed 1 1; 1 configured 1 2 1 [1,2]")
+ADDED = GROWN + "1 acknowledged 1 2; 1 committed 1 2;"
 
 ALLOWED = {
+    "lone voter commits the addition of a second": ADDED.rstrip(";"),
+    "voters of the log": GROWN + "1 uses_voters 1 2 [1,2]",
     "lone founder": LONE + "1 campaigned 2 1 1; 1 elected 2",
     "lone founder that has added a voter": LONE.replace(
         "1 restarted 1 1 1 null;",
@@ -62,6 +66,15 @@ THREE = TWO + (
     "1 committed 1 3; 1 restarted 1 3 1 1;"
 )
 REFUSED = {
+    "unsaved addition of a second voter": (GROWN + "1 committed 1 2", "CommitOnQuorum"),
+    "half of two voters": (ADDED + '1 appended 1 3 1 "x"; 1 acknowledged 1 3; 1 committed 1 3', "CommitOnQuorum"),
+    "half of two voters adds a third": (
+        ADDED + "1 configured 1 3 1 [1,2,3]; 1 acknowledged 1 3; 1 committed 1 3",
+        "CommitOnQuorum",
+    ),
+    "successor's entry in an old term": (OVERTAKEN + '1 appended 1 2 2 ""', "NoEntryOfLaterTerm"),
+    "outdated voters": (GROWN + "1 uses_voters 1 2 [1]", "UseLoggedVoters"),
+    "panic": (COMMITTED + '1 failed 1 "panic"', "NeverFail"),
     "replay over a snapshot": (THREE + '1 snapshot 1 2 1; 1 applied 1 2 "y"', "ApplyOnce"),
     "replay over an installed snapshot": (THREE + '1 snapshot_installed 1 2 1; 1 applied 1 2 "y"', "ApplyOnce"),
     "skipped in a replay": (THREE + '1 applied 1 1 "x"; 1 applied 1 3 "z"', "ApplyInOrder"),
@@ -139,8 +152,12 @@ REFUSED = {
 
 
 @pytest.fixture(scope="module")
-def judge() -> Judge:
-    return Judge("raft/RaftGeneral", hint_seconds=0, accepted=SHORT_RUNS)
+def judge(tmp_path_factory: pytest.TempPathFactory) -> Judge:
+    mapping = tmp_path_factory.mktemp("mapping") / "checks.toml"
+    checks = 'uses_voters = { action = "ReportVoters", ignore = ["term"] }\n'
+    checks += 'failed = { action = "ReportFailure", ignore = ["term"] }\n'
+    mapping.write_text(f'extends = "raft/RaftGeneral"\n[events]\n{checks}', encoding="utf-8")
+    return Judge("raft/RaftGeneral", mapping, hint_seconds=0, accepted=SHORT_RUNS)
 
 
 @pytest.mark.parametrize("name", ALLOWED)
@@ -224,17 +241,47 @@ def test_coverage_counts_the_actions_although_next_is_infinite(tmp_path: Path) -
 def test_a_recorded_run_of_etcd_conforms(judge: Judge) -> None:
     result = judge(RECORDED)
     absent = ["entered_term", "truncated", "snapshot_taken", "snapshot_installed", "machine_lost", "saved", "loaded"]
-    assert (result.exit_code, result.data["absent_events"]) == (0, absent), result.text
+    assert (result.exit_code, result.data["absent_events"]) == (0, [*absent, "uses_voters", "failed"]), result.text
 
 
-@pytest.mark.parametrize(
-    ("name", "refused"),
-    # hashicorp/raft has threads and a bug that shows by chance, so its driver is only built.
-    [("etcd", [None] * 4), ("libraft", [*[None] * 4, "acknowledged by 2", "committed by 1"]), ("hashicorp", [])],
-    ids=["etcd", "libraft", "hashicorp"],
-)
-def test_a_library_gives_its_known_results(name: str, refused: list[str | None], judge: Judge, tmp_path: Path) -> None:
-    if reason := missing(name):
+def test_libraft_gives_its_known_results(judge: Judge, tmp_path: Path) -> None:
+    if reason := missing():
         pytest.skip(reason)
-    results = map(judge, record(name, tmp_path, len(refused)))
+    refused = [*[None] * 4, "acknowledged by 2", "committed by 1"]
+    results = map(judge, record("libraft", tmp_path, len(refused)))
     assert [one.data["event"]["title"] if one.exit_code else None for one in results] == refused
+
+
+@pytest.mark.pinned
+def test_a_suggested_waiver_fits_other_nodes_and_no_other_role(judge: Judge, tmp_path: Path) -> None:
+    refused = play(judge, OVERTAKEN + '3 appended 2 3 3 "z"', tmp_path)
+    (waiver,) = re.findall(r"NoEntryOfLaterTerm = \{.*", refused.text)
+    (tmp_path / "m.toml").write_text(f'extends = "raft/RaftGeneral"\n[waivers]\n{waiver}\n', encoding="utf-8")
+    waiving = Judge("raft/RaftGeneral", tmp_path / "m.toml", hint_seconds=0)
+    assert "judged up to line 10" in play(waiving, COMMITTED + '2 appended 1 2 2 "y"', tmp_path).title
+    assert play(waiving, COMMITTED + '1 appended 1 2 2 "y"', tmp_path).rules == ["NoEntryOfLaterTerm"]
+
+
+def test_a_report_says_that_an_entry_is_not_the_leaders(judge: Judge, tmp_path: Path) -> None:
+    text = play(judge, OVERTAKEN + '1 appended 2 2 2 "z"', tmp_path).text
+    assert "wrong for its writer" in " ".join(text.split())
+
+
+def test_events_can_test_the_rules_on_old_entries_and_saved_votes(judge: Judge, tmp_path: Path) -> None:
+    restart = VOTED + "2 restarted 1 0 0 1;" + HELD.removeprefix(VOTED)
+    held_back = SUCCEEDED.removeprefix(HELD) + '2 appended 2 2 2 ""; 2 acknowledged 2 2; 3 acknowledged 2 1;'
+    exercised = play(judge, restart + held_back + "2 campaigned 3 2 2", tmp_path).exercised
+    assert exercised.shortfall(["CommitOwnTerm", "KeepPromisedVote"]) is None
+    assert "own vote (needs states)" in " ".join(str(exercised).split())
+    assert {"CommitOwnTerm", "KeepPromisedVote"} <= {*play(judge, HELD.rstrip(";"), tmp_path).exercised.untested}
+
+
+@pytest.mark.pinned
+def test_the_bundled_mapping_fits_a_copy_that_lacks_the_later_check(tmp_path: Path) -> None:
+    text = (ROOT / "specs" / "raft" / "RaftGeneral.tla").read_text(encoding="utf-8")
+    text = re.sub(r"(?m)^(ReportWriter|NoEntryOfLaterTerm)\(.*\n.*\n|^.*: ReportWriter.*\n", "", text)
+    (tmp_path / "RaftGeneral.tla").write_text(text, encoding="utf-8")
+    (tmp_path / "m.toml").write_text('extends = "raft/RaftGeneral"', encoding="utf-8")
+    judge = Judge(str(tmp_path / "RaftGeneral.tla"), tmp_path / "m.toml", hint_seconds=0)
+    assert play(judge, COMMITTED.rstrip(";"), tmp_path).exit_code == 0
+    assert play(judge, COMMITTED + '1 appended 1 2 2 "y"', tmp_path).rules == ["KeepEntryTerm"]

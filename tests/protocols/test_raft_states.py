@@ -198,11 +198,11 @@ def test_an_initial_entry_comes_back_unchanged(loaded, rules, tmp_path):
     assert (result.has_matched, result.rules) == (not rules, rules), result.text
 
 
-def test_a_rule_that_ties_an_event_to_the_log_cannot_be_waived(tmp_path):
+def test_a_rule_that_ties_an_event_to_the_log_ends_the_run_if_waived(tmp_path):
     path = record_states(REFUSED["another command"][0], tmp_path / "run.ndjson")
-    assert "cannot be waived" in Judge("raft/RaftGeneral", waivers={"CopyValueExactly": ""})(path).text
+    assert "judged up to line" in Judge("raft/RaftGeneral", waivers={"CopyValueExactly": ""})(path).text
     result = Judge("raft/RaftGeneral", continues=True, hint_seconds=0)(path)
-    assert result.text.endswith("CopyValueExactly cannot be waived, so the rest of the run is not checked.")
+    assert result.text.endswith("cannot go on without CopyValueExactly, so the rest is not checked.")
 
 
 def test_a_line_holds_only_the_changed_end_of_the_log(tmp_path):

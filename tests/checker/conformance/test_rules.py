@@ -70,7 +70,6 @@ def test_a_waiver_leaves_other_rules_conditions_and_invariants_alone():
 def test_a_step_that_is_undefined_without_its_rule_is_no_further_broken_rule():
     Path("Bank.tla").write_text(BANK.replace("@ + amount]", "@ + (CHOOSE x \\in {amount} : c \\in open)]"))
     assert judge_run("ann pay 1", continues=True).rules == ["HasAccount"]
-    assert "may rely on a waived rule" in judge_run("ann pay 1", waivers={"HasAccount": ""}).text
 
 
 def test_an_order_without_a_waiver_is_preferred():

@@ -1,0 +1,104 @@
+"""Runs the jobs of `comitia new --from LIBRARY` against Debian's packages (docs/test-code/raft-libraries.md)."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from comitia.checker.suite.library_jobs import LIBRARIES
+
+from ..support import run
+from ..tools.rafts.jobs import GOPATH, PACKAGES, environment, missing, write_job
+
+LIBRARY_BUGS = {
+    "etcd-raft": ("log.go", " && l.zeroTermOnErrCompacted(l.term(maxIndex)) == term", "", "CommitOwnTerm"),
+    "hashicorp-raft": ("commitment.go", "matched[(len(matched)-1)/2]", "matched[len(matched)-1]", "CommitOnQuorum"),
+}
+BATCHES = """
+func (s *keyValue) ApplyBatch(entries []*raft.Log) []interface{} { panic("a batch") }
+"""
+CONFIGURATIONS = """
+func (s *keyValue) StoreConfiguration(uint64, raft.Configuration) { panic("a configuration") }
+"""
+
+
+@pytest.fixture
+def package(library, tmp_path):
+    if reason := missing(library):
+        pytest.skip(reason)
+    return write_job(library, tmp_path / "job")
+
+
+def check(package, *arguments, overlays=()):
+    path = {"PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
+    command = ["sh", package / "check.sh", "-seed=1", *arguments]
+    settings = os.environ | environment(*overlays) | path
+    done = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_the_job_passes_as_it_is(package):
+    code, output = check(package)
+    assert code == 0 and re.search(r"(\d+) traces: \1 conform", output), output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_the_job_names_a_bug_of_the_library(library, package, tmp_path):
+    file, old, new, rule = LIBRARY_BUGS[library]
+    source = Path("src", PACKAGES[library][2])
+    shutil.copytree(GOPATH / source, tmp_path / source)
+    edit(tmp_path / source / file, old, new)
+    code, output = check(package, "-runs=6", overlays=[tmp_path])
+    assert code == 1 and f"  {rule}, in " in output, output
+
+
+@pytest.mark.pinned("etcd-raft")
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_the_job_finds_a_restore_that_keeps_old_keys(library, package):
+    edit(package / "system_test.go", "\ts.values = map[string]string{}\n", "")
+    code, output = check(package, "-runs=12" if library == "etcd-raft" else "-runs=40")
+    assert code == 1 and "two state machines differ" in output, output
+
+
+@pytest.mark.parametrize("library", ["etcd-raft"])
+def test_a_required_situation_that_is_missing_fails_the_job(package):
+    with (package / "required.txt").open("ab") as required:
+        required.write(b"OldMessageIgnored\r\n")
+    code, output = check(package, "-runs=1")
+    assert code == 2 and re.search("never reached: .*OldMessageIgnored", output), output
+
+
+@pytest.mark.pinned("hashicorp-raft-batches")
+@pytest.mark.parametrize("method", [BATCHES, CONFIGURATIONS], ids=["batches", "configurations"])
+@pytest.mark.parametrize("library", ["hashicorp-raft"])
+def test_an_optional_interface_is_kept_and_its_panic_fails_the_run(package, method):
+    with (package / "system_test.go").open("a") as system:
+        system.write(method)
+    code, output = check(package, "-runs=1")
+    assert code == 1 and "NeverFail" in output and "panic: a " in output, output
+    assert "system_test.go" in (package / "runs" / "seed-1.txt").read_text()
+
+
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_the_job_joins_an_existing_module_and_overwrites_no_edit(library, tmp_path):
+    assert run("new", str(tmp_path / "alone"), "--from", library).exit_code == 0
+    assert {path.name for path in (tmp_path / "alone").iterdir()} == {".github", "go.mod", "raftcheck"}
+
+    (tmp_path / "go.mod").write_text("module mine\n")
+    for folder in (tmp_path, tmp_path / "inner"):
+        assert run("new", str(folder), "--from", library).exit_code == 0
+    assert (tmp_path / "go.mod").read_text() == "module mine\n" and not (tmp_path / "inner" / "go.mod").exists()
+
+    (tmp_path / "raftcheck" / "system_test.go").write_text("mine")
+    assert "will not overwrite raftcheck/system_test.go" in run("new", str(tmp_path), "--from", library).output

@@ -1,0 +1,69 @@
+"""Generates the CI job for a Go library, and adapts it to the older version that Debian 12 packages.
+
+    python -m tests.tools.rafts.jobs etcd-raft FOLDER
+
+That prints the command which runs the job.
+"""
+
+from __future__ import annotations
+
+import argparse
+import shlex
+import shutil
+from pathlib import Path
+
+from comitia.checker.suite.library_jobs import LIBRARIES, PACKAGE
+
+from ...support import run
+from .record import missing_package
+
+GOPATH = Path("/usr/share/gocode")
+PACKAGES = {
+    "etcd-raft": ("golang-etcd-server-dev", "3.4.23", "go.etcd.io/etcd/raft"),
+    "hashicorp-raft": ("golang-github-hashicorp-raft-dev", "1.1.2", "github.com/hashicorp/raft"),
+}
+OLD_HASHICORP = Path(__file__).with_name("hashicorp_1_1")
+
+
+def missing(library: str) -> str | None:
+    """Return a message if the job cannot run here."""
+    package, version, _ = PACKAGES[library]
+    return missing_package(package, version, "go")
+
+
+def write_job(library: str, folder: Path) -> Path:
+    """Write the job into `folder`, and return the folder of its package."""
+    result = run("new", str(folder), "--from", library)
+    assert result.exit_code == 0, result.output
+    package = folder / PACKAGE
+    if library == "hashicorp-raft":
+        for path in OLD_HASHICORP.glob("*.go"):
+            shutil.copy(path, package)
+        with (package / "mapping.toml").open("a") as mapping:
+            mapping.write((OLD_HASHICORP / "waivers.toml").read_text())
+    else:
+        (package / "release.go").unlink()
+        for path in package.glob("*.go"):
+            text = path.read_text().removeprefix("//go:build raft_v3_6\n")
+            path.write_text(text.replace("go.etcd.io/raft/v3", PACKAGES[library][2]))
+    return package
+
+
+def environment(*overlays: Path) -> dict[str, str]:
+    """Return the settings with which Go finds Debian's packages, or else their changed copies under `overlays`."""
+    return {"GO111MODULE": "off", "GOPROXY": "off", "GOPATH": ":".join(map(str, (*overlays, GOPATH)))}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("library", choices=LIBRARIES)
+    parser.add_argument("folder", type=Path)
+    options = parser.parse_args()
+    if message := missing(options.library):
+        parser.error(message)
+    script = write_job(options.library, options.folder) / "check.sh"
+    print(shlex.join([*(f"{name}={value}" for name, value in environment().items()), "sh", str(script)]))
+
+
+if __name__ == "__main__":
+    main()
