@@ -10,7 +10,7 @@ var faults = []func(*cluster){
 	(*cluster).cutOffLeader, (*cluster).cutOffLeader, (*cluster).cutOffLeader, (*cluster).cutOffFollowers,
 	(*cluster).cutOffFollowers, (*cluster).cutLinks, (*cluster).slowNetwork, (*cluster).restartSome,
 	(*cluster).restartSome, (*cluster).changeMembers, (*cluster).changeMembers, (*cluster).slowServer,
-	(*cluster).transfer,
+	(*cluster).transfer, (*cluster).bringLeaderBack,
 }
 
 // wait lets time pass, with some commands. Many bugs need a fault just after a vote or an election, so it adds those.
@@ -112,6 +112,22 @@ func (c *cluster) cutOffLeader() {
 		c.heal()
 		c.wait(rand.Intn(2 * electionTicks))
 	}
+}
+
+// bringLeaderBack lets a leader return with a shorter log than one of its followers has acknowledged to it.
+func (c *cluster) bringLeaderBack() {
+	c.heal()
+	leader := c.leader()
+	follower := c.others(leader, 1)[0]
+	c.separate([]*server{leader, follower})
+	c.propose(leader, 6)
+	c.pass(3 * electionTicks)
+	c.separate([]*server{follower})
+	c.pass(electionTicks)
+	for _, successor := range c.leaders() {
+		successor.node.TransferLeader(leader.id)
+	}
+	c.wait(2 * electionTicks)
 }
 
 // cutOffFollowers lets followers fall behind, and reconnects them, sometimes as the leader goes.

@@ -59,7 +59,9 @@ func (s *server) start() {
 	config := s.config
 	config.ID, config.Storage, config.Applied = s.id, s.storage, s.applied
 	s.node = must(s.recorder.NewRawNode(&config))
-	s.resetTimer()
+	if s.resetTimer(); s.hasFaults && oneIn(4) {
+		s.timer = rand.Intn(4) // It campaigns while it still replays its log.
+	}
 }
 
 func (s *server) crash() {
@@ -92,6 +94,9 @@ func (s *server) tick() {
 			s.resetTimer()
 			s.afterInput(s.node.Campaign())
 		}
+	}
+	if s.hasFaults && oneIn(15*electionTicks) {
+		s.stalled = s.now + rand.Intn(3*electionTicks)
 	}
 	for s.node != nil && s.now >= s.stalled && !oneIn(s.diskSpeed) && s.advance() {
 	}

@@ -11,6 +11,7 @@ var faults = []func(*cluster){
 	(*cluster).cutOffLeader, (*cluster).cutOffLeader, (*cluster).cutOffLeader, (*cluster).cutOffFollowers,
 	(*cluster).cutOffFollowers, (*cluster).cutLinks, (*cluster).slowNetwork, (*cluster).restartSome,
 	(*cluster).restartSome, (*cluster).changeMembers, (*cluster).takeSnapshots, (*cluster).transfer,
+	(*cluster).bringLeaderBack,
 }
 
 var lastFaults = []func(*cluster){(*cluster).deposeSlowLeader, (*cluster).snapshotOverConflict}
@@ -115,6 +116,24 @@ func (c *cluster) cutOffLeader() {
 		c.heal()
 		c.wait(upTo(3 * timeout))
 	}
+}
+
+// bringLeaderBack lets a leader return with a shorter log than one of its followers has acknowledged to it.
+func (c *cluster) bringLeaderBack() {
+	c.heal()
+	leader := c.leader()
+	follower := c.others(leader, 1)[0]
+	c.separate([]*server{leader, follower})
+	c.propose(leader, 6)
+	time.Sleep(4 * timeout)
+	c.separate([]*server{follower})
+	time.Sleep(2 * timeout)
+	for _, successor := range c.leaders() {
+		if votersAt(successor)[leader.id] {
+			go successor.LeadershipTransferToServer(leader.id, leader.address)
+		}
+	}
+	c.wait(2 * timeout)
 }
 
 // cutOffFollowers lets followers fall behind, and reconnects them, sometimes as the leader goes.
@@ -239,6 +258,8 @@ func (c *cluster) deposeSlowLeader() {
 	for tries := 0; tries < 6 && len(c.leaders()) < 2; tries++ {
 		c.wait(timeout)
 	}
+	c.propose(slow, 1)
+	time.Sleep(timeout / 5)
 	c.heal()
 	for n := 0; n < 40 && slow.State() == raft.Leader; n++ {
 		time.Sleep(timeout / 25)

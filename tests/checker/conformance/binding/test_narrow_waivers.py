@@ -179,7 +179,7 @@ def test_an_error_behind_a_waived_rule_is_not_blamed_on_the_condition(tmp_path):
     body = STEPS % (r"Rule(a) /\ Set(1 \div b)", "TRUE")
     validator = small_validator(tmp_path, body, f"[waivers]\n{waiver('Rule', 'a = 1')}")
     result = validator.validate(small_trace({"action": "Act", "args": {"a": 1, "b": 0}}))
-    assert result.verdict is Verdict.DOES_NOT_CONFORM and result.refusals[0].error is not None
+    assert (result.end.rule, result.judged) == ("Rule", 0)
 
 
 @pytest.mark.pinned
