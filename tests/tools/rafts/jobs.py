@@ -22,7 +22,7 @@ PACKAGES = {
     "etcd-raft": ("golang-etcd-server-dev", "3.4.23", "go.etcd.io/etcd/raft"),
     "hashicorp-raft": ("golang-github-hashicorp-raft-dev", "1.1.2", "github.com/hashicorp/raft"),
 }
-OLD_HASHICORP = Path(__file__).with_name("hashicorp_1_1")
+OLD_VERSIONS = Path(__file__).with_name("debian")
 
 
 def missing(library: str) -> str | None:
@@ -37,15 +37,15 @@ def write_job(library: str, folder: Path) -> Path:
     assert result.exit_code == 0, result.output
     package = folder / PACKAGE
     if library == "hashicorp-raft":
-        for path in OLD_HASHICORP.glob("*.go"):
+        for path in OLD_VERSIONS.glob("*.go"):
             shutil.copy(path, package)
-        with (package / "mapping.toml").open("a") as mapping:
-            mapping.write((OLD_HASHICORP / "waivers.toml").read_text())
     else:
         (package / "release.go").unlink()
         for path in package.glob("*.go"):
             text = path.read_text().removeprefix("//go:build raft_v3_6\n")
             path.write_text(text.replace("go.etcd.io/raft/v3", PACKAGES[library][2]))
+    with (package / "mapping.toml").open("a") as mapping:
+        mapping.write((OLD_VERSIONS / f"{library}.toml").read_text())
     return package
 
 

@@ -1,6 +1,7 @@
 package raftcheck
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -38,14 +40,15 @@ func TestRecord(t *testing.T) {
 		return
 	}
 	check(os.MkdirAll(*folder, 0o777))
+	program := runProgram(t)
 	var running sync.WaitGroup
-	slots := make(chan struct{}, parallelRuns)
+	slots := make(chan struct{}, runtime.NumCPU())
 	for seed := *firstSeed; seed < *firstSeed+int64(*runs); seed++ {
 		slots <- struct{}{}
 		running.Add(1)
 		go func(seed int64, scratch string) {
 			defer running.Done()
-			record(seed, scratch)
+			record(program, seed, scratch)
 			<-slots
 		}(seed, t.TempDir())
 	}
@@ -53,20 +56,21 @@ func TestRecord(t *testing.T) {
 }
 
 // record makes a run in a process of its own. A panic then ends only that run, and becomes its last event.
-func record(seed int64, scratch string) {
+func record(program string, seed int64, scratch string) {
 	log, err := os.OpenFile(runFile(seed, "ndjson"), os.O_WRONLY|os.O_APPEND|os.O_CREATE|os.O_TRUNC, 0o666)
 	check(err)
 	defer log.Close()
 
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
-	process := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestRecord$",
+	process := exec.CommandContext(ctx, program, "-test.run=^TestRecord$",
 		"-logs="+*folder, "-scratch="+scratch, fmt.Sprint("-seed=", seed))
 	process.Env = append(os.Environ(), "GOMAXPROCS=1", "GODEBUG=randseednop=0")
 	output, err := process.CombinedOutput()
 	if err == nil {
 		return
 	}
+	output = withoutHeaders(output)
 	check(os.WriteFile(runFile(seed, "txt"), output, 0o666))
 	message := err.Error()
 	if ctx.Err() != nil {
@@ -76,6 +80,17 @@ func record(seed int64, scratch string) {
 	}
 	writeFailure(log, message)
 	fmt.Printf("%s: %s\n", runFile(seed, "txt"), message)
+}
+
+// withoutHeaders removes the 16 bytes that Go puts before each write to the terminal, if its time is virtual.
+func withoutHeaders(output []byte) (text []byte) {
+	for {
+		before, after, _ := bytes.Cut(output, []byte("\x00\x00PB"))
+		if text = append(text, before...); len(after) < 12 {
+			return text
+		}
+		output = after[12:]
+	}
 }
 
 // writeFailure ends a log. Each event needs a node, so it names the first.

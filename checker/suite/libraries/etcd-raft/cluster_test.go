@@ -7,6 +7,7 @@ import (
 	"math/rand"
 	"os"
 	"path/filepath"
+	"testing"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -14,7 +15,6 @@ import (
 
 const (
 	defaultRuns   = 50
-	parallelRuns  = 2
 	serverCount   = 5
 	faultsPerRun  = 14
 	electionTicks = 10
@@ -43,6 +43,9 @@ type cluster struct {
 }
 
 func serverID(n int) uint64 { return uint64(n + 1) }
+
+// runProgram returns the program that makes a run.
+func runProgram(*testing.T) string { return os.Args[0] }
 
 // run records one run. A seed always gives the same.
 func run(seed int64, scratch string, out io.Writer) {

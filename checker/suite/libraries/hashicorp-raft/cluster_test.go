@@ -5,8 +5,10 @@ import (
 	"io"
 	"math/rand"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -14,10 +16,9 @@ import (
 
 const (
 	defaultRuns  = 40
-	parallelRuns = 8 // a run mostly waits for its timers
 	serverCount  = 5
 	faultsPerRun = 14
-	timeout      = 25 * time.Millisecond // of elections, heartbeats and leases; raise it for slow stores
+	timeout      = 25 * time.Millisecond // of elections, heartbeats and leases
 	slowClock    = 12                    // the factor by which a slow clock stretches the timeouts
 )
 
@@ -45,23 +46,31 @@ type cluster struct {
 
 func serverID(n int) raft.ServerID { return raft.ServerID(fmt.Sprint("n", n+1)) }
 
-// run records one run. The seed selects the settings, but goroutines and timers keep a run from repeating exactly.
+// runProgram builds this test again with the clock of Go's playground, which moves only while all goroutines wait.
+// So neither a busy machine nor a slow disk makes the library's timers fire.
+func runProgram(t *testing.T) string {
+	program := filepath.Join(t.TempDir(), "run.exe")
+	if output, err := exec.Command("go", "test", "-c", "-vet=off", "-tags=faketime", "-o", program).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return program
+}
+
+// run records one run. The seed selects the settings, but Go's scheduler keeps a run from repeating exactly.
 func run(seed int64, scratch string, log io.Writer) {
 	rand.Seed(seed)
-	settings := rand.New(rand.NewSource(seed))
-	choose := func(choices ...int) int { return choices[settings.Intn(len(choices))] }
 	c := &cluster{
 		recorder: NewRecorder(log), conf: *raft.DefaultConfig(),
 		elected: make(chan *server, 1), voted: make(chan *server, 1),
-		network: &network{endpoints: map[raft.ServerAddress]*endpoint{}, pipelines: choose(0, 1) == 1},
+		network: &network{endpoints: map[raft.ServerAddress]*endpoint{}, pipelines: oneIn(2)},
 	}
 	c.recorder.Describe = contents
 	c.conf.LogOutput, c.conf.LogLevel = io.Discard, "ERROR"
 	c.conf.ShutdownOnRemove = false
 	c.conf.CommitTimeout = timeout / 3
-	c.conf.MaxAppendEntries = choose(1, 1, 2, 64)
-	c.conf.TrailingLogs = uint64(choose(0, 0, 0, 2, 10, 10000))
-	setPreVote(&c.conf, choose(0, 0, 1) == 1)
+	c.conf.MaxAppendEntries = pick(1, 1, 2, 64)
+	c.conf.TrailingLogs = pick[uint64](0, 0, 0, 2, 10, 10000)
+	setPreVote(&c.conf, oneIn(3))
 
 	byAddress := map[raft.ServerAddress]*server{}
 	for n := 0; n < serverCount; n++ {
@@ -72,8 +81,8 @@ func run(seed int64, scratch string, log io.Writer) {
 	}
 	c.onVote = func(voter raft.ServerAddress) { notify(c.voted, byAddress[voter]) }
 	c.heal()
-	c.found(choose(1, 1, 3, 3, 4, 5, 5))
-	if choose(0, 0, 0, 1) == 1 {
+	c.found(pick(1, 1, 3, 3, 4, 5, 5))
+	if oneIn(4) {
 		c.restore()
 	}
 

@@ -129,9 +129,7 @@ func (c *cluster) bringLeaderBack() {
 	c.separate([]*server{follower})
 	time.Sleep(2 * timeout)
 	for _, successor := range c.leaders() {
-		if votersAt(successor)[leader.id] {
-			go successor.LeadershipTransferToServer(leader.id, leader.address)
-		}
+		handOver(successor, leader)
 	}
 	c.wait(2 * timeout)
 }
@@ -233,8 +231,15 @@ func (c *cluster) transfer() {
 	c.heal()
 	leader := c.leader()
 	c.propose(leader, 2)
-	go leader.LeadershipTransfer()
+	handOver(leader, c.others(leader, 1)[0])
 	c.wait(2 * timeout)
+}
+
+// handOver asks only a server that knows that it votes. The library would make any other campaign too.
+func handOver(leader, successor *server) {
+	if votersAt(leader)[successor.id] && votersAt(successor)[successor.id] {
+		go leader.LeadershipTransferToServer(successor.id, successor.address)
+	}
 }
 
 // deposeSlowLeader cuts off a leader whose slow clock keeps it from stepping down, and then lets it meet its successor.
@@ -247,7 +252,7 @@ func (c *cluster) deposeSlowLeader() {
 	for tries := 0; tries < 6 && slow.State() != raft.Leader; tries++ {
 		leader := c.leader()
 		if votersAt(leader)[slow.id] {
-			go leader.LeadershipTransferToServer(slow.id, slow.address)
+			handOver(leader, slow)
 		} else {
 			go leader.AddVoter(slow.id, slow.address, 0, timeout)
 		}
@@ -260,10 +265,12 @@ func (c *cluster) deposeSlowLeader() {
 	}
 	c.propose(slow, 1)
 	time.Sleep(timeout / 5)
+	slow.endpoint.hasFastPath.Store(slow.State() == raft.Leader)
 	c.heal()
 	for n := 0; n < 40 && slow.State() == raft.Leader; n++ {
 		time.Sleep(timeout / 25)
 	}
+	slow.endpoint.hasFastPath.Store(false)
 	c.propose(slow, 1)
 }
 

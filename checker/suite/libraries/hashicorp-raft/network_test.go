@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -51,6 +52,10 @@ type endpoint struct {
 	requests  chan raft.RPC
 	down      chan struct{}
 	heartbeat func(raft.RPC)
+
+	// The library's TCP transport always has a fast path for heartbeats. It races with the main goroutine in many ways
+	// (issue 695), so the test uses it only for a deposed leader.
+	hasFastPath atomic.Bool
 }
 
 func (e *endpoint) Consumer() <-chan raft.RPC                                  { return e.requests }
@@ -59,12 +64,12 @@ func (e *endpoint) EncodePeer(_ raft.ServerID, peer raft.ServerAddress) []byte {
 func (e *endpoint) DecodePeer(peer []byte) raft.ServerAddress                  { return raft.ServerAddress(peer) }
 func (e *endpoint) SetHeartbeatHandler(handle func(raft.RPC))                  { e.heartbeat = handle }
 
-// handle passes a heartbeat past the queue, as the library's TCP transport does. It returns nil for a failure.
+// handle returns the answer to a request, or nil for a failure.
 func (e *endpoint) handle(command interface{}, data []byte) interface{} {
 	answers := make(chan raft.RPCResponse, 1)
 	rpc := raft.RPC{Command: command, Reader: bytes.NewReader(data), RespChan: answers}
 	q, ok := command.(*raft.AppendEntriesRequest)
-	if ok && q.PrevLogEntry == 0 && len(q.Entries) == 0 && q.LeaderCommitIndex == 0 {
+	if ok && e.hasFastPath.Load() && q.PrevLogEntry == 0 && len(q.Entries) == 0 && q.LeaderCommitIndex == 0 {
 		go e.heartbeat(rpc)
 	} else {
 		select {

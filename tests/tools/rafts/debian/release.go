@@ -2,7 +2,7 @@ package raftcheck
 
 import "github.com/hashicorp/raft"
 
-// This folder replaces the template's files of the same names for Debian's version 1.1.2, which has no pre-vote.
+// The Go files here replace those of HashiCorp's job for version 1.1.2, which has no pre-vote.
 
 func commitIndex(server *raft.Raft) uint64 { return statistic(server, "commit_index") }
 
