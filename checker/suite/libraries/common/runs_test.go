@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -24,7 +25,7 @@ var (
 	scratch   = flag.String("scratch", "", "make one run in this process, with its stores in this folder")
 )
 
-const runTimeout = 2 * time.Minute
+const runTimeout = 90 * time.Second
 
 var cause = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
 
@@ -42,13 +43,16 @@ func TestRecord(t *testing.T) {
 	check(os.MkdirAll(*folder, 0o777))
 	program := runProgram(t)
 	var running sync.WaitGroup
+	var hasHung atomic.Bool // Further runs would only delay the report.
 	slots := make(chan struct{}, runtime.NumCPU())
-	for seed := *firstSeed; seed < *firstSeed+int64(*runs); seed++ {
+	for seed := *firstSeed; seed < *firstSeed+int64(*runs) && !hasHung.Load(); seed++ {
 		slots <- struct{}{}
 		running.Add(1)
 		go func(seed int64, scratch string) {
 			defer running.Done()
-			record(program, seed, scratch)
+			if !record(program, seed, scratch) {
+				hasHung.Store(true)
+			}
 			<-slots
 		}(seed, t.TempDir())
 	}
@@ -56,7 +60,7 @@ func TestRecord(t *testing.T) {
 }
 
 // record makes a run in a process of its own. A panic then ends only that run, and becomes its last event.
-func record(program string, seed int64, scratch string) {
+func record(program string, seed int64, scratch string) (hasEnded bool) {
 	log, err := os.OpenFile(runFile(seed, "ndjson"), os.O_WRONLY|os.O_APPEND|os.O_CREATE|os.O_TRUNC, 0o666)
 	check(err)
 	defer log.Close()
@@ -68,7 +72,7 @@ func record(program string, seed int64, scratch string) {
 	process.Env = append(os.Environ(), "GOMAXPROCS=1", "GODEBUG=randseednop=0")
 	output, err := process.CombinedOutput()
 	if err == nil {
-		return
+		return true
 	}
 	output = withoutHeaders(output)
 	check(os.WriteFile(runFile(seed, "txt"), output, 0o666))
@@ -80,6 +84,7 @@ func record(program string, seed int64, scratch string) {
 	}
 	writeFailure(log, message)
 	fmt.Printf("%s: %s\n", runFile(seed, "txt"), message)
+	return ctx.Err() == nil
 }
 
 // withoutHeaders removes the 16 bytes that Go puts before each write to the terminal, if its time is virtual.
