@@ -204,7 +204,7 @@ class Follower:
         if self.events:
             # Earlier events are not kept, so it is unknown which of them set a value.
             causes = replace(causes, last_writes={})
-        return replace(result, causes=causes).with_suggested_waiver(search.subject)
+        return replace(result, causes=causes)
 
 
 class _Cost(NamedTuple):

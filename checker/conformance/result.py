@@ -19,7 +19,6 @@ from ...model.warning_kinds import Notice, WarningKind, warning_tuple
 from ..results.exercised import Exercised, SituationCount, WaiverCount
 from .account import Account, advice
 from .binding.subject import Checks, Subject
-from .binding.waiver_conditions import suggested_condition
 from .binding.waivers import Use, add_uses
 from .diagnosis.causes import Causes, other_dead_ends
 from .diagnosis.refusal import Refusal
@@ -30,7 +29,7 @@ from .protocols.unlogged import optional_events
 from .replay.findings import Findings, SilentStep, Violation
 from .replay.search import Search
 from .replay.situations import SituationCounter
-from .trace import TRACE_ROOT, Event, Trace
+from .trace import Event, Trace
 
 
 class Verdict(StrEnum):
@@ -103,8 +102,6 @@ class Result:
     """The rules that the mapping waives, each with its reason."""
     waiver_conditions: dict[str, str] = field(default_factory=dict)
     """The `where` of each narrow waiver."""
-    suggested_waiver: str | None = None
-    """A `where` with which a waiver of the broken rule would cover the refused step. Empty for none."""
     excuses: dict[str, Excuse] = field(default_factory=dict)
     """The mapping's waivers of predicates of `at_end`."""
     excused: dict[str, str] = field(default_factory=dict)
@@ -181,17 +178,6 @@ class Result:
         closed = set(self.gaps).difference(account.gaps)
         kept = [warning for warning in self.warnings if warning not in closed]
         return replace(self, account=account, warnings=warning_tuple(*kept), excused=excused)
-
-    def with_suggested_waiver(self, subject: Subject) -> Result:
-        """Suggest a waiver, if an event of a log breaks a rule."""
-        event = self.refused
-        if event is None or event.root == TRACE_ROOT or self.rule is None or self.refusals[0].step is None:
-            return self
-        refusal = self.refusals[0]
-        assert refusal.step is not None
-        node = None if event.node is None else subject.node(event.node)
-        state = dict(zip(subject.variables, refusal.current, strict=False))
-        return replace(self, suggested_waiver=suggested_condition(subject.module, refusal.step, node, state))
 
     def with_other_dead_ends(self, search: Search, seconds: float) -> Result:
         """Add the other suspects, if nothing orders the run. A correct event may wait for one that is refused."""

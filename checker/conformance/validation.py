@@ -316,8 +316,7 @@ class Validator:
         if announce is not None:
             announce(result)
         hint_seconds = self.hint_seconds if hinted else 0.0
-        result = replace(result, causes=find_causes(search, refusals, hint_seconds, result.seconds))
-        return result.with_suggested_waiver(search.subject)
+        return replace(result, causes=find_causes(search, refusals, hint_seconds, result.seconds))
 
     def invariants_of(self, subject: Subject) -> Invariants:
         """Return the compiled invariants and properties of `subject`."""

@@ -1020,10 +1020,16 @@ ReportEntry(i, index, entry_term, value, voters, old_voters) ==
   /\ UNCHANGED vars
 
 (*****************************************************************************)
+(* A server counts no entry as saved that it has removed from its log.       *)
+(*****************************************************************************)
+SaveWithinLog(server, index) ==
+  LET last_index == Len(log[server]) IN index <= last_index
+
+(*****************************************************************************)
 (* The disk of server i holds this term and vote, and its log up to `index'. *)
 (*****************************************************************************)
 ReportDisk(i, term, vote, index) ==
-  /\ index <= Len(log[i])
+  /\ SaveWithinLog(i, index)
   /\ KeepPromisedTerm(i, term)
   /\ \/ KeepPromisedVote(i, term, vote, PromisedVote(i, term))
      \/ ~ NeedsVote(i, term, vote, TermAt(log[i], index))

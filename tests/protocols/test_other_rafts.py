@@ -74,6 +74,7 @@ REFUSED = {
     ),
     "successor's entry in an old term": (OVERTAKEN + '1 appended 1 2 2 ""', "NoEntryOfLaterTerm"),
     "outdated voters": (GROWN + "1 uses_voters 1 2 [1]", "UseLoggedVoters"),
+    "disk keeps a removed entry": (COPIED + "2 truncated 1 0; 2 saved 1 1 1", "SaveWithinLog"),
     "panic": (COMMITTED + '1 failed 1 "panic"', "NeverFail"),
     "replay over a snapshot": (THREE + '1 snapshot 1 2 1; 1 applied 1 2 "y"', "ApplyOnce"),
     "replay over an installed snapshot": (THREE + '1 snapshot_installed 1 2 1; 1 applied 1 2 "y"', "ApplyOnce"),
@@ -195,8 +196,8 @@ def proof_without(rules: list[str], folder: Path) -> Path:
     text = (ROOT / "specs" / "raft" / "RaftGeneral.tla").read_text(encoding="utf-8")
     text, count = re.subn(rf"^((?:{'|'.join(rules)})\(.*\) ==).*\n(?:.+\n)*", r"\1 TRUE\n", text, flags=re.M)
     assert count == len(rules)
-    # `SaveMachine` reads the log up to the snapshot's index, so it has no value beyond the log's end.
-    text = re.sub(r"(?m)^(SnapshotOwnLog\(.*\) ==) TRUE", r"\1 index <= Len(log[server])", text)
+    # `SaveMachine` and `ReportDisk` read the log up to an index, so they have no value beyond the log's end.
+    text = re.sub(r"(?m)^((?:SnapshotOwnLog|SaveWithinLog)\(.*\) ==) TRUE", r"\1 index <= Len(log[server])", text)
     (folder / "RaftGeneral.tla").write_text(text, encoding="utf-8")
     return folder / "RaftGeneralProof.tla"
 
@@ -253,13 +254,13 @@ def test_libraft_gives_its_known_results(judge: Judge, tmp_path: Path) -> None:
 
 
 @pytest.mark.pinned
-def test_a_suggested_waiver_fits_other_nodes_and_no_other_role(judge: Judge, tmp_path: Path) -> None:
+def test_a_suggested_waiver_fits_other_nodes_and_roles(judge: Judge, tmp_path: Path) -> None:
     refused = play(judge, OVERTAKEN + '3 appended 2 3 3 "z"', tmp_path)
     (waiver,) = re.findall(r"NoEntryOfLaterTerm = \{.*", refused.text)
     (tmp_path / "m.toml").write_text(f'extends = "raft/RaftGeneral"\n[waivers]\n{waiver}\n', encoding="utf-8")
     waiving = Judge("raft/RaftGeneral", tmp_path / "m.toml", hint_seconds=0)
     assert "judged up to line 10" in play(waiving, COMMITTED + '2 appended 1 2 2 "y"', tmp_path).title
-    assert play(waiving, COMMITTED + '1 appended 1 2 2 "y"', tmp_path).rules == ["NoEntryOfLaterTerm"]
+    assert "judged up to line 10" in play(waiving, COMMITTED + '1 appended 1 2 2 "y"', tmp_path).title
 
 
 def test_a_report_says_that_an_entry_is_not_the_leaders(judge: Judge, tmp_path: Path) -> None:

@@ -71,6 +71,22 @@ def test_the_job_finds_a_restore_that_keeps_old_keys(library, package):
     assert code == 1 and "two state machines differ" in output, output
 
 
+@pytest.mark.parametrize("library", ["hashicorp-raft"])
+def test_a_snapshot_that_cannot_be_saved_fails_the_job(package):
+    edit(package / "system_test.go", "return sink.Close()", "return io.ErrShortWrite")
+    code, output = check(package, "-runs=2")
+    assert code == 1 and "failed to persist snapshot" in output, output
+
+
+@pytest.mark.parametrize("library", ["etcd-raft"])
+def test_a_run_that_hangs_shows_where_and_ends_the_job(package):
+    edit(package / "runs_test.go", "90 * time.Second", "3 * time.Second")
+    edit(package / "system_test.go", "\tvar c struct", "\tfor len(command) > 0 {\n\t}\n\tvar c struct")
+    code, output = check(package, "-runs=1000")
+    assert code == 1 and "the run did not end" in output, output
+    assert "system_test.go" in (package / "runs" / "seed-1.txt").read_text()
+
+
 @pytest.mark.parametrize("library", ["etcd-raft"])
 def test_a_required_situation_that_is_missing_fails_the_job(package):
     with (package / "required.txt").open("ab") as required:

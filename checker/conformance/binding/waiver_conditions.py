@@ -1,4 +1,4 @@
-"""Resolves the `where` of a narrow waiver, and suggests one for a refused step.
+"""Resolves the `where` of a narrow waiver.
 
 The condition reads the parameters of the step's action, and the state before the step. A rule may guard several
 actions. In an action that lacks a parameter which the condition reads, the rule stays in force.
@@ -6,7 +6,6 @@ actions. In an action that lacks a parameter which the condition reads, the rule
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from collections.abc import Mapping as MappingType
 
@@ -22,9 +21,6 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ..conditions import references
 from ..mapping import Mapping, MappingError
 from .bound import Step
-from .values import look_up
-
-WORD = re.compile(r"[\w-]+", re.ASCII)
 
 
 class WaiverConditions:
@@ -100,23 +96,6 @@ def _actions(module: ResolvedModule, mapping: Mapping) -> Iterator[ir.Definition
     for name, definition in module.definitions.items():
         if name in mapped or (may_name_any and module.levels.definition_level(definition) == ir.Level.ACTION):
             yield definition
-
-
-def suggested_condition(module: ResolvedModule, step: Step, node: Value | None, state: MappingType[str, Value]) -> str:
-    """Return a condition that holds for a step, and for the same fault in other runs. It may be empty.
-
-    Nodes, numbers and commands differ from run to run. So it compares only with the strings that the specification
-    spells out, such as roles: those among the arguments, and those that the variables have for the acting node.
-    """
-    if step.action is None or step.action.name not in module.definitions:
-        return ""
-    values = {parameter.name: value for parameter, value in _arguments(module, step).items()}
-    actor = next((name for name, value in values.items() if type(value) is type(node) and value == node), None)
-    if node is not None and actor is not None:
-        values |= {f"{name}[{actor}]": look_up(value, ((node,),)) for name, value in state.items()}
-    literals = {text: f'"{value}"' for text, value in values.items() if type(value) is str and WORD.fullmatch(value)}
-    code = "".join(source.text for source in module.sources)
-    return r" /\ ".join(f"{text} = {word}" for text, word in literals.items() if text != actor and word in code)
 
 
 def _arguments(module: ResolvedModule, step: Step) -> dict[ir.Local, Value]:

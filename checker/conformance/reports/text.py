@@ -33,7 +33,7 @@ from ..protocols.pbft_notes import pbft_notes
 from ..protocols.raft_notes import raft_notes
 from ..replay.findings import Violation
 from ..result import Result, Verdict
-from ..trace import DERIVED, Event
+from ..trace import DERIVED, TRACE_ROOT, Event
 from .refusal_text import INDENT, Origins, attempt_lines, callers_suffix, event_line, formula_lines, place_suffix
 from .values import plain, state_parts
 
@@ -168,7 +168,7 @@ def continued_report(result: Result, rule: str) -> str:
     if result.verdict is Verdict.CONFORMS:
         uses = ", ".join(f"{use.count:,} × {name}" for name, use in result.waived.items())
         return f"{INDENT}Without {rule}, the rest of the run conforms. In all, it breaks {uses}."
-    lines = list(_lines(replace(result, waivers={}, suggested_waiver=None)))
+    lines = list(_lines(replace(result, waivers={})))
     if result.rule is not None and result.verdict is Verdict.DOES_NOT_CONFORM:
         # Keep only the title and the rule, which end at the first blank line.
         lines = lines[: lines.index("")]
@@ -308,15 +308,15 @@ def _waiver_lines(result: Result) -> Iterator[str]:
 
 
 def _suggested_waiver_lines(result: Result) -> Iterator[str]:
-    if result.suggested_waiver is None or result.rule in result.waivers:
+    """Suggest a waiver of the whole rule. One step does not show which of its values belong to the fault."""
+    event, rule = result.refused, result.rule
+    if event is None or event.root == TRACE_ROOT or rule is None or rule in result.waivers:
         return
-    key = result.rule if str(result.rule).isidentifier() else json.dumps(result.rule)
-    where = f"where = '{result.suggested_waiver}', " if result.suggested_waiver else ""
+    key = rule if rule.isidentifier() else json.dumps(rule)
     yield ""
     yield f"{INDENT}If this is a known fault, waive it under [waivers] in the mapping:"
-    yield f'{INDENT * 2}{key} = {{ {where}reason = "…" }}'
-    scope = "in such steps, unless you narrow its" if where else "unless you narrow it with"
-    yield f"{INDENT}That also hides any other fault against this rule{'' if where else ','} {scope} `where`."
+    yield f'{INDENT * 2}{key} = {{ reason = "…" }}'
+    yield f"{INDENT}That also hides other faults against this rule, unless you narrow it with `where`."
 
 
 def _statistics(result: Result) -> str:

@@ -35,15 +35,22 @@ func hash(command []byte) string {
 }
 
 // states holds the first state that any state machine has had after each index.
-type states map[uint64]string
+type states map[uint64]ownedState
+
+type ownedState struct {
+	node  interface{}
+	state string
+}
 
 // compare returns a message if a state machine has had another state after this index, and otherwise "".
-func (s states) compare(index uint64, state string) string {
+// The step says how the node has got its state.
+func (s states) compare(index uint64, node interface{}, step, state string) string {
 	first, isKnown := s[index]
 	if !isKnown {
-		s[index] = state
-	} else if state != first {
-		return fmt.Sprintf("two state machines differ after index %d: %.200s, and here %.200s", index, first, state)
+		s[index] = ownedState{node, state}
+	} else if state != first.state {
+		return fmt.Sprintf("two state machines differ at index %d: after %s, %v has %.200s, but %v had %.200s",
+			index, step, node, state, first.node, first.state)
 	}
 	return ""
 }

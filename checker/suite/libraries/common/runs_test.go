@@ -2,7 +2,6 @@ package raftcheck
 
 import (
 	"bytes"
-	"context"
 	"flag"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -65,26 +65,29 @@ func record(program string, seed int64, scratch string) (hasEnded bool) {
 	check(err)
 	defer log.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
-	defer cancel()
-	process := exec.CommandContext(ctx, program, "-test.run=^TestRecord$",
-		"-logs="+*folder, "-scratch="+scratch, fmt.Sprint("-seed=", seed))
+	var output bytes.Buffer
+	process := exec.Command(program, "-test.run=^TestRecord$", "-logs="+*folder, "-scratch="+scratch, fmt.Sprint("-seed=", seed))
 	process.Env = append(os.Environ(), "GOMAXPROCS=1", "GODEBUG=randseednop=0")
-	output, err := process.CombinedOutput()
+	process.Stdout, process.Stderr = &output, &output
+	check(process.Start())
+	// At this signal, Go prints the stack of each goroutine, and exits.
+	limit := time.AfterFunc(runTimeout, func() { _ = process.Process.Signal(syscall.SIGQUIT) })
+	err = process.Wait()
+	hasEnded = limit.Stop()
 	if err == nil {
 		return true
 	}
-	output = withoutHeaders(output)
-	check(os.WriteFile(runFile(seed, "txt"), output, 0o666))
+
+	text := withoutHeaders(output.Bytes())
+	check(os.WriteFile(runFile(seed, "txt"), text, 0o666))
 	message := err.Error()
-	if ctx.Err() != nil {
+	if !hasEnded {
 		message = fmt.Sprint("the run did not end within ", runTimeout)
-	} else if line := cause.Find(output); line != nil {
+	} else if line := cause.Find(text); line != nil {
 		message, _, _ = strings.Cut(string(line), " [recovered")
 	}
 	writeFailure(log, message)
-	fmt.Printf("%s: %s\n", runFile(seed, "txt"), message)
-	return ctx.Err() == nil
+	return hasEnded
 }
 
 // withoutHeaders removes the 16 bytes that Go puts before each write to the terminal, if its time is virtual.

@@ -183,7 +183,7 @@ func (s *server) restore(raw rawSnapshot) {
 	if saved := readSnapshot(snapshotPointer(raw)); saved.index > 0 {
 		check(s.machine.Restore(saved.data))
 		s.members, s.applied = saved.members, saved.index
-		s.compare()
+		s.compare("Snapshot and Restore")
 	}
 }
 
@@ -194,15 +194,15 @@ func (s *server) apply(e entry) {
 		check(s.machine.Apply(e.data))
 	}
 	s.applied = e.index
-	s.compare()
+	s.compare("Apply")
 	// A server can install only a snapshot in which it is a member, so each change needs a new one.
 	if s.snapshotGap > 0 && (oneIn(s.snapshotGap) || e.kind != raftpb.EntryNormal) {
 		s.takeSnapshot()
 	}
 }
 
-func (s *server) compare() {
-	if message := s.states.compare(s.applied, contents(s.machine)); message != "" {
+func (s *server) compare(step string) {
+	if message := s.states.compare(s.applied, s.id, step, contents(s.machine)); message != "" {
 		writeEvent(s.log, "failed", s.id, fields{"message": message})
 	}
 }

@@ -180,7 +180,7 @@ func (c *cluster) start(s *server) {
 	}
 	conf.LocalID, conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = s.id, limit, limit, limit
 	s.Raft, err = c.recorder.NewRaft(&conf, machine, &faultyLogs{LogStore: opened.logs, mayFail: &c.hasFaults},
-		faultyVotes{opened.stable, &c.hasFaults}, opened.snaps, s.endpoint)
+		faultyVotes{opened.stable, &c.hasFaults}, slowSnapshots{opened.snaps}, s.endpoint)
 	check(err)
 	s.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if state, ok := o.Data.(raft.RaftState); ok && state == raft.Leader {

@@ -78,6 +78,15 @@ func (s faultyVotes) SetUint64(key []byte, value uint64) error {
 	return s.StableStore.SetUint64(key, value)
 }
 
+// slowSnapshots lets commands overtake a snapshot. The library names a snapshot's files by the millisecond.
+type slowSnapshots struct{ raft.SnapshotStore }
+
+func (s slowSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
+	configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	time.Sleep(time.Millisecond + upTo(timeout/10))
+	return s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
+}
+
 // memorySnapshots behaves like the library's store of files. Its store in memory shows unfinished snapshots.
 type memorySnapshots struct {
 	mu    sync.Mutex
@@ -95,7 +104,6 @@ var snapshotCount atomic.Int64
 
 func (s *memorySnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
-	time.Sleep(upTo(timeout / 10))
 	return &memorySnapshot{store: s, meta: raft.SnapshotMeta{
 		Version: version, ID: fmt.Sprint(snapshotCount.Add(1)), Index: index, Term: term,
 		Configuration: configuration.Clone(), ConfigurationIndex: configurationIndex,

@@ -2,6 +2,7 @@ package raftcheck
 
 import (
 	"math/rand"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -50,7 +51,7 @@ func (c *cluster) troubleNewLeader(leader *server) {
 	case 3, 4:
 		c.askForChange(leader)
 	case 5:
-		go leader.Snapshot()
+		go takeSnapshot(leader.Raft)
 	}
 }
 
@@ -222,9 +223,16 @@ func (c *cluster) takeSnapshots() {
 	c.propose(leader, 2)
 	time.Sleep(upTo(c.latency * 3))
 	for _, s := range c.withOthers(leader, pick(0, 2, serverCount)) {
-		go s.Snapshot()
+		go takeSnapshot(s.Raft)
 	}
 	c.wait(timeout)
+}
+
+// takeSnapshot fails the run if the state machine or a store fails. The library may also just decline.
+func takeSnapshot(server *raft.Raft) {
+	if err := server.Snapshot().Error(); err != nil && strings.HasPrefix(err.Error(), "failed to ") {
+		panic(err)
+	}
 }
 
 func (c *cluster) transfer() {

@@ -444,7 +444,7 @@ func (n *node) logCreation(at position) {
 	}
 	n.confirmRestore()
 	n.log("snapshot_taken", n.term, at.fields())
-	n.compare(at.index, n.snapshotState)
+	n.compare(at.index, "Snapshot", n.snapshotState)
 }
 
 func (n *node) logRestore() {
@@ -506,8 +506,8 @@ func statistic(server *raft.Raft, name string) uint64 {
 	return value
 }
 
-func (n *node) compare(index uint64, state string) {
-	if message := n.states.compare(index, state); message != "" {
+func (n *node) compare(index uint64, step, state string) {
+	if message := n.states.compare(index, n.id, step, state); message != "" {
 		n.logFailure(message)
 	}
 }

@@ -170,9 +170,9 @@ func (m machine) state() string {
 	return m.n.Describe(m.inner)
 }
 
-func (m machine) compare(index uint64) {
+func (m machine) compare(index uint64, step string) {
 	state := m.state()
-	m.n.do(func() { m.n.compare(index, state) })
+	m.n.do(func() { m.n.compare(index, step, state) })
 }
 
 func (m machine) logApplied(entries ...*raft.Log) {
@@ -190,7 +190,7 @@ func (m machine) Apply(e *raft.Log) interface{} {
 	defer m.n.use()()
 	m.logApplied(e)
 	result := m.inner.Apply(e)
-	m.compare(e.Index)
+	m.compare(e.Index, "Apply")
 	return result
 }
 
@@ -198,7 +198,7 @@ func (m batchingMachine) ApplyBatch(entries []*raft.Log) []interface{} {
 	defer m.n.use()()
 	m.logApplied(entries...)
 	results := m.inner.(raft.BatchingFSM).ApplyBatch(entries)
-	m.compare(entries[len(entries)-1].Index)
+	m.compare(entries[len(entries)-1].Index, "ApplyBatch")
 	return results
 }
 
@@ -226,7 +226,7 @@ func (m machine) Restore(data io.ReadCloser) error {
 	if err != nil {
 		m.n.do(func() { m.n.logFailure("Restore has failed: " + err.Error()) })
 	} else {
-		m.compare(index)
+		m.compare(index, "Snapshot and Restore")
 	}
 	return err
 }
