@@ -182,7 +182,8 @@ def rules_in_readme() -> tuple[dict[str, str], list[str]]:
     section = readme.split("### Which rules the proof needs")[1].split("###")[0]
     rows = [(re.findall(r"\w+", rules), lemma) for rules, lemma in re.findall(r"^\| (`.*) \| (.*) \|$", section, re.M)]
     needed = {rule: lemma.strip("`") for rules, lemma in rows if " " not in lemma for rule in rules}
-    return needed, [rule for rules, lemma in rows if " " in lemma for rule in rules]
+    checks = re.findall(r"`(\w+)`", section.partition("more checks")[2])
+    return needed, [*(rule for rules, lemma in rows if " " in lemma for rule in rules), *checks]
 
 
 NEEDED, NOT_NEEDED = rules_in_readme()
