@@ -28,7 +28,6 @@ from ..control.interrupts import STOP_REQUESTS
 from ..page.options import DiagramOptions
 from ..results.decision import Acceptance, by_argument, decide
 from ..results.escaping import printable
-from ..results.exercised import Exercised
 from .acceptance import explanation
 from .binding.configured_invariants import with_configured_invariants
 from .binding.expectations import unobserved
@@ -479,14 +478,14 @@ def judgements(
 
 def _as_one_job(judge: Judge, singly: Iterable[Judgement]) -> Iterator[Judgement]:
     """Settle a run's doubts by the other runs: about a variable that it does not observe, and about its early end."""
-    job = Exercised()
+    job = []
     observed: set[str] = set()
     held: list[Judgement] = []
     try:
         for judgement in singly:
             variables = judgement.data.get("account", {}).get("variables", ())
             observed.update(unobserved(entry["name"]).label for entry in variables if entry["used"])
-            job += judgement.exercised
+            job.append(replace(judgement.exercised, situations={}))
             subjects = [reason.subject for reason in judgement.decision.reasons]
             if held or any(subject.startswith(("variable ", UNJUDGED.subject)) for subject in subjects):
                 held.append(judgement)

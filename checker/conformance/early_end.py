@@ -81,8 +81,9 @@ def unjudged_doubts(judged: int, events: int, unmet: Iterable[str]) -> list[Noti
     return [left_out(UNJUDGED.subject, f"a waiver ends the run {reason}", CURE) for reason in reasons[:1]]
 
 
-def has_judged_enough(job: Exercised, doubtful_runs: int) -> bool:
+def has_judged_enough(runs: Iterable[Exercised], doubtful_runs: int) -> bool:
     """Return True if the runs of a job settle the doubt that some of them have."""
+    job = sum(runs, Exercised())
     return doubtful_runs < job.traces and _is_enough(job.events - job.unjudged, job.events)
 
 
