@@ -27,6 +27,7 @@ TOO_LITTLE = "checks too little"
 NOT_COVERED = "The specification's proofs and model checks do not cover a run that breaks a waived rule."
 WIDTH = 116
 WAIVED = "remove the waiver, or else require the rule's situations by their names"
+OTHER_FORM = "log {}, since only those show the wrong choice"
 ONE_FILE = "log to one file, since the order of events is partly unknown"
 
 
@@ -101,11 +102,15 @@ class Exercised:
     traces: int = 0
     situations: dict[str, SituationCount] = field(default_factory=dict)
     waivers: dict[str, WaiverCount] = field(default_factory=dict)
+    events: int = 0
+    unjudged: int = 0
+    """The number of those events that come after a waiver has ended their run."""
 
     def __add__(self, other: Exercised) -> Exercised:
         situations = _added(self.situations, other.situations)
         waivers = _added(self.waivers, other.waivers)
-        return Exercised(self.traces + other.traces, situations, waivers)
+        events, unjudged = self.events + other.events, self.unjudged + other.unjudged
+        return Exercised(self.traces + other.traces, situations, waivers, events, unjudged)
 
     def __radd__(self, start: int) -> Exercised:
         return self if start == 0 else NotImplemented  # `sum` starts with 0
@@ -129,8 +134,15 @@ class Exercised:
     @property
     def untested(self) -> list[str]:
         """Return the rules that are waived, or have a situation which no run has reached."""
-        unreached = {rule for name in self._unreached for rule in self.situations[name].tests}
+        situations = [self.situations[name] for name in self._unreached]
+        unreached = {rule for one in situations for rule in one.tests if not self._is_unseen(one, rule)}
         return sorted(unreached | self._rules.intersection(self.waivers))
+
+    def _is_unseen(self, situation: SituationCount, rule: str) -> bool:
+        """Return True if only states show a situation, while the logged events have tested its rule in another."""
+        others = self.situations.values()
+        needs_states = not situation.count and situation.obstacle == OTHER_FORM.format("states")
+        return needs_states and any(other.count and rule in other.tests for other in others)
 
     @property
     def _rules(self) -> set[str]:
@@ -177,7 +189,14 @@ class Exercised:
         lines = [*situations, *waivers]
         if self.used_waiver_lines():
             lines.append(NOT_COVERED)
+        if self.unjudged:
+            lines.append(f"{self.judged_share}, since a waived step can end its run")
         return lines
+
+    @property
+    def judged_share(self) -> str:
+        judged = self.events - self.unjudged
+        return f"judged {judged:,} of {self.events:,} events ({100 * judged // self.events} %)"
 
     def used_waiver_lines(self) -> list[str]:
         return [self._waiver_line(waiver) for waiver in self.waivers.values() if waiver.uses]
@@ -233,7 +252,7 @@ class Exercised:
         choices_by_advice: dict[str, list[str]] = {}
         for name in self._unreached:
             situation = self.situations[name]
-            if rule in situation.tests:
+            if rule in situation.tests and not self._is_unseen(situation, rule):
                 advice = situation.obstacle or (ONE_FILE if situation.unordered == self.traces else situation.hint)
                 choices = choices_by_advice.setdefault(advice or f"reach the situation {name}", [])
                 if situation.choice:
@@ -244,8 +263,10 @@ class Exercised:
         return items
 
     def _unseen(self, rule: str) -> str:
-        situations = self.situations.values()
-        return ", ".join(situation.unseen for situation in situations if situation.unseen and rule in situation.tests)
+        situations = [situation for situation in self.situations.values() if rule in situation.tests]
+        choices = [situation.unseen for situation in situations if situation.unseen]
+        choices += [f"{one.choice or one.name} (needs states)" for one in situations if self._is_unseen(one, rule)]
+        return ", ".join(choices)
 
     def _waiver_line(self, waiver: WaiverCount) -> str:
         title = f"waived {waiver.rule} ({waiver.reason})" if waiver.reason else f"waived {waiver.rule}"
@@ -264,6 +285,8 @@ class Exercised:
             "never": self.never,
             "untested": self.untested,
             "waivers": list(map(asdict, self.waivers.values())),
+            "events": self.events,
+            "unjudged": self.unjudged,
         }
 
     @staticmethod
@@ -273,7 +296,7 @@ class Exercised:
             return Exercised()
         situations = {entry["name"]: SituationCount.from_data(entry) for entry in data["situations"]}
         waivers = {entry["rule"]: WaiverCount(**entry) for entry in data["waivers"]}
-        return Exercised(data["traces"], situations, waivers)
+        return Exercised(data["traces"], situations, waivers, data.get("events", 0), data.get("unjudged", 0))
 
 
 def _entries(items_by_rule: dict[str, list[str]]) -> Iterator[str]:
