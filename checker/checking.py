@@ -203,7 +203,15 @@ def _hunts_of(target: Target, request: Request) -> Hunts | None:
         from .hunts.edits.aiming import CopyCheck
 
         copy = CopyCheck.of(target, has_own_seed=request.seed is not None)
-    return Hunts(target, request.engine, request.workers, request.options.memory_bytes, load, copy)
+    search = partial(_search_other_model, request=request)
+    return Hunts(target, request.engine, request.workers, request.options.memory_bytes, load, search, copy)
+
+
+def _search_other_model(problem: Problem, target: Target, limits: Limits, request: Request) -> CheckResult:
+    """Check another entry of the suite. Of the request, only the engine and its resources apply."""
+    options = Options(vacuity=False, memory_bytes=request.options.memory_bytes, names_inner_actions=True)
+    request = Request(request.engine, request.workers, limits, options, trusts_reduction=True, is_one_of_many=True)
+    return _run_engine(problem, target, request, None)
 
 
 def _with_short_paths(result: CheckResult) -> CheckResult:

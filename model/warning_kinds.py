@@ -53,6 +53,8 @@ class WarningKind(Enum):
     """An interrupted search has not checked its temporal properties on all the states that it found."""
     UNTESTED_EDIT = "untested_edit", Doubt.EDIT
     FAILED_PROOF = "failed_proof", Doubt.EDIT
+    OMITTED_PROOF = "omitted_proof", Doubt.EDIT
+    UNSAFE_QUORUMS = "unsafe_quorums", Doubt.EDIT
 
     # Advice on a model. Where one of these voids a whole check or property, `Notice.as_doubt` raises it to a doubt.
     NEVER_ENABLED = "never_enabled"

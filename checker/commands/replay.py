@@ -198,15 +198,18 @@ def _configuration_for(trace: SavedTrace, target: Target) -> Target:
     """
     constants = target.without_overridden(trace.constants)
     hunts = target.model.hunts if target.model is not None else ()
+    listed = set(constants)
     if hunts and constants and target.model is not None:
-        from ..hunts.edits.growth import grown
+        from ..hunts.edits.differences import copied_protocol
+        from ..hunts.edits.growth import is_size
 
-        # The check of a copy may hunt with more nodes, or with some constants of a failed proof.
-        hunts += tuple(filter(None, map(grown, hunts)))
-        proofs = Suite(target.model.protocol, target.model.root).proofs
-        hunts += tuple(CatalogHunt(proof.settings.constants, steps=0) for proof in proofs)
+        # The check of a copy may hunt with more nodes, larger bounds, or some constants of a failed proof.
+        suite = Suite(target.model.protocol, target.model.root)
+        hunts += tuple(CatalogHunt(proof.settings.constants, steps=0) for proof in suite.proofs)
+        if not suite.is_bundled and copied_protocol(suite.folder):
+            listed = {text for text in constants if not is_size(text)}
     for hunt in hunts:
-        if hunt.model == trace.model and set(constants) <= set(hunt.constants):
+        if hunt.model == trace.model and listed <= set(hunt.constants):
             return target.of_hunt(hunt).with_constants(constants)
 
     message = f"the trace is from a hunt that {target.name} does not list"

@@ -12,8 +12,8 @@ In a copy of a bundled protocol, `edits/aiming.py` plans each hunt, and adds fur
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import closing, suppress
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, suppress
 from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Protocol
@@ -50,13 +50,14 @@ from ..runs.hunted import refutes
 from ..targets.catalog import CatalogHunt, CatalogModel, Suite, Target
 from ..targets.expected_warnings import expected_among
 from ..targets.hunt_configuration import Configuration
-from ..targets.loading import LoadedModules
+from ..targets.loading import LoadedModules, load_problem
 from .lemmas import with_violated_lemmas, without_lemmas
 
 if TYPE_CHECKING:
     from .ahead import HuntsAhead
     from .edits.aiming import CopyCheck
     from .edits.evidence import Visit
+    from .edits.progress import Search
 
 
 class Load(Protocol):
@@ -96,7 +97,14 @@ class Hunts:
     """
 
     def __init__(
-        self, target: Target, engine: str, workers: int, memory_bytes: int | None, load: Load, copy: CopyCheck | None
+        self,
+        target: Target,
+        engine: str,
+        workers: int,
+        memory_bytes: int | None,
+        load: Load,
+        search: Search,
+        copy: CopyCheck | None,
     ) -> None:
         assert target.model is not None
         self._model = target.model
@@ -107,6 +115,7 @@ class Hunts:
         self._options = Options(
             search=HUNT, vacuity=False, memory_bytes=memory_bytes, shares_code=shares_code, names_inner_actions=True
         )
+        self._search = search
         self._copy = copy
         self._loaded = LoadedModules()
         self._load = partial(load, modules=self._loaded)
@@ -145,16 +154,20 @@ class Hunts:
 
     def with_edits(self, failed: CheckResult) -> CheckResult:
         """In a protocol's copy, add to a violation the edits, and the first step that the original forbids."""
-        if self._copy is None or failed.counterexample is None or failed.is_interrupted:
+        if self._copy is None or not (failed.counterexample or failed.found_in) or failed.is_interrupted:
             return failed
-        origin = (failed.hunted_in, failed.counterexample.constants, failed.counterexample.model)
+        behaviour = failed.counterexample
+        origin = behaviour and (failed.hunted_in, behaviour.constants, behaviour.model)
         hunted = (
             each for each in self._configurations.values() if origin == (each.scope, each.constants, each.other_model)
         )
         target = next((configuration.target for configuration in hunted), self._target)
+        if failed.found_in is not None:
+            suite = Suite(self._model.protocol, self._model.root)
+            target = next(entry for entry in suite.models if entry.name == failed.found_in).target()
         try:
             with current_order().installed():
-                problem = self._load(target)
+                problem = load_problem(target, self._loaded)
             comparison = self._copy.comparison_of_failure(failed, target, problem, self._loaded)
         except KeyboardInterrupt:
             return replace(failed, is_interrupted=True)
@@ -215,20 +228,54 @@ class Hunts:
         self._finished = min(self._finished, len(self._queue))
         failure = self._run_queue(searched, observer, loaded, checks_lemmas)
         if failure is None and self._copy is not None:
-            if checks_lemmas:
-                self._prove(self._copy, searched, observer)
-            self._queue += self._copy.further_hunts(self._problem, checks_lemmas=checks_lemmas)
-            failure = self._run_queue(searched, observer, loaded, checks_lemmas)
+            failure = self._follow_edits(self._copy, searched, observer, loaded, checks_lemmas)
         return failure or self._without_finding(searched, checks_lemmas)
 
-    def _prove(self, copy: CopyCheck, searched: CheckResult, observer: Observer | None) -> None:
-        stage = "the proof of the edits"
-        try:
-            if isinstance(observer, StageObserver):
-                observer.stage(stage)
-            copy.prove()
-        except KeyboardInterrupt as interrupt:
-            raise Interrupted(_unfinished(searched, stage)) from interrupt
+    def _follow_edits(
+        self,
+        copy: CopyCheck,
+        searched: CheckResult,
+        observer: Observer | None,
+        loaded: Callable[[Problem], None],
+        checks_lemmas: bool,
+    ) -> CheckResult | None:
+        """Test the edits of a copy whose listed hunts have found nothing, and return the first failure."""
+        stage = partial(_stage, searched=searched, observer=observer)
+        with stage("the evaluation of the quorums"):
+            self._queue += copy.hunts_of_disjoint_quorums(self._loaded)
+        if failure := self._run_queue(searched, observer, loaded, checks_lemmas):
+            return failure
+        if checks_lemmas:
+            if failure := self._check_progress(copy, searched, observer, loaded):
+                return failure
+            with stage("the proof of the edits"):
+                copy.prove()
+        with current_order().installed():
+            self._queue += copy.further_hunts(self._problem, self._load_if_possible, checks_lemmas=checks_lemmas)
+        failure = self._run_queue(searched, observer, loaded, checks_lemmas)
+        if failure is None and checks_lemmas:
+            with stage("the search for removed steps"):
+                walk = partial(self._walk, workers=self._workers, observer=None)
+                copy.find_blocking_changes(self._configuration, self._loaded, walk)
+        return failure
+
+    def _check_progress(
+        self, copy: CopyCheck, searched: CheckResult, observer: Observer | None, loaded: Callable[[Problem], None]
+    ) -> CheckResult | None:
+        with _stage("the test of progress", searched, observer):
+            for model in copy.progress_models(self._loaded):
+                if isinstance(observer, StageObserver):
+                    observer.stage(f"testing progress in {model.name}")
+                if failed := copy.progress.check(model, searched, self._search, self._loaded):
+                    order = current_order()
+                    break
+            else:
+                return None
+        failure, problem = failed
+        if problem is not None:
+            order.select()  # that of the counterexample
+            loaded(problem)
+        return failure
 
     def _without_finding(self, searched: CheckResult, checks_lemmas: bool) -> CheckResult:
         """Add to the result of the search what the hunts have covered."""
@@ -395,16 +442,7 @@ class Hunts:
         self, configuration: Configuration, workers: int, observer: Observer | None, checks_lemmas: bool
     ) -> Walked:
         """Take the steps in one configuration. Raise LeftOut if that is impossible."""
-
-        def walk(problem: Problem, steps: int, aim: Aim | None) -> CheckResult:
-            try:
-                return CompiledEngine(workers).check(problem, Limits(steps), observer, replace(self._options, aim=aim))
-            except Interrupted as interrupt:
-                if interrupt.result.verdict is Verdict.INCOMPLETE:
-                    raise
-                # Keep a violation that was found before the interrupt.
-                return replace(interrupt.result, is_interrupted=True)
-
+        walk = partial(self._walk, workers=workers, observer=observer)
         problem = self._prepare(configuration)
         if isinstance(observer, SamplingObserver):
             observer.sampling(size_of(configuration.scope), Stats(behaviours=0))
@@ -432,6 +470,17 @@ class Hunts:
             raise LeftOut("no step is possible within the constraints", is_expected=may_not_suit)
         return Walked(problem, result, visit)
 
+    def _walk(
+        self, problem: Problem, steps: int, aim: Aim | None, *, workers: int, observer: Observer | None
+    ) -> CheckResult:
+        try:
+            return CompiledEngine(workers).check(problem, Limits(steps), observer, replace(self._options, aim=aim))
+        except Interrupted as interrupt:
+            if interrupt.result.verdict is Verdict.INCOMPLETE:
+                raise
+            # Keep a violation that was found before the interrupt.
+            return replace(interrupt.result, is_interrupted=True)
+
     def _may_come_from_options(self, error: SpecError) -> bool:
         """Test whether the user has changed a constant, or has written the formula in which an error lies."""
         settings = self._target.settings
@@ -455,6 +504,20 @@ class Hunts:
                 raise
             # `_configure` has loaded this model, so the cause is an expression of `--watch`.
             raise LeftOut(error.message, is_expected=True) from error
+
+
+@contextmanager
+def _stage(name: str, searched: CheckResult, observer: Observer | None) -> Iterator[None]:
+    """Run a part of the check that loads other models, and then restore the order of strings for `searched`."""
+    order = current_order()
+    try:
+        if isinstance(observer, StageObserver):
+            observer.stage(name)
+        yield
+    except KeyboardInterrupt as interrupt:
+        raise Interrupted(_unfinished(searched, name)) from interrupt
+    finally:
+        order.select()
 
 
 def _is_suspect(visit: Visit | None) -> bool:

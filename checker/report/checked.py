@@ -276,6 +276,10 @@ def failure_lines(result: CheckResult) -> Iterator[str]:
 
 def _hunt_lines(result: CheckResult) -> Iterator[str]:
     """Say in which larger configuration a hunt has failed, if one has, and which options select it."""
+    if result.found_in is not None:
+        yield f"  the complete search passed; found in the model {result.found_in}, which tests progress"
+        if result.counterexample is None:
+            yield "  if your variant is not meant to get there, remove that model, or give its entry a `skip`"
     if result.hunted_in is None:
         return
     follows_lemma = result.lemmas is not None and result.lemmas.has_harm

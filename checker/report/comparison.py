@@ -12,9 +12,11 @@ MAX_LISTED = 8
 EXERCISES = {
     Exercise.EXERCISED: "a walk has taken a step that it adds",
     Exercise.REMOVES_STEPS: "it only removes steps",
+    Exercise.EQUIVALENT: "it says the same in other words",
     Exercise.AS_WRITTEN: "it is in no step, and is checked as you wrote it",
     Exercise.NARROWS: "it is stricter, and no walk met a step that it adds",
     Exercise.NOT_REACHED: "no walk met a step that it adds",
+    Exercise.MAY_BLOCK: "no liveness model has the steps that it removes",
     Exercise.IN_PROPERTY: "it is in no step, so the walks cannot tell where it changes a property",
     Exercise.NOT_COMPARED: "the walks could not be compared with the original",
     Exercise.NOT_HUNTED: "no hunt that uses it has run",
@@ -23,6 +25,7 @@ EXERCISES = {
 REMEDIES = {
     Exercise.NARROWS: "try larger or other constants",
     Exercise.NOT_REACHED: "try larger or other constants",
+    Exercise.MAY_BLOCK: "add a liveness model in which it removes a step, or argue that it blocks nothing",
     Exercise.IN_PROPERTY: "try `--reachable` with a state that needs it",
     Exercise.NOT_COMPARED: "try `--reachable` with a state that needs it",
     Exercise.NOT_HUNTED: "try a hunt that uses it",
@@ -32,17 +35,9 @@ REMEDIES = {
 
 
 def use_line(edit: EditReport) -> str:
-    """Say which models and proofs use an edit."""
+    """Say which models use an edit."""
     models = f"models: {', '.join(edit.models)}" if edit.models else "no model"
-    proofs = f"proofs: {', '.join(edit.proofs)}" if edit.proofs else "no proof"
-    return f"the edit of {edit.name} in {edit.file} is used by {models}; {proofs}"
-
-
-def caveats(comparison: Comparison) -> Iterator[str]:
-    """Yield what the first line of a pass must say."""
-    if unproved := [edit for edit in comparison.edits if edit.unfinished_proof]:
-        advice = f"try `comitia prove inductive {unproved[0].unfinished_proof}`"
-        yield f"the edit of {_listed([edit.name for edit in unproved])} is not proved for any size ({advice})"
+    return f"the edit of {edit.name} in {edit.file} is used by {models}"
 
 
 def comparison_lines(comparison: Comparison, *, has_passed: bool) -> Iterator[str]:
@@ -59,6 +54,9 @@ def comparison_lines(comparison: Comparison, *, has_passed: bool) -> Iterator[st
         return
     yield from map(_edit_line, comparison.edits)
     yield from _step_lines(comparison)
+    yield from _progress_lines(comparison)
+    if comparison.quorums_meet_up_to:
+        yield f"  the edited quorums meet with up to {comparison.quorums_meet_up_to} nodes"
     yield from map(_proof_line, comparison.proof_reports)
 
     efforts = []
@@ -89,6 +87,16 @@ def _edit_line(edit: EditReport) -> str:
     if edit.fails:
         parts.append(f"its proof fails in {', '.join(edit.fails)}")
     return f"    {edit.name}: {'; '.join(parts if len(parts) > 1 else [*parts, 'nothing is proved of it'])}"
+
+
+def _progress_lines(comparison: Comparison) -> Iterator[str]:
+    liveness = list(dict.fromkeys(name for edit in comparison.edits for name in edit.liveness_models))
+    witnesses = {name for edit in comparison.edits for name in edit.witness_models}
+    parts = [f"liveness holds in {_listed(liveness)}"] if liveness else []
+    if witnesses:
+        parts.append(f"{quantity(len(witnesses), 'witness model')} still reached")
+    if parts:
+        yield f"  progress: {'; '.join(parts)}"
 
 
 def _proof_line(proof: ProofReport) -> str:

@@ -42,10 +42,6 @@ def headline(result: CheckResult) -> str:
         return f"the postcondition {result.violated} is false"
     if result.verdict is Verdict.INCOMPLETE:
         return _incomplete_headline(result)
-    if result.verdict is Verdict.PASS and result.comparison is not None:
-        from .comparison import caveats
-
-        return ", but ".join(filter(None, [HEADLINES[Verdict.PASS], "; and ".join(caveats(result.comparison))]))
     text = HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)
     return f"{text}; {ONLY_A_LEMMA}" if result.violates_only_lemmas else text
 

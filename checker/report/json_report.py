@@ -43,6 +43,8 @@ def report_object(
         report["untested"] = [name for name, _ in result.untested]
     if result.hunted_in is not None:
         report["hunted_in"] = result.hunted_in
+    if result.found_in is not None:
+        report["found_in"] = result.found_in
     if result.lemmas is not None:
         checked = result.lemmas.checked
         report["lemmas"] = values_of(result.lemmas) | {"checked": checked and values_of(checked)}

@@ -317,16 +317,19 @@ class NewStep(Struct, eq=True):
 
 
 class Exercise(StrEnum):
-    """The result of the hunts for one edit. Only the first three members mean that they have tested it."""
+    """The result of the hunts for one edit. Only the first four members mean that they have tested it."""
 
     EXERCISED = "exercised"
     """A walk has taken a new step that needs the edit."""
     REMOVES_STEPS = "only removes steps"
+    EQUIVALENT = "equivalent"
     AS_WRITTEN = "checked as written"
     """The edit is a property, or is in a lemma, a constraint, an assumption or a proof. It is in no step."""
     NARROWS = "narrows"
     """The definition implies its original, and no walk has met a new step. Under a negation it could still add one."""
     NOT_REACHED = "not reached"
+    MAY_BLOCK = "may block"
+    """It removes a step of a hunt, but none of a liveness model."""
     IN_PROPERTY = "read by a property"
     """The edit is in no step, but a safety property reads it. So the edit may matter only at other sizes."""
     NOT_COMPARED = "not compared"
@@ -347,8 +350,11 @@ class EditReport(Struct, eq=True):
     fails: tuple[str, ...] = ()
     """The proofs that fail in a part that uses the edit."""
     is_tested: bool | None = None
-    unfinished_proof: str | None = None
-    """A proof for any size that was not run to its end, if the edit adds steps and no other such proof holds."""
+    untested: tuple[str, ...] = ()
+    """The changed conjuncts and disjuncts to which `exercise` applies, if it leaves them untested."""
+    liveness_models: tuple[str, ...] = ()
+    witness_models: tuple[str, ...] = ()
+    """Like `liveness_models`, those that use it and have the expected result."""
 
 
 class ProofReport(Struct, eq=True):
@@ -392,6 +398,8 @@ class Comparison(Struct, eq=True):
     """The outcome of each proof that an edit changes: "proved", "not proved" or "not run"."""
     edits: tuple[EditReport, ...] = ()
     proof_reports: tuple[ProofReport, ...] = ()
+    quorums_meet_up_to: int | None = None
+    """The number of nodes up to which the edited quorum rules meet, if they do for all that were tried."""
 
 
 class CheckResult(Struct, eq=True):
@@ -440,6 +448,8 @@ class CheckResult(Struct, eq=True):
     checked: Checked | None = None
     hunted_in: str | None = None
     """The scope of the larger configuration, if the complete search passed and a hunt gave the verdict."""
+    found_in: str | None = None
+    """The liveness or witness model of a protocol's copy, if that gave the verdict."""
     why_assumption: Explanation | None = None
     """The explanation of a FALSE assumption."""
     symmetry: SymmetryUse | None = None

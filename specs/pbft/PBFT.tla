@@ -785,6 +785,15 @@ AnswersTrue ==
      \E i \in Correct : Reply(i, a.request, a.result) \in messages
 
 (*****************************************************************************)
+(* An accepted result is the place of its request in the history of each     *)
+(* correct replica that has come so far. No other request takes that place.  *)
+(*****************************************************************************)
+AnswersMatchHistory ==
+  \A a \in answers, i \in Correct : \A k \in DOMAIN history[i] :
+     k = a.result <=> /\ history[i][k].client = a.request.client
+                      /\ history[i][k].timestamp = a.request.timestamp
+
+(*****************************************************************************)
 (* A stable checkpoint has the state that correct replicas computed.         *)
 (*****************************************************************************)
 CheckpointSafety ==

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....model.structs import Struct
-from ...results.signs import Signs
+from ...results.signs import Signs, Transition
 
 OUTGROWN = "outgrown"
 """The search has stopped for lack of memory, and sends its states so that it can continue on disk."""
@@ -95,9 +95,12 @@ def found_of(fields: Mapping[str, Any]) -> Found:
 def _signs(message: Mapping[str, Any]) -> Signs:
     if (fields := message.get("signs")) is None:
         return Signs()
-    states = tuple(state for _, state in fields["states"])
-    met = frozenset(position for position, flag in enumerate(fields["probes"]) if flag == "1")
-    return Signs(states, fields["level"], (), fields["failure"], bool(fields["has_broken_lemma"]), met)
+    met = {position: _states(step) for position, step in enumerate(fields["probes"]) if step}
+    return Signs(_states(fields["states"]), fields["level"], fields["failure"], bool(fields["has_broken_lemma"]), met)
+
+
+def _states(path: list[tuple[int, str]]) -> Transition:
+    return Transition(tuple(state for _, state in path))
 
 
 def _path(message: Mapping[str, Any]) -> Steps:

@@ -204,8 +204,8 @@ class Hunt:
     def _take_answer(self, answer: Answer) -> None:
         """Add a child's answer to the total, and pass on its violation, if it has one."""
         assert self._child is not None
-        if answer.signs.states:
-            answer = replace(answer, signs=replace(answer.signs, names=tuple(self._child.strings())))
+        if answer.signs.level or answer.signs.met_probes:
+            answer = replace(answer, signs=answer.signs.with_names(tuple(self._child.strings())))
         self._total = self._add_earlier_counts(answer)
         if answer.found is not None:
             self._child.adopt_strings()

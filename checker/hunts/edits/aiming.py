@@ -9,7 +9,7 @@ Work is measured in *units*. A unit is one listed hunt, up to UNIT_STEPS, since 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from math import ceil
 from pathlib import Path
 
@@ -21,17 +21,24 @@ from ....model.values.order import current_order
 from ....model.warning_kinds import Notice, WarningKind
 from ...control.interface import Aim
 from ...report.comparison import EXERCISES, REMEDIES
-from ...results.check_result import CheckResult, Comparison, EditReport, Exercise, NewStep
+from ...results.check_result import CheckResult, Comparison, EditReport, Exercise, NewStep, Verdict
+from ...results.signs import Signs
 from ...targets.catalog import CatalogHunt, CatalogModel, Suite, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules
+from .alignment import Change
 from .differences import by_file, config_words, copied_protocol, edits_of
 from .evidence import Evidence, Visit
-from .growth import cluster_size, grown
-from .original import ORIGINAL, NotComparable, in_original, with_original
+from .growth import cluster_size, grown, with_constants, with_larger_bounds
+from .new_steps import are_new, first_new_step, new_step_of
+from .original import ORIGINAL, Compared, NotComparable, in_original, with_original
 from .origins import original_of
-from .probes import PROBE, own_edits, with_probes
+from .probes import PROBE, Probes
+from .progress import Progress, ProgressModel
 from .proofs import Proofs, larger_constants
+from .quorums import MOST_NODES, QuorumReport, check_quorums
+from .removals import Removals
+from .undoing import own_edits
 from .uses import Edits, Uses, own_files
 
 UNIT_STEPS = 1_000_000
@@ -39,8 +46,8 @@ BRIEF_SHARE = 0.1
 """The share of its steps that a hunt takes if no edit affects it. The further hunts get the rest."""
 FURTHER_UNITS = {"raft": 2, "pbft": 1}
 """The additional work of the further hunts. The checks of the other protocols have no time to spare."""
-HARM_UNITS = 3
-"""The work of the further hunts after a lemma has failed, for each listed hunt. The check fails then anyway."""
+HARM_UNITS = 4
+"""The work of the further hunts after a lemma has failed. The check fails then anyway."""
 PROOF_UNITS = 2
 """The work of the hunt with the constants of a failed proof."""
 FAILED_STEP_UNITS = 6
@@ -49,7 +56,12 @@ FAILED_STEP_HUNTS = 3
 GROWN_UNITS = 2
 """The work of a hunt with more nodes. Its steps are slow, so it takes at most UNIT_STEPS."""
 MOST_GROWN = 2
-"""The most hunts with more nodes."""
+"""The most hunts with more nodes, and the most with larger bounds."""
+DISJOINT_UNITS = 4
+"""The work of the hunt with nodes whose quorums do not meet."""
+REMOVAL_SHARE = 0.25
+"""The share of a hunt's steps in which it looks for removed steps. Those of a liveness model take LIVENESS_STEPS."""
+LIVENESS_STEPS = 200_000
 PROOF_SECONDS = 4
 """For each listed hunt, the allowance for the proofs, in the `seconds` of their entries."""
 UNKNOWN_ORIGINAL = "the original is unknown, since `origin.toml` is missing, or is that of no release"
@@ -71,7 +83,10 @@ class CopyCheck:
         edits = [] if original is None else edits_of(self._folder, original.folder)
         self._differences = by_file(edits)
         self._edits = Edits(self._folder, edits)
-        self._proofs = Proofs(Suite(self._model.protocol, self._model.root), original, self._edits)
+        suite = Suite(self._model.protocol, self._model.root)
+        self._proofs = Proofs(suite, original, self._edits)
+        self.progress = Progress(suite, self._edits)
+        self._quorums: QuorumReport | None = None
         self._has_own_seed = has_own_seed
         self._evidence = Evidence()
         self._failed: list[CatalogHunt] = []
@@ -89,7 +104,7 @@ class CopyCheck:
     # --- before the search --------------------------------------------------------------------------------------------
 
     def survey(self, searched: Problem, load: Callable[[CatalogHunt], Problem | None]) -> list[EditReport]:
-        """Find the models and proofs that use each edited definition. Helpers are left out of the result."""
+        """Find the models that use each edited definition. Helpers are left out of the result."""
         if not self._differences:
             return []
         by_family: dict[object, Uses | None] = {}
@@ -107,8 +122,7 @@ class CopyCheck:
         for problem in filter(None, map(load, self._added_models())):
             self._evidence.note_other_model(self._edits.uses(problem))
 
-        self._proofs.survey()
-        self._evidence.list_edits(self._edits, _short_name(self._model), self._proofs)
+        self._evidence.list_edits(self._edits, _short_name(self._model))
         return list(self._evidence.reports.values())
 
     def _added_models(self) -> list[CatalogHunt]:
@@ -141,19 +155,23 @@ class CopyCheck:
 
         if self._original is not None and uses.may_change_steps:
             own = own_edits(problem, self._edits, uses.in_behaviour)
-            aim = Aim(frozenset({ORIGINAL}), lemmas, frozenset({PROBE}))
             try:
                 compared = with_original(problem, in_original(configuration.target, self._original.folder), modules)
-                probed = with_probes(compared, self._edits, own)
-                result = walk(probed.problem, steps, aim)
+                probes = Probes(compared, self._edits, own)
+                if probes.may_add_steps:
+                    result, signs, met = _walk_with_probes(compared, probes, lemmas, steps, walk)
+                else:
+                    aim = Aim(lemmas=lemmas)
+                    result, signs, met = walk(problem, steps, aim), aim.signs, set[Change]()
                 # An error without a behaviour may be the original's. If it is the copy's, it occurs again below.
                 if result.error is None or result.counterexample is not None:
-                    exercises = tuple((edit, probed.exercise_of(edit, aim.signs)) for edit in own)
-                    return result, replace(visit, is_compared=True, signs=aim.signs, exercises=exercises)
+                    exercises = probes.exercises(met, has_new_step=bool(signs.level))
+                    visit = replace(visit, is_compared=True, signs=signs, removing=tuple(probes.removing))
+                    return result, replace(visit, exercises=exercises)
                 visit = replace(visit, obstacle=f"{NO_VALUE}: {result.error.message}")
             except NotComparable as reason:
                 visit = replace(visit, obstacle=str(reason))
-            visit = replace(visit, exercises=tuple((edit, Exercise.NOT_COMPARED) for edit in own))
+            visit = replace(visit, exercises=tuple((Change(edit), Exercise.NOT_COMPARED) for edit in own))
         elif not uses.may_change_result and self._is_as_bundled(configuration, problem):
             visit = replace(visit, is_brief=True)
             steps = ceil(steps * BRIEF_SHARE)
@@ -189,13 +207,64 @@ class CopyCheck:
         """Remember a hunt with a violation. If that is a lemma's, the search for harm takes it first."""
         self._failed = [hunt]
 
+    # --- progress -----------------------------------------------------------------------------------------------------
+
+    def progress_models(self, modules: LoadedModules) -> Iterator[ProgressModel]:
+        equivalent = self._evidence.with_exercise(Exercise.EQUIVALENT)
+        return self.progress.models(equivalent, self._evidence.only_adding(), modules)
+
+    def find_blocking_changes(
+        self, configure: Callable[[CatalogHunt], Configuration], modules: LoadedModules, walk: Walk
+    ) -> None:
+        """Find the changes that remove a step of a hunt, but none of a liveness model.
+
+        A change of an effect replaces steps by others. It counts only if a liveness model could have shown its harm.
+        """
+        evidence = self._evidence
+        changes = {
+            change
+            for change in evidence.removing_changes()
+            if change.edit not in evidence.settled
+            and (
+                evidence.changes_of(change.edit).get(change) is not Exercise.EXERCISED
+                or self.progress.using(change.edit, is_liveness=True)
+            )
+        }
+        if self._original is None or not changes:
+            return
+        removals = Removals(self._edits, self._original.folder, modules, walk)
+        for model in self.progress.passed:
+            if model.is_liveness:
+                wanted = {change for change in changes if change.edit in model.edits}
+                changes -= removals.met_in(model.entry.target(), wanted, LIVENESS_STEPS)
+        for hunt, visit in evidence.visits:
+            if not visit.is_further and (wanted := changes.intersection(visit.removing) - evidence.blocking):
+                steps = ceil(min(hunt.steps, UNIT_STEPS) * REMOVAL_SHARE)
+                evidence.blocking |= removals.met_in(configure(hunt).target, wanted, steps)
+
     # --- further hunts ------------------------------------------------------------------------------------------------
+
+    def hunts_of_disjoint_quorums(self, modules: LoadedModules) -> list[tuple[CatalogHunt, int]]:
+        """Evaluate the quorum rules. If they do not meet at some size, return a hunt with that many nodes."""
+        if self._original is None or not self._differences:
+            return []
+        self._quorums = check_quorums(self._original.name, self._model.target(), self._edits, modules)
+        if self._quorums is None:
+            return []
+        self._evidence.settled = self._quorums.settled
+        own = [hunt for hunt in self._model.hunts if hunt.model is None]
+        if self._quorums.disjoint_in is None or not own:
+            return []
+        hunt = with_constants(max(own, key=cluster_size), (self._quorums.disjoint_in,))
+        return [(hunt, min(hunt.steps, UNIT_STEPS) * DISJOINT_UNITS)]
 
     def prove(self) -> None:
         removing = self._evidence.removing()
         self._proofs.run(PROOF_SECONDS * len(self._model.hunts), removing, self._evidence.overridden)
 
-    def further_hunts(self, model: Problem, *, checks_lemmas: bool) -> list[tuple[CatalogHunt, int]]:
+    def further_hunts(
+        self, model: Problem, load: Callable[[CatalogHunt], Problem | None], *, checks_lemmas: bool
+    ) -> list[tuple[CatalogHunt, int]]:
         """Choose the hunts that follow the listed ones, each with its steps. `model` is the checked one."""
         suspects = [(hunt, visit.signs) for hunt, visit in self._evidence.visits if _has_sign(visit)]
         # Walks reach a deep new step late, so they have taken the fewest steps after it.
@@ -203,20 +272,22 @@ class CopyCheck:
         affected = [hunt for hunt, visit in self._evidence.visits if visit.reads_edit]
         hunts = list(dict.fromkeys([*self._failed, *(hunt for hunt, _ in suspects)] or affected))
         if not checks_lemmas:
-            return _shares(hunts, HARM_UNITS * len(self._model.hunts))
+            return _shares(hunts, HARM_UNITS)
         saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._evidence.visits)
         units = FURTHER_UNITS.get(self._original.name if self._original else "", 0) + saved
         steps = Counter(dict(self._hunts_of_failed_proof(model)))
         steps.update(dict(self._grown_hunts()))
+        steps.update(dict(self._longer_hunts(load)))
         steps.update(dict(_shares(hunts, units)))
         return list(steps.items())
 
     def _grown_hunts(self) -> list[tuple[CatalogHunt, int]]:
         """Return a hunt with more nodes for each model in which an edit may add a step or weaken a rule.
 
-        One new step does not excuse an edit, and neither does a proof, which may cover other properties.
+        One new step does not excuse an edit, and neither does a proof, which may cover other properties. Quorums
+        that meet at each size are excused.
         """
-        edits = self._evidence.reports.keys() - self._evidence.removing()
+        edits = self._evidence.reports.keys() - self._evidence.removing() - self._evidence.settled
         by_model: dict[str | None, list[CatalogHunt]] = {}
         for hunt, _ in self._evidence.visits:
             uses = self._evidence.uses.get(hunt, Uses())
@@ -225,13 +296,28 @@ class CopyCheck:
         hunts = list(filter(None, (grown(max(users, key=cluster_size)) for users in by_model.values())))
         return [(hunt, min(hunt.steps * GROWN_UNITS, UNIT_STEPS)) for hunt in hunts[:MOST_GROWN]]
 
+    def _longer_hunts(self, load: Callable[[CatalogHunt], Problem | None]) -> list[tuple[CatalogHunt, int]]:
+        """Return a hunt with larger bounds for each model in which no walk has reached a change."""
+        unreached = self._evidence.with_exercise(Exercise.NOT_REACHED, Exercise.IN_PROPERTY) - self._evidence.settled
+        by_model: dict[str | None, list[CatalogHunt]] = {}
+        for hunt, _ in self._evidence.visits:
+            if not unreached.isdisjoint(self._evidence.uses.get(hunt, Uses()).anywhere):
+                by_model.setdefault(hunt.model, []).append(hunt)
+        # The hunt with the most steps has the quickest ones.
+        quickest = [max(users, key=lambda hunt: hunt.steps) for users in by_model.values()][:MOST_GROWN]
+        hunts = (with_larger_bounds(hunt, problem.assigned) for hunt in quickest if (problem := load(hunt)))
+        return [(hunt, min(hunt.steps, UNIT_STEPS)) for hunt in hunts if hunt is not None]
+
     def _hunts_of_failed_proof(self, model: Problem) -> list[tuple[CatalogHunt, int]]:
         """Return the hunts that have exercised the edits of a failed proof, and one with its larger constants."""
         failure = self._proofs.failure
         if failure is None:
             return []
-        signs = {(edit, Exercise.EXERCISED) for edit in failure.edits}
-        suspects = [(hunt, visit) for hunt, visit in self._evidence.visits if signs.intersection(visit.exercises)]
+        suspects = [
+            (hunt, visit)
+            for hunt, visit in self._evidence.visits
+            if any(change.edit in failure.edits and result is Exercise.EXERCISED for change, result in visit.exercises)
+        ]
         suspects.sort(key=lambda suspect: -suspect[1].signs.level)
         further = _shares([hunt for hunt, _ in suspects[:FAILED_STEP_HUNTS]], FAILED_STEP_UNITS)
         if constants := larger_constants(failure.proof, model):
@@ -243,7 +329,8 @@ class CopyCheck:
 
     def warnings(self, comparison: Comparison) -> list[Notice]:
         warnings = [_untested_warning(edit) for edit in comparison.edits if not edit.is_tested]
-        return warnings if self._proofs.failure is None else [*warnings, self._proofs.failure.warning()]
+        of_quorums = [] if self._quorums is None else self._quorums.warnings()
+        return [*of_quorums, *warnings, *self.progress.warnings, *self._proofs.warnings(self._evidence.removing())]
 
     def comparison(self, load: Callable[[CatalogHunt], Problem]) -> Comparison:
         """Summarise a pass. `load` loads the model of a hunt."""
@@ -262,8 +349,9 @@ class CopyCheck:
             brief_hunts=tuple(visit.scope for visit in visits if visit.is_brief),
             further_hunts=tuple(visit.scope for visit in visits if visit.is_further),
             proofs={proof.short_name: proof.answer for proof in proofs},
-            edits=tuple(self._evidence.report_of(edit, self._proofs.outcomes) for edit in self._evidence.reports),
+            edits=tuple(self._evidence.report_of(edit, self._proofs, self.progress) for edit in self._evidence.reports),
             proof_reports=proofs,
+            quorums_meet_up_to=MOST_NODES if self._quorums and self._quorums.fault is None else None,
         )
 
     def comparison_of_failure(
@@ -275,8 +363,6 @@ class CopyCheck:
         comparison = Comparison(self._original.name, self._differences, edits=tuple(self._evidence.reports.values()))
         if failed.counterexample is None or not self._edits.uses(problem).may_change_steps:
             return comparison
-        from .new_steps import first_new_step
-
         try:
             with current_order().installed():
                 compared = with_original(problem, in_original(target, self._original.folder), modules)
@@ -289,10 +375,20 @@ class CopyCheck:
         met = [(hunt, visit) for hunt, visit in self._evidence.visits if visit.signs.level]
         if not met:
             return None
-        from .new_steps import new_step_of
-
         hunt, visit = min(met, key=lambda pair: pair[1].signs.level)
         return new_step_of(load(hunt), visit.signs, visit.scope)
+
+
+def _walk_with_probes(
+    compared: Compared, probes: Probes, lemmas: frozenset[str], steps: int, walk: Walk, *, is_whole: bool = False
+) -> tuple[CheckResult, Signs, set[Change]]:
+    """Return the result of a hunt, its signs, and the changes whose new steps it has met."""
+    probed = probes.for_new_steps(is_whole=is_whole)
+    aim = Aim(frozenset({ORIGINAL}), lemmas, frozenset({PROBE}))
+    result = walk(probed.problem, steps, aim)
+    if is_whole or result.verdict is not Verdict.INCOMPLETE or are_new(compared, aim.signs):
+        return result, aim.signs, probed.met(aim.signs)
+    return _walk_with_probes(compared, probes, lemmas, steps, walk, is_whole=True)
 
 
 def _short_name(model: CatalogModel) -> str:
@@ -312,6 +408,8 @@ def _shares(hunts: list[CatalogHunt], units: float) -> list[tuple[CatalogHunt, i
 def _untested_warning(edit: EditReport) -> Notice:
     assert edit.exercise is not None
     text = f"the edit of {edit.name} in {edit.file} is not tested, since {EXERCISES[edit.exercise]}"
+    if edit.untested:
+        text += f": {'; '.join(edit.untested)}"
     return Notice(WarningKind.UNTESTED_EDIT, text, edit.name, cure=REMEDIES[edit.exercise])
 
 

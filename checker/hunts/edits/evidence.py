@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections.abc import Container
 
 from ....model.problem import Problem
 from ....model.structs import Struct, replace
@@ -10,13 +10,24 @@ from ...report.comparison import REMEDIES
 from ...results.check_result import EditReport, Exercise, ProofReport
 from ...results.signs import Signs
 from ...targets.catalog import CatalogHunt
+from .alignment import Change
 from .differences import Edit
-from .probes import own_edits
-from .proofs import Outcome, Proofs
+from .progress import Progress
+from .proofs import Proofs
+from .undoing import own_edits
 from .uses import Edits, Uses
 
-PRECEDENCE = (Exercise.EXERCISED, Exercise.NOT_COMPARED, Exercise.NOT_REACHED, Exercise.NARROWS, Exercise.REMOVES_STEPS)
-"""If the hunts differ about an edit, the first of their results counts."""
+PRECEDENCE = (
+    Exercise.EXERCISED,
+    Exercise.NOT_COMPARED,
+    Exercise.NOT_REACHED,
+    Exercise.NARROWS,
+    Exercise.REMOVES_STEPS,
+    Exercise.EQUIVALENT,
+)
+"""If the hunts differ about a change, the first of their results counts."""
+SEVERITY = (*PRECEDENCE[1:4], Exercise.EXERCISED, *PRECEDENCE[4:])
+"""Of the results for the changes of an edit, the first is that of the edit."""
 
 
 class Visit(Struct):
@@ -30,8 +41,10 @@ class Visit(Struct):
     obstacle: str | None = None
     """The reason why its steps were not compared with the original's, although it reads an edit."""
     signs: Signs = Signs()
-    exercises: tuple[tuple[Edit, Exercise], ...] = ()
-    """The result of the hunt for each edit in its behaviour."""
+    exercises: tuple[tuple[Change, Exercise], ...] = ()
+    """The result of the hunt for each change in its behaviour."""
+    removing: tuple[Change, ...] = ()
+    """The changes that may remove steps."""
 
 
 class Evidence:
@@ -45,6 +58,10 @@ class Evidence:
         self.visits: list[tuple[CatalogHunt, Visit]] = []
         self.overridden: set[str] = set()
         """The new definitions that a model replaces. A proof would be about another protocol."""
+        self.blocking: set[Change] = set()
+        """The changes that remove a step of a hunt, but none of a liveness model."""
+        self.settled: frozenset[Edit] = frozenset()
+        """The edits that only change quorums, which still meet."""
         self._of_other_models: set[Edit] = set()
         self._own: set[Edit] = set()
         self._in_properties: set[Edit] = set()
@@ -61,45 +78,77 @@ class Evidence:
         """Note the new properties of a model that this check does not run. They change nothing that it checks."""
         self._of_other_models.update(edit for edit in uses.anywhere - uses.in_behaviour if edit.is_new)
 
-    def list_edits(self, edits: Edits, checked_model: str, proofs: Proofs) -> None:
+    def list_edits(self, edits: Edits, checked_model: str) -> None:
         """Fill in `reports`, once all models are examined."""
         for edit in edits.definitions:
             users = [hunt for hunt, uses in self.uses.items() if edit in uses.anywhere]
             if edit in self._own or not (users or edit.is_in_new_module or edit in self._of_other_models):
                 models = dict.fromkeys((hunt and hunt.model) or checked_model for hunt in users)
-                self.reports[edit] = EditReport(edit.name, edit.file, tuple(models), proofs.using(edit))
+                self.reports[edit] = EditReport(edit.name, edit.file, tuple(models), ())
+
+    def with_exercise(self, *exercises: Exercise) -> set[Edit]:
+        return {edit for edit in self.reports if self._exercise_of(edit) in exercises}
 
     def removing(self) -> set[Edit]:
-        """Return the edits that only remove steps."""
-        return {edit for edit in self.reports if self._exercise_of(edit) is Exercise.REMOVES_STEPS}
+        """Return the edits that add no step."""
+        return self.with_exercise(Exercise.REMOVES_STEPS, Exercise.EQUIVALENT)
 
-    def report_of(self, edit: Edit, proof_outcomes: Sequence[Outcome]) -> EditReport:
-        outcomes = [outcome for outcome in proof_outcomes if edit in outcome.edits]
+    def removing_changes(self) -> set[Change]:
+        """Return the changes that may remove steps."""
+        return {change for _, visit in self.visits for change in visit.removing}
+
+    def only_adding(self) -> set[Edit]:
+        """Return the edits that remove no step."""
+        compared = self.with_exercise(Exercise.EXERCISED, Exercise.NOT_REACHED, Exercise.EQUIVALENT)
+        return compared - {change.edit for change in self.removing_changes()}
+
+    def report_of(self, edit: Edit, proofs: Proofs, progress: Progress) -> EditReport:
+        outcomes = [outcome for outcome in proofs.outcomes if edit in outcome.edits]
         proved = [outcome for outcome in outcomes if outcome.answer == ProofReport.PROVED]
         failed = [outcome for outcome in outcomes if outcome.answer == ProofReport.NOT_PROVED]
+        liveness_models = progress.using(edit, is_liveness=True)
+        witness_models = progress.using(edit, is_liveness=False)
         exercise = self._exercise_of(edit)
         if exercise is Exercise.UNUSED and any(edit not in outcome.in_steps for outcome in (*proved, *failed)):
             exercise = Exercise.AS_WRITTEN  # a lemma of a proof
+        if exercise is Exercise.UNUSED and (liveness_models or witness_models):
+            exercise = Exercise.NOT_HUNTED
+
         # A proof may claim nothing about the harm of an edit. So it only confirms an edit that looks harmless anyway.
-        is_general = any(outcome.proof.any_size for outcome in proved)
-        is_covered = exercise is Exercise.NARROWS and is_general
-        skipped = [outcome for outcome in outcomes if outcome.answer == ProofReport.NOT_RUN and outcome.proof.any_size]
-        needs_proof = exercise is Exercise.EXERCISED and not is_general
+        is_harmless = exercise is Exercise.NARROWS or (exercise is Exercise.NOT_REACHED and edit in self.settled)
+        is_covered = is_harmless and any(outcome.proof.any_size for outcome in proved)
+        is_tested = exercise not in REMEDIES or is_covered
+        changes = self.changes_of(edit)
+        untested = [change for change, result in changes.items() if result is exercise and not is_tested]
+        if is_tested and (untested := [change for change in changes if change in self.blocking]):
+            exercise = Exercise.MAY_BLOCK
+            is_tested = False
         return replace(
             self.reports[edit],
+            proofs=proofs.using(edit),
             exercise=exercise,
             proved_by=tuple(outcome.report().short_name for outcome in proved),
             fails=tuple(outcome.report().short_name for outcome in failed),
-            unfinished_proof=skipped[0].proof.name if skipped and needs_proof else None,
-            is_tested=exercise not in REMEDIES or is_covered,
+            is_tested=is_tested,
+            untested=tuple(dict.fromkeys(change.text for change in untested if change.text)),
+            liveness_models=liveness_models,
+            witness_models=witness_models,
         )
 
+    def changes_of(self, edit: Edit) -> dict[Change, Exercise]:
+        """Combine the results of all hunts for each change of an edit."""
+        shown: dict[Change, set[Exercise]] = {}
+        for _, visit in self.visits:
+            for change, exercise in visit.exercises:
+                if change.edit == edit:
+                    shown.setdefault(change, set()).add(exercise)
+        # A hunt that cannot tell the changes apart has one result for all of them.
+        of_all = shown.pop(Change(edit), set()) if len(shown) > 1 else set()
+        return {change: min(results | of_all, key=PRECEDENCE.index) for change, results in shown.items()}
+
     def _exercise_of(self, edit: Edit) -> Exercise:
-        """Combine the results of all hunts for an edit."""
-        shown = {exercise for _, visit in self.visits for visited, exercise in visit.exercises if visited == edit}
-        for exercise in PRECEDENCE:
-            if exercise in shown:
-                return exercise
+        if changes := self.changes_of(edit):
+            return min(changes.values(), key=SEVERITY.index)
         if any(edit in uses.in_behaviour for uses in self.uses.values()):
             return Exercise.NOT_HUNTED
         if edit in self._in_properties:

@@ -1,20 +1,24 @@
-"""Enlarges the cluster of a hunt, for an edit that may be harmless only at the listed sizes.
+"""Enlarges a hunt, for an edit that may be harmless only at the listed sizes.
 
-Two rules for a quorum may agree for up to six nodes. Larger numbers, such as more views, make each step much slower,
-and have shown no bug. So only the nodes grow.
+Two rules for a quorum may agree for up to six nodes, so an edit that may add steps gets more nodes. Larger bounds, such
+as more views, make each step much slower. So only a change that no walk has reached gets those.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 
 from ....model.structs import replace
-from ...targets.catalog import CatalogHunt
+from ...targets.catalog import CatalogHunt, assigned_name
 
 GROWN_SIZE = 7
 """The smallest cluster that tolerates three crashes, or two Byzantine nodes."""
 NUMBERED = re.compile(r"\w+ = (?:\{|<<) *(?P<members>(?:[a-z]+\d+, *)+(?P<prefix>[a-z]+)(?P<last>\d+)) *(?:\}|>>)")
 """Matches an assignment such as `Server = {s1, s2, s3}`."""
+BOUND = re.compile(r"Max\w+ = [1-9]\d*")
+"""Matches an assignment such as `MaxTerm = 3`."""
+BOUND_GROWTH = 2
 
 
 def cluster_size(hunt: CatalogHunt) -> int:
@@ -32,6 +36,23 @@ def grown(hunt: CatalogHunt) -> CatalogHunt | None:
     added = "".join(f", {match['prefix']}{number}" for number in numbers)
     enlarged = largest[: match.end("members")] + added + largest[match.end("members") :]
     return replace(hunt, constants=tuple(enlarged if text == largest else text for text in hunt.constants))
+
+
+def with_larger_bounds(hunt: CatalogHunt, assigned: Mapping[str, str]) -> CatalogHunt | None:
+    """Return the hunt with larger bounds, or None if it has none. `assigned` has the constants of its model."""
+    bounds = {name: int(value) for name, value in assigned.items() if BOUND.fullmatch(f"{name} = {value}")}
+    larger = tuple(f"{name} = {value + BOUND_GROWTH}" for name, value in bounds.items())
+    return with_constants(hunt, larger) if larger else None
+
+
+def with_constants(hunt: CatalogHunt, constants: tuple[str, ...]) -> CatalogHunt:
+    names = set(map(assigned_name, constants))
+    return replace(hunt, constants=(*(text for text in hunt.constants if assigned_name(text) not in names), *constants))
+
+
+def is_size(assignment: str) -> bool:
+    """Test whether an assignment sets only a bound or the nodes, as those of an enlarged hunt do."""
+    return any(pattern.fullmatch(assignment) for pattern in (BOUND, NUMBERED))
 
 
 def _size(assignment: str) -> int:

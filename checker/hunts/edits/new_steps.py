@@ -14,26 +14,43 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ...report.steps import called
 from ...results.check_result import UNNAMED_ACTION, Counterexample, NewStep, Step
 from ...results.difference import state_changes
-from ...results.signs import Signs
+from ...results.signs import Signs, Transition
 from .original import Compared
 
 
 def new_step_of(problem: Problem, signs: Signs, scope: str) -> NewStep:
     """Name the action of the new step in `signs`, and list its changes. `problem` is the model of that hunt."""
-    if len(signs.states) == 1:
+    if len(signs.new_step.states) == 1:
         return NewStep(None, 0, scope, ())
     variables = [variable.name for variable in problem.module.variables]
     order = current_order()
     try:
         with OpenModel(problem).active() as program:
-            for name in signs.names:
-                rank_of(name)
-            values = (Reader(text, list(signs.names)).values() for text in signs.states)
-            before, after = (dict(zip(variables, state, strict=True)) for state in values)
+            before, after = (dict(zip(variables, state, strict=True)) for state in _states_of(signs.new_step))
             step = ActionFinder(program).named(Step(before), Step(after))
             return _described(before, step, signs.level - 1, scope)
     finally:
         order.select()  # the values of the check's result are still to be printed
+
+
+def are_new(compared: Compared, signs: Signs) -> bool:
+    """Test whether the whole original forbids each step that a hunt has reported."""
+    steps = {step for step in (signs.new_step, *signs.met_probes.values()) if len(step.states) == 2}
+    if not steps:
+        return True
+    order = current_order()
+    try:
+        with OpenModel(compared.problem, order=order).active() as program:
+            is_step = program.compile_test(compared.next, action=True)
+            return not any(_allows(is_step, *_states_of(step)) for step in steps)
+    finally:
+        order.select()
+
+
+def _states_of(step: Transition) -> list[tuple[object, ...]]:
+    for name in step.names:
+        rank_of(name)
+    return [tuple(Reader(text, list(step.names)).values()) for text in step.states]
 
 
 def first_new_step(compared: Compared, behaviour: Counterexample, scope: str) -> NewStep | None:

@@ -1,214 +1,146 @@
-r"""Tells the edits of one model apart, by comparing the copy with itself after one edit has been *reverted*.
+"""Tells the changes in one model apart, by comparing the copy with itself after one change has been undone.
 
-If the copy implies its reverted form, the edit only removes steps. Otherwise a new step counts for the edit if the
-reverted form forbids it. A *probe* is the formula that is FALSE on such a step. If only one edit can add steps, it
-needs no probe, since all new steps are its own.
+If the copy implies that form, the change adds no step, and if the form implies the copy, it removes none. Otherwise a
+new step counts for the change if the form forbids it. A *probe* is the formula that is FALSE on such a step. An edit
+that cannot be undone has no probe. The new steps count for it only if nothing else can add any.
 
-A definition that the original lacks is reverted to FALSE if it is an action of Next. Any other one is a *helper*,
-unless unedited text calls it. A helper is part of the edits that call it. So is a definition whose number of parameters
-has changed.
+The same probes find the steps that a change removes, if the walks follow the original and the roles are swapped.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Collection
 
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
-from ....model.structs import Struct, names_of, replace
-from ...analysis.actions import actions_of, entered_definition
-from ...analysis.reachable import definition_of, nodes_of
+from ....model.structs import Struct, replace
 from ...results.check_result import Exercise
 from ...results.signs import Signs
+from .alignment import Change
 from .differences import Edit
-from .original import Compared
+from .original import ORIGINAL, Compared
 from .shapes import Shapes
+from .undoing import Switched, Undoing
 from .uses import Edits
 
 PROBE = "a probe of an edit"
 """The name of all probes. No formula of a configuration can have it."""
 
-Key = tuple[str, str, bool]
-"""Identifies a definition in both the copy and the original."""
-
 
 class Probed(Struct):
-    """A model with its probes. `probed` has the edit of each, in the order of the model's properties."""
+    """A model with its probes. `probed` has the change of each, in the order of the model's properties."""
 
     problem: Problem
-    probed: tuple[Edit, ...]
-    removing: frozenset[Edit]
-    """The edits that only remove steps."""
-    sole: Edit | None
-    """The only edit that can add steps, if there is just one."""
-    narrowing: frozenset[Edit] = frozenset()
-    """The edits whose definitions imply the original's."""
+    probed: tuple[Change, ...] = ()
 
-    def exercise_of(self, edit: Edit, signs: Signs) -> Exercise:
-        if edit in self.removing:
-            return Exercise.REMOVES_STEPS
-        is_met = any(self.probed[position] == edit for position in signs.met_probes)
-        if is_met or (edit == self.sole and signs.level):
-            return Exercise.EXERCISED
-        return Exercise.NARROWS if edit in self.narrowing else Exercise.NOT_REACHED
+    def met(self, signs: Signs) -> set[Change]:
+        return {self.probed[position] for position in signs.met_probes}
 
 
-def own_edits(problem: Problem, edits: Edits, used: Iterable[Edit]) -> frozenset[Edit]:
-    """Return those of the edits in a model's behaviour that are no helpers."""
-    helpers = {edit for edit in used if edit.is_new}
-    if helpers:
-        helpers -= _edited_actions(problem, edits) | edits.replacements(problem, (problem.init, problem.next))
-    return frozenset(used) - helpers
+class Probes:
+    """The changes that the `own` edits make in a model, sorted by what they may do to its steps."""
 
+    def __init__(self, compared: Compared, edits: Edits, own: frozenset[Edit]) -> None:
+        problem = compared.problem
+        assert problem.init is not None and problem.next is not None
+        self._compared = compared
+        self._init = problem.init
+        self._next = problem.next
+        self._undoing = undoing = Undoing(compared, edits, own)
+        self._shapes = Shapes(problem, is_helper=edits.is_new)
+        self._is_exact = not undoing.whole and not edits.uses(problem).has_declaration
+        """True if undoing all changes gives the original."""
 
-def _edited_actions(problem: Problem, edits: Edits) -> set[Edit | None]:
-    return set() if problem.next is None else {edits.at(action.span) for action in actions_of(problem, problem.next)}
+        behaviour = (problem.init, problem.next)
+        copy = undoing.undone(behaviour, ())
+        forms = {change: undoing.undone(behaviour, {change}) for change in undoing.changes}
+        whole = [Change(edit) for edit in undoing.whole]
+        self._adding = [change for change, form in forms.items() if not self._implies(copy, form)] + whole
+        self.removing = [change for change, form in forms.items() if not self._implies(form, copy)] + whole
+        """The changes that may remove steps."""
+        self.may_add_steps = bool(self._adding) or not self._is_exact
+        if self.may_add_steps and self._implies(behaviour, (compared.init, compared.next)):
+            self._adding = []
+            self.may_add_steps = False
 
+        changed = {change.edit for change in undoing.changes}
+        self._changes = [*undoing.changes, *(Change(edit) for edit in own if edit not in changed)]
 
-def with_probes(compared: Compared, edits: Edits, own: frozenset[Edit]) -> Probed:
-    """Add a probe for each edit in `own` that needs one."""
-    problem = compared.problem
-    assert problem.init is not None and problem.next is not None
-    shapes = Shapes(problem, is_helper=edits.is_new)
-    if shapes.implies(problem.init, compared.init) and shapes.implies(problem.next, compared.next):
-        return Probed(problem, (), own, None)
+    def _implies(self, stronger: tuple[ir.Expr, ...], weaker: tuple[ir.Expr, ...]) -> bool:
+        return all(map(self._shapes.implies, stronger, weaker))
 
-    copies = _definitions(problem, problem.init, problem.next)
-    originals = _definitions(problem, compared.init, compared.next)
-    adding: dict[Edit, _Reverter] = {}
-    for edit in filter(own.__contains__, edits.definitions):
-        reverter = _Reverter(problem, edits, edit, copies, originals)
-        if not (reverter.is_exact and all(shapes.implies(x, reverter.copy(x)) for x in (problem.init, problem.next))):
-            adding[edit] = reverter
-    removing = own.difference(adding)
-    narrowing = frozenset(edit for edit, reverter in adding.items() if reverter.is_narrowing(shapes))
-    if len(adding) < 2:
-        return Probed(problem, (), removing, next(iter(adding), None), narrowing)
+    def for_new_steps(self, *, is_whole: bool) -> Probed:
+        """Add the probes. Unless `is_whole`, a step is compared only with the edited actions, which compile faster.
 
-    exact = {edit: reverter for edit, reverter in adding.items() if reverter.is_exact}
-    initial = {edit: each.probe(problem.init) for edit, each in exact.items() if each.affects(problem.init)}
-    steps = {edit: each.probe(problem.next) for edit, each in exact.items() if each.affects(problem.next)}
-    problem = replace(
-        problem,
-        initial_properties=[*problem.initial_properties, *initial.values()],
-        action_properties=[*problem.action_properties, *steps.values()],
-    )
-    return Probed(problem, (*initial, *steps), removing, None, narrowing)
-
-
-def _key(definition: ir.Definition) -> Key:
-    return definition.name, definition.module, definition.is_instanced
-
-
-def _definitions(problem: Problem, *roots: ir.Expr) -> dict[Key, list[ir.Definition]]:
-    """Group the top-level definitions that some formulas call."""
-    groups: dict[Key, list[ir.Definition]] = {}
-    for node in nodes_of(problem, *roots):
-        if isinstance(node, ir.Definition) and not node.is_let_bound:
-            groups.setdefault(_key(node), []).append(node)
-    return groups
-
-
-class _Reverter:
-    """Copies formulas, with the original's body in place of one edited definition. The other edits stay."""
-
-    def __init__(
-        self,
-        problem: Problem,
-        edits: Edits,
-        edit: Edit,
-        copies: dict[Key, list[ir.Definition]],
-        originals: dict[Key, list[ir.Definition]],
-    ) -> None:
-        self._problem = problem
-        self._edits = edits
-        self._edit = edit
-        self._affected: dict[ir.Node, bool] = {}
-        self._copied: dict[object, Any] = {}
-        self._twins = {
-            originals[key][0]: group[0]
-            for key, group in copies.items()
-            if len(group) == len(originals.get(key, ())) == 1 and len(group[0].params) == len(originals[key][0].params)
-        }
-        """For each definition of the original, that of the copy."""
-
-        former = {twin: original for original, twin in self._twins.items()}
-        edited = [each for group in copies.values() for each in group if edits.at(each.span) == edit]
-        self._reverted: dict[ir.Definition, ir.Definition] = {}
-        for definition in edited:
-            if edit.is_new and edit in _edited_actions(problem, edits):
-                self._reverted[definition] = replace(definition, body=ir.Literal(definition.body.span, False))
-            elif definition in former:
-                self._reverted[definition] = former[definition]
-        self.is_exact = bool(edited) and len(self._reverted) == len(edited)
-        """False if the edit cannot be reverted alone, as that of an INSTANCE."""
-
-    def is_narrowing(self, shapes: Shapes) -> bool:
-        """Test whether the edited definition implies the original's."""
-        return self.is_exact and all(
-            shapes.of(edited.params) == shapes.of(former.params) and shapes.implies(edited.body, former.body)
-            for edited, former in self._reverted.items()
+        A step may then be taken for new although another action of the original allows it.
+        """
+        problem = self._compared.problem
+        adding = [change for change in self._adding if change in self._undoing.changes]
+        initial: list[NamedExpr] = []
+        if self._undoing.affects(self._init):
+            init = self._undoing.switched(self._init)
+            initial = [_probe(init, (), {change}) for change in adding]
+        properties = problem.action_properties
+        steps: list[NamedExpr] = []
+        if self._undoing.affects(self._next):
+            next_ = self._undoing.switched(self._next)
+            steps = [_probe(next_, (), {change}) for change in adding]
+            if self._is_exact and not is_whole:
+                original = _probe(next_, (), self._undoing.changes, ORIGINAL)
+                properties = [original if each.name == ORIGINAL else each for each in properties]
+        problem = replace(
+            problem, initial_properties=[*problem.initial_properties, *initial], action_properties=[*properties, *steps]
         )
+        return Probed(problem, (*(adding if initial else ()), *(adding if steps else ())))
 
-    def affects(self, node: ir.Node) -> bool:
-        """Test whether a node uses the edit, directly or through calls."""
-        if node not in self._affected:
-            called = definition_of(self._problem, node)
-            if called is not None and called.is_recursive:
-                is_affected = self._edit in self._edits.used_by(self._problem, [node])
-            else:
-                parts = [*ir.children(node), *([called.body] if called else [])]
-                is_affected = self._edits.at(node.span) == self._edit or any(map(self.affects, parts))
-            self._affected[node] = is_affected
-        return self._affected[node]
+    def for_removed_steps(self, changes: Collection[Change]) -> Probed | None:
+        """Return the original's behaviour, with a probe for each of these changes that it uses. It checks nothing."""
+        everything = self._undoing.changes
+        probed = [change for change in everything if change in changes]
+        if not probed:
+            return None
+        properties: list[list[NamedExpr]] = []
+        for relation in (self._init, self._next):
+            formulas = []
+            if self._undoing.affects(relation):
+                switched = self._undoing.switched(relation)
+                formulas = [_probe(switched, everything, set(everything) - {change}) for change in probed]
+                formulas.append(_probe(switched, everything, (), ORIGINAL))
+            properties.append(formulas)
+        problem = replace(
+            self._compared.problem,
+            init=self._compared.init,
+            next=self._compared.next,
+            invariants=[],
+            initial_properties=properties[0],
+            action_properties=properties[1],
+            temporal_properties=[],
+            goals=[],
+            check_deadlock=False,
+        )
+        return Probed(problem, tuple(change for formulas in properties if formulas for change in probed))
 
-    def probe(self, relation: ir.Expr) -> NamedExpr:
-        edited = self._narrowed(relation)
-        false = ir.Literal(relation.span, False)
-        true = ir.Literal(relation.span, True)
-        is_allowed = ir.If(relation.span, self.copy(edited), true, false)
-        return NamedExpr(PROBE, ir.If(relation.span, edited, is_allowed, true))
+    def exercises(self, met: Collection[Change], *, has_new_step: bool) -> tuple[tuple[Change, Exercise], ...]:
+        """Return the result of a hunt for each change, given those whose probes it has met."""
 
-    def _narrowed(self, expr: ir.Expr) -> ir.Expr:
-        """Drop the disjuncts that do not use the edit. They would be compiled and evaluated for nothing."""
-        match expr:
-            case ir.Junction():
-                affected = [item for item in expr.items if self.affects(item)]
-                if not expr.is_and and affected:
-                    return replace(expr, items=tuple(map(self._narrowed, affected)))
-                if len(affected) == 1:
-                    items = (self._narrowed(item) if item in affected else item for item in expr.items)
-                    return replace(expr, items=tuple(items))
-            case ir.Quantifier(is_forall=False) if not any(map(self.affects, expr.bounds)):
-                return replace(expr, body=self._narrowed(expr.body))
-            case ir.Call() if not any(map(self.affects, expr.args)):
-                definition = entered_definition(self._problem, expr)
-                if definition is not None and not definition.is_let_bound and definition not in self._reverted:
-                    return replace(expr, target=replace(definition, body=self._narrowed(definition.body)))
-        return expr
+        def exercise_of(change: Change) -> Exercise:
+            if change not in self._adding:
+                return Exercise.REMOVES_STEPS if change in self.removing else Exercise.EQUIVALENT
+            if change in met or (has_new_step and self._adding == [change] and not change.text):
+                return Exercise.EXERCISED
+            return Exercise.NARROWS if self._is_narrowing(change) else Exercise.NOT_REACHED
 
-    def copy(self, value: Any) -> Any:
-        if type(value) is tuple:
-            return tuple(map(self.copy, value))
-        if isinstance(value, ir.Definition | ir.Constant):
-            return self._copy_name(value)
-        if not isinstance(value, ir.Node):
-            return value
-        return replace(value, **{name: self.copy(getattr(value, name)) for name in names_of(value) if name != "span"})
+        return tuple((change, exercise_of(change)) for change in self._changes)
 
-    def _copy_name(self, name: ir.Definition | ir.Constant) -> object:
-        definition = self._problem.resolve(name)
-        if not isinstance(definition, ir.Definition):
-            return name
-        definition = self._twins.get(definition, definition)
-        if definition not in self._copied:
-            if definition.is_let_bound or definition in self._reverted or self.affects(definition.body):
-                # Register the copy before its body is made, since a recursive definition refers to itself.
-                source = self._reverted.get(definition, definition)
-                copy = self._copied[definition] = replace(source)
-                copy.body = self.copy(source.body)
-            else:
-                self._copied[definition] = definition
-        is_unchanged = self._copied[definition] is self._problem.resolve(name)
-        return name if is_unchanged else self._copied[definition]
+    def _is_narrowing(self, change: Change) -> bool:
+        """Test whether the edited definition implies its form without the change."""
+        bodies = self._undoing.bodies_of(change)
+        return bool(bodies) and self._implies(self._undoing.undone(bodies, ()), self._undoing.undone(bodies, {change}))
+
+
+def _probe(relation: Switched, taken: Collection[Change], allowing: Collection[Change], name: str = PROBE) -> NamedExpr:
+    """Return the formula that is FALSE on a step with the changes `taken` undone, unless it is one with `allowing`."""
+    step = relation(taken)
+    false = ir.Literal(step.span, False)
+    true = ir.Literal(step.span, True)
+    return NamedExpr(name, ir.If(step.span, step, ir.If(step.span, relation(allowing), true, false), true))

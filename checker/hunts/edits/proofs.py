@@ -35,6 +35,7 @@ RESOURCES = 60_000_000
 """The work after which a proof is given up, in z3's units."""
 QUICK_SECONDS = 6
 """The greatest `seconds` of a proof that counts as quick."""
+FAILED_CURE = "this is no violation: a safe variant may need other lemmas, so restate them"
 
 
 class Outcome(Struct):
@@ -59,7 +60,12 @@ class Outcome(Struct):
     def warning(self) -> Notice:
         name = self.report().short_name
         text = f"the proof {self.proof.name} fails: {self.reason}"
-        return Notice(WarningKind.FAILED_PROOF, text, name, cure="safe edits break proofs too, so restate its lemmas")
+        return Notice(WarningKind.FAILED_PROOF, text, name, cure=FAILED_CURE)
+
+    def omission(self) -> Notice:
+        text = f"the proof {self.proof.name} was not run, since {self.reason}"
+        cure = "if it holds, accept this doubt; a safe variant may need other lemmas"
+        return Notice(WarningKind.OMITTED_PROOF, text, f"{self.report().short_name} not run", cure=cure)
 
 
 class Proofs:
@@ -77,10 +83,17 @@ class Proofs:
     def failure(self) -> Outcome | None:
         return next((outcome for outcome in self.outcomes if outcome.answer == ProofReport.NOT_PROVED), None)
 
-    def survey(self) -> None:
-        for proof in self._copy.proofs:
-            if (used := self._edits_used_by(proof)) is not None:
-                self._affected.append((proof, used))
+    def warnings(self, removing: Set[Edit]) -> list[Notice]:
+        """Return the doubt of the first proof that fails, or else of the strongest that an edit needs and lacks."""
+        if self.failure is not None:
+            return [self.failure.warning()]
+        proved = set(removing)
+        for outcome in self.outcomes:
+            if outcome.answer == ProofReport.PROVED:
+                proved |= outcome.edits
+            elif not (outcome.edits and outcome.edits <= proved):
+                return [outcome.omission()]
+        return []
 
     def using(self, edit: Edit) -> tuple[str, ...]:
         return tuple(_short_name(proof) for proof, used in self._affected if edit in used)
@@ -103,9 +116,11 @@ class Proofs:
     def run(self, allowance_seconds: float, removing: Set[Edit], overridden: Set[str]) -> None:
         """Run the strongest proofs first, and none after a failure. Leave out one that would show nothing further.
 
-        The edits in `removing` only remove steps. They can do no harm, so they are worth only a quick proof.
+        The edits in `removing` only remove steps. They keep all invariants, so they get only a quick proof.
         `overridden` names the new definitions that a model's configuration replaces.
         """
+        uses = ((proof, self._edits_used_by(proof)) for proof in self._copy.proofs)
+        self._affected = [(proof, used) for proof, used in uses if used is not None]
         by_strength = sorted(self._affected, key=lambda pair: _weakness(pair[0]))
         for proof, used in by_strength:
             if used and all(self._is_proved(edit, proof) for edit in used):

@@ -5,7 +5,7 @@ Equal *shapes* have equal meanings. Different shapes may have equal meanings too
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Set
+from collections.abc import Callable, Set
 
 from ....model.problem import Problem
 from ....model.semantics import ir
@@ -16,9 +16,15 @@ from ....model.structs import names_of
 from ....model.values import show
 from ...analysis.actions import entered_definition
 from ...analysis.reachable import nodes_of
+from .alignment import nodes_in
 
 NARROWER_RELATIONS = {("<", r"\leq"), ("=", r"\leq"), (">", r"\geq"), ("=", r"\geq"), ("<", "#"), (">", "#")}
 """The first relation of each pair implies the second, for the same operands."""
+CONVERSES = {"<": ">", ">": "<", r"\leq": r"\geq", r"\geq": r"\leq", "=": "=", "#": "#"}
+NEGATIONS = {"<": r"\geq", ">": r"\leq", "=": "#", r"\in": r"\notin"}
+NEGATIONS |= {negation: relation for relation, negation in NEGATIONS.items()}
+
+Operation = tuple[str, tuple[ir.Argument, ...]]
 
 
 class Shapes:
@@ -58,7 +64,7 @@ class Shapes:
         if helper is None or helper.is_let_bound or not self._is_helper(helper):
             return None
         # A shape knows a local by its name alone. So a name that the helper binds would capture that of an argument.
-        bound = {name.name for node in _nodes_in(helper.body) for name in bound_by(node)}
+        bound = {name.name for node in nodes_in(helper.body) for name in bound_by(node)}
         passed = (referent(node) for node in nodes_of(self._problem, *call.args) if isinstance(node, ir.Node))
         if any(isinstance(name, ir.Local) and name.name in bound for name in passed):
             return None
@@ -117,6 +123,8 @@ class Shapes:
         if (body := self._unfolded(stronger)) is not None and self.implies(body, weaker):
             return True
         match stronger, weaker:
+            case (ir.Literal(value=False), _) | (_, ir.Literal(value=True)):
+                return True
             case _, ir.Junction(is_and=True):
                 return all(self.implies(stronger, conjunct) for conjunct in weaker.items)
             case ir.Junction(is_and=False), _:
@@ -126,20 +134,20 @@ class Shapes:
             case _, ir.Junction():
                 return any(self.implies(stronger, disjunct) for disjunct in weaker.items)
             case ir.Quantifier(), ir.Quantifier():
-                heads = [self.of((node.is_forall, node.bounds)) for node in (stronger, weaker)]
-                return heads[0] == heads[1] and self.implies(stronger.body, weaker.body)
+                return self._has_narrower_range(stronger, weaker) and self.implies(stronger.body, weaker.body)
             case ir.If(), ir.If() if self.of(stronger.condition) == self.of(weaker.condition):
                 return self.implies(stronger.then, weaker.then) and self.implies(stronger.otherwise, weaker.otherwise)
+            case ir.Case(), ir.Case() if self.of(_conditions(stronger)) == self.of(_conditions(weaker)):
+                bodies = (stronger.bodies, weaker.bodies)
+                return len(bodies[0]) == len(bodies[1]) and all(map(self.implies, *bodies))
             case ir.Let(), _:
                 return self.implies(stronger.body, weaker)
             case _, ir.Let():
                 return self.implies(stronger, weaker.body)
             case ir.Call(), ir.Call():
                 return self._is_narrower_call(stronger, weaker)
-            case ir.Builtin(), ir.Builtin() if stronger.operator is weaker.operator:
-                return self._is_narrower_operation(stronger, weaker)
-            case ir.Builtin(), ir.Builtin() if (stronger.operator.name, weaker.operator.name) in NARROWER_RELATIONS:
-                return self.of(stronger.args) == self.of(weaker.args)
+            case ir.Builtin(), ir.Builtin():
+                return self._is_narrower_operation(_comparison(stronger), _comparison(weaker))
             case _:
                 return False
 
@@ -151,17 +159,62 @@ class Shapes:
         has_same_bindings = self.of((first.params, stronger.args)) == self.of((second.params, weaker.args))
         return has_same_bindings and self.implies(first.body, second.body)
 
-    def _is_narrower_operation(self, stronger: ir.Builtin, weaker: ir.Builtin) -> bool:
-        match stronger.operator.name, stronger.args, weaker.args:
-            case "=>", (premise, conclusion), (old_premise, old_conclusion):
-                return self.implies(old_premise, premise) and self.implies(conclusion, old_conclusion)
-            case "=", (formula, ir.Literal(value=True)), (old_formula, ir.Literal(value=True)):
-                return self.implies(formula, old_formula)
+    def _has_narrower_range(self, stronger: ir.Quantifier, weaker: ir.Quantifier) -> bool:
+        if stronger.is_forall != weaker.is_forall or len(stronger.bounds) != len(weaker.bounds):
+            return False
+        smaller, larger = (weaker, stronger) if stronger.is_forall else (stronger, weaker)
+        return all(
+            self._has_same_names(one, other) and self._is_subset(one.set, other.set)
+            for one, other in zip(smaller.bounds, larger.bounds, strict=True)
+        )
+
+    def _has_same_names(self, one: ir.Bound, other: ir.Bound) -> bool:
+        return self.of((one.locals, one.is_tuple)) == self.of((other.locals, other.is_tuple))
+
+    def _is_subset(self, smaller: ir.Argument, larger: ir.Argument) -> bool:
+        if self.of(smaller) == self.of(larger):
+            return True
+        match smaller, larger:
+            case ir.SetFilter(), ir.SetFilter() if self._has_same_names(smaller.bound, larger.bound):
+                has_smaller_range = self._is_subset(smaller.bound.set, larger.bound.set)
+                return has_smaller_range and self.implies(smaller.predicate, larger.predicate)
+            case ir.SetFilter(), _:
+                return self._is_subset(smaller.bound.set, larger)
+            case ir.Builtin(), _ if smaller.operator.name in ("\\", r"\cap"):
+                return self._is_subset(smaller.args[0], larger)
+            case _, ir.Builtin() if larger.operator.name == r"\cup":
+                return any(self._is_subset(smaller, part) for part in larger.args)
             case _:
                 return False
 
+    def _is_narrower_operation(self, stronger: Operation, weaker: Operation) -> bool:
+        match stronger, weaker:
+            case ("=>", (premise, conclusion)), ("=>", (old_premise, old_conclusion)):
+                return self.implies(old_premise, premise) and self.implies(conclusion, old_conclusion)
+            case ("\\lnot", (formula,)), ("\\lnot", (old_formula,)):
+                return self.implies(old_formula, formula)
+            case ("=", (formula, ir.Literal(value=True))), ("=", (old_formula, ir.Literal(value=True))):
+                return self.implies(formula, old_formula)
+            case ("\\in", (element, smaller)), ("\\in", (old_element, larger)):
+                return self.of(element) == self.of(old_element) and self._is_subset(smaller, larger)
+            case _:
+                name, args = stronger
+                forms = [stronger, (CONVERSES[name], args[::-1])] if name in CONVERSES else [stronger]
+                return any(
+                    (name == weaker[0] or (name, weaker[0]) in NARROWER_RELATIONS)
+                    and self.of(args) == self.of(weaker[1])
+                    for name, args in forms
+                )
 
-def _nodes_in(node: ir.Node) -> Iterator[ir.Node]:
-    yield node
-    for child in ir.children(node):
-        yield from _nodes_in(child)
+
+def _comparison(node: ir.Builtin) -> Operation:
+    """Return the name and the operands of an operation. A negated comparison becomes its opposite."""
+    match node.args:
+        case (ir.Builtin() as inner,) if node.operator.name == r"\lnot" and inner.operator.name in NEGATIONS:
+            return NEGATIONS[inner.operator.name], inner.args
+        case _:
+            return node.operator.name, node.args
+
+
+def _conditions(case: ir.Case) -> tuple[ir.Expr, ...]:
+    return tuple(condition for condition, _ in case.arms)

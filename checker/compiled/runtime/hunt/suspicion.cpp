@@ -2,7 +2,6 @@
 #include "suspicion.hpp"
 
 #include <algorithm>
-#include <string>
 
 #include "../search/single_state.hpp"
 
@@ -15,7 +14,7 @@ struct RoleMembers {
 struct Probe {
     PredicateKind kind;
     std::vector<u8> skipped;  // all other predicates of that kind
-    bool is_met = false;      // changes only between rounds
+    Trail step = {};          // the one that has met it, if any; changes only between rounds
 };
 
 static std::vector<Probe> probes;
@@ -71,25 +70,32 @@ static bool leaves_original(const Trail& walk, u32 i, Signs& signs) {
     return true;
 }
 
-// Test whether a probe is FALSE on a new step. An error shows nothing, so the edit may be reported as not tested.
-static bool meets(const Probe& probe, const V* before, const V* state) {
-    if (probe.kind != (before == nullptr ? INITIAL : STEPS)) return false;
+// Test whether a formula is FALSE on a step. An error shows nothing, so an edit may be reported as not tested.
+static bool is_false(PredicateKind kind, const u8* skipped, const V* before, const V* state) {
     try {
-        {
-            reset(arena);
-            CheckingScope checking;
-            if (first_false(probe.kind, before, state, probe.skipped.data()) < 0) return false;
-        }
-        return !role_holds(Role::ORIGINAL, before, state);
+        reset(arena);
+        CheckingScope checking;
+        return first_false(kind, before, state, skipped) >= 0;
     } catch (const Fault&) {
         return false;
     }
 }
 
-static void try_probes(const V* before, const V* state, std::vector<u32>& met) {
-    for (u32 i = 0; i < probes.size(); i++) {
-        const bool is_known = probes[i].is_met || std::find(met.begin(), met.end(), i) != met.end();
-        if (!is_known && meets(probes[i], before, state)) met.push_back(i);
+// Note the probes that the step to state i meets for the first time.
+static void try_probes(const Trail& walk, u32 i, std::vector<Meeting>& met) {
+    const V* before = i == 0 ? nullptr : walk.state(i - 1);
+    const PredicateKind kind = i == 0 ? INITIAL : STEPS;
+    const auto is_open = [&](u32 probe) {
+        const auto is_same = [&](const Meeting& meeting) { return meeting.probe == probe; };
+        return probes[probe].kind == kind && probes[probe].step.size() == 0 &&
+               std::none_of(met.begin(), met.end(), is_same);
+    };
+    bool is_new = false;
+    for (u32 probe = 0; probe < probes.size(); probe++) {
+        if (!is_open(probe)) continue;
+        is_new = is_new || is_false(kind, skipped_unless(Role::ORIGINAL, kind), before, walk.state(i));
+        if (!is_new) return;
+        if (is_false(kind, probes[probe].skipped.data(), before, walk.state(i))) met.push_back({probe, i});
     }
 }
 
@@ -121,33 +127,48 @@ Signs signs_in(const Trail& walk, u64 level, Suspicion at_start, u32 actor) {
         if (suspicion < AFTER_NEW_STEP && leaves_original(walk, i, signs)) suspicion = AFTER_NEW_STEP;
         if (suspicion < AFTER_BROKEN_LEMMA && breaks_lemma(i == 0 ? nullptr : walk.state(i - 1), walk.state(i)))
             suspicion = AFTER_BROKEN_LEMMA;
-        if (suspicion != NO_SIGN) try_probes(i == 0 ? nullptr : walk.state(i - 1), walk.state(i), signs.met_probes);
+        if (suspicion != NO_SIGN) try_probes(walk, i, signs.meetings);
         if (i > 0 && suspicion != NO_SIGN && signs.suspicions[i - 1] == NO_SIGN) signs.actor = actor_of(walk, i);
         signs.suspicions[i] = suspicion;
     }
     return signs;
 }
 
+// Return the states before and after the step to state i. An initial state stands alone.
+static Trail step_to(const Trail& walk, u32 i) {
+    Trail step;
+    if (i > 0) step.add(0, walk.state(i - 1));
+    step.add(0, walk.state(i));
+    return step;
+}
+
+static void write_states(Text& text, const Trail& step) {
+    text.add("[");
+    for (u64 i = 0; i < step.size(); i++) write_step(text, 0, step.state(i));
+    text.add("]");
+}
+
 void SignSummary::add(const Signs& signs, const Trail& walk, u64 level) {
     if (failure == nullptr) failure = signs.failure;
-    for (u32 i : signs.met_probes) probes[i].is_met = true;
+    for (const Meeting& meeting : signs.meetings)
+        if (probes[meeting.probe].step.size() == 0) probes[meeting.probe].step = step_to(walk, meeting.state);
     has_broken_lemma |= signs.suspicions.back() == AFTER_BROKEN_LEMMA;
     if (signs.new_step == NO_STATE || (new_step_level != 0 && new_step_level <= level + signs.new_step)) return;
 
     new_step_level = level + signs.new_step;
-    new_step = {};
-    if (signs.new_step > 0) new_step.add(0, walk.state(signs.new_step - 1));
-    new_step.add(0, walk.state(signs.new_step));
+    new_step = step_to(walk, signs.new_step);
 }
 
 void SignSummary::write(Text& text) const {
     if (new_step_level == 0 && failure == nullptr && !has_broken_lemma) return;
-    text.add(",\"signs\":{\"states\":[");
-    for (u64 i = 0; i < new_step.size(); i++) write_step(text, 0, new_step.state(i));
+    text.add(",\"signs\":{\"states\":");
+    write_states(text, new_step);
+    text.add(",\"probes\":[");
+    for (u32 i = 0; i < probes.size(); i++) {
+        if (i > 0) text.add(",");
+        write_states(text, probes[i].step);
+    }
     text.add("]");
-    std::string met;
-    for (const Probe& probe : probes) met += probe.is_met ? '1' : '0';
-    add_string_field(text, "probes", met.c_str());
     add_number_field(text, "level", new_step_level);
     add_string_field(text, "failure", failure == nullptr ? "" : failure);
     add_number_field(text, "has_broken_lemma", has_broken_lemma);

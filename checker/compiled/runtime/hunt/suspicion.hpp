@@ -4,8 +4,8 @@
 // usually also follows a broken lemma. The generated code has both among its predicates, and the process's argument
 // `roles` says which predicate is which.
 //
-// If there are several edits, each has a *probe*: a predicate that is FALSE on a step that needs this edit. A probe is
-// *met* once it is FALSE on a new step. It does not steer the walks.
+// Each change has a *probe*: a predicate that is FALSE on a step that needs this change. A probe is *met* once it is
+// FALSE on a new step. It does not steer the walks.
 #pragma once
 
 #include <vector>
@@ -23,13 +23,19 @@ void assign_roles(const char* letters);
 // Return a flag for each predicate of a kind, which is set unless the predicate has this role.
 const u8* skipped_unless(Role role, PredicateKind kind);
 
+// A probe, by its position among all probes, and the index of the state whose step has met it.
+struct Meeting {
+    u32 probe;
+    u32 state;
+};
+
 // The signs in one walk.
 struct Signs {
     u32 actor = NO_STATE;  // the place of the model value, such as a server, whose entries the first sign changed
     std::vector<Suspicion> suspicions = {};  // for each state
     u32 new_step = NO_STATE;                 // the index of the state that its first new step leads to
     const char* failure = nullptr;           // the error, if the original could not be evaluated
-    std::vector<u32> met_probes = {};        // those that no earlier round has met, by their position among all probes
+    std::vector<Meeting> meetings = {};      // of the probes that no earlier round has met
 };
 
 // Examine a walk, whose first state is at `level`. That state is examined only if it is an initial state.

@@ -1,0 +1,174 @@
+"""Tests that a copy still makes progress, with the models of its suite that use an edit.
+
+A *liveness model* must pass, and has a temporal property or an invariant with ENABLED. A *witness model* must reach
+some state. It has `reachable` predicates, or `witness` in its name and a formula that must be violated. Added steps
+cannot make a state unreachable, so a witness runs only for an edit that may remove steps.
+
+A liveness model says nothing about a change that removes none of its steps. So walks in the original look for such a
+step: first in the liveness models, and then in the hunts. If only a hunt has one, the change is not tested.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Set
+
+from ....model.diagnostics import SpecError
+from ....model.modules.closure import load_closure
+from ....model.modules.library import Library
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.structs import Struct, replace
+from ....model.warning_kinds import Notice, WarningKind
+from ...analysis.reachable import nodes_of
+from ...control.interface import Limits
+from ...results.check_result import CheckResult, Verdict
+from ...targets.catalog import CatalogModel, Suite, Target
+from ...targets.loading import LoadedModules, load_problem
+from ..lemmas import GROWTH, LEAST_STATES, without_lemmas
+from .differences import Edit
+from .uses import Edits
+
+VIOLATIONS = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY, Verdict.DEADLOCK)
+
+Search = Callable[[Problem, Target, Limits], CheckResult]
+"""Checks a model as its entry asks, without hunts."""
+
+
+class ProgressModel(Struct):
+    """A liveness or witness model, and the edits in its Init, Next and properties."""
+
+    entry: CatalogModel
+    edits: frozenset[Edit]
+    is_liveness: bool
+
+    @property
+    def name(self) -> str:
+        return self.entry.name.rpartition("/")[2]
+
+
+class Progress:
+    """The liveness and witness models of the suite `copy`, and what has become of them."""
+
+    def __init__(self, copy: Suite, edits: Edits) -> None:
+        self._copy = copy
+        self._edits = edits
+        self.passed: list[ProgressModel] = []
+        self.warnings: list[Notice] = []
+
+    def models(self, harmless: Set[Edit], only_adding: Set[Edit], modules: LoadedModules) -> Iterator[ProgressModel]:
+        """Yield the models to run, the smallest first. The edits in `harmless` change no step."""
+        is_edited: dict[str, bool] = {}
+        known: dict[object, ProgressModel | None] = {}
+        seen: set[object] = set()
+        for entry in sorted(filter(_may_show_progress, self._copy.models), key=_size):
+            settings = entry.settings
+            if (entry.module, entry.config, settings) in seen:
+                continue
+            seen.add((entry.module, entry.config, settings))
+            replaced = tuple(text for text in settings.constants if "<-" in text)
+            family = entry.module, entry.config, replace(settings, constants=replaced), entry.reachable
+            try:
+                if entry.module not in is_edited:
+                    is_edited[entry.module] = self._reads_edited_file(entry)
+                if is_edited[entry.module] and family not in known:
+                    known[family] = self._examine(entry, modules, harmless, only_adding)
+            except SpecError as error:
+                known[family] = None
+                if _is_witness(entry) or self._was_liveness(entry):
+                    self._leave_out(entry, error.message)
+            if model := known.get(family):
+                yield replace(model, entry=entry)
+
+    def _reads_edited_file(self, entry: CatalogModel) -> bool:
+        module = entry.root / entry.module
+        names = load_closure(module, Library(module, entry.library)).names
+        return any(f"{name}.tla" in self._edits.files for name in names)
+
+    def _was_liveness(self, entry: CatalogModel) -> bool:
+        """Test whether a model that cannot be loaded may have a temporal property."""
+        return entry.temporal_property is not None or "PROPERT" in (entry.root / entry.config).read_text("latin-1")
+
+    def _examine(
+        self, entry: CatalogModel, modules: LoadedModules, harmless: Set[Edit], only_adding: Set[Edit]
+    ) -> ProgressModel | None:
+        problem = load_problem(entry.target(), modules)
+        uses = self._edits.uses(problem)
+        invariants = nodes_of(problem, *(invariant.expr for invariant in problem.invariants))
+        is_temporal = problem.temporal_properties or any(isinstance(node, ir.Enabled) for node in invariants)
+        is_liveness = entry.violated is None and bool(is_temporal)
+        if not (is_liveness or _is_witness(entry)):
+            return None
+        relevant = uses.anywhere - harmless - (frozenset() if is_liveness else only_adding)
+        # The helpers of an edit count only through it.
+        relevant = {
+            edit for edit in relevant if not edit.is_new or edit in self._edits.replacements(problem, _roots(problem))
+        }
+        return ProgressModel(entry, uses.anywhere, is_liveness) if relevant or uses.has_declaration else None
+
+    def check(
+        self, model: ProgressModel, searched: CheckResult, search: Search, modules: LoadedModules
+    ) -> tuple[CheckResult, Problem | None] | None:
+        """Run a model. Return its failure, if any, with its problem if the failure has a behaviour."""
+        entry = model.entry
+        target = entry.target()
+        try:
+            loaded = load_problem(target, modules)
+            if entry.reachable:
+                from ...targets.settings import add_goals
+
+                add_goals(loaded, list(entry.reachable))
+            checks_deadlock = model.is_liveness and loaded.check_deadlock
+            problem = replace(without_lemmas(loaded, target), goals=loaded.goals, check_deadlock=checks_deadlock)
+            result = search(problem, target, Limits(max(GROWTH * (entry.distinct or 0), LEAST_STATES)))
+        except SpecError as error:
+            self._leave_out(entry, error.message)
+            return None
+
+        lost = [goal for goal, path in result.witnesses if path is None]
+        if entry.violated is not None and result.verdict is Verdict.PASS:
+            lost = [f"~{entry.violated}"]
+        if lost:
+            witnesses = tuple((goal, None) for goal in lost)
+            failure = replace(searched, verdict=Verdict.ASSUMPTION, violated=lost[0], witnesses=witnesses, checked=None)
+            return replace(failure, found_in=entry.name), None
+        if entry.violated is None and result.verdict in VIOLATIONS:
+            result = result.with_counterexamples(lambda behaviour: replace(behaviour, model=entry.name))
+            return replace(replace(result, warnings=()).with_reports_of(searched), found_in=entry.name), problem
+
+        if result.verdict is entry.verdict and not result.unchecked:
+            self.passed.append(model)
+        elif result.error is not None:
+            self._leave_out(entry, result.error.message)
+        elif result.verdict is Verdict.INCOMPLETE:
+            goal = "its search has not ended" if model.is_liveness else "its witness was not reached"
+            self._leave_out(entry, f"{goal} within {result.stats.distinct:,} states")
+        else:
+            self._leave_out(entry, f"its verdict is `{result.verdict}`")
+        return None
+
+    def _leave_out(self, entry: CatalogModel, reason: str) -> None:
+        text = f"progress is not tested in {entry.name}: {reason}"
+        name = entry.name.rpartition("/")[2]
+        self.warnings.append(Notice(WarningKind.UNTESTED_EDIT, text, name, cure=f"try `comitia test {entry.name}`"))
+
+    def using(self, edit: Edit, *, is_liveness: bool) -> tuple[str, ...]:
+        return tuple(model.name for model in self.passed if edit in model.edits and model.is_liveness == is_liveness)
+
+
+def _roots(problem: Problem) -> list[ir.Expr | None]:
+    return [problem.init, problem.next]
+
+
+def _is_witness(entry: CatalogModel) -> bool:
+    is_named = "witness" in entry.name.rpartition("/")[2].split("-")
+    return (is_named and entry.violated is not None) or (bool(entry.reachable) and entry.violated is None)
+
+
+def _may_show_progress(entry: CatalogModel) -> bool:
+    if entry.skip or entry.undecided or entry.bug or entry.hunts or entry.is_toolbox:
+        return False
+    return _is_witness(entry) or entry.verdict in (Verdict.PASS, Verdict.INCOMPLETE)
+
+
+def _size(entry: CatalogModel) -> int:
+    return entry.distinct or entry.generated or 0
