@@ -224,6 +224,9 @@ class Hunts:
         may_hunt = bool(self._queue) and self._engine != INTERPRETED
         if checks_lemmas and may_hunt and isinstance(observer, SearchPassObserver):
             observer.search_passed(None if self._scope == UNDESCRIBED_SCOPE else self._scope, searched.stats)
+        if self._copy is not None and not self._finished:
+            with _stage("the evaluation of the quorums", searched, observer):
+                self._copy.evaluate_quorums(self._loaded)
         del self._queue[len(self._model.hunts) :]
         self._finished = min(self._finished, len(self._queue))
         failure = self._run_queue(searched, observer, loaded, checks_lemmas)
@@ -241,8 +244,7 @@ class Hunts:
     ) -> CheckResult | None:
         """Test the edits of a copy whose listed hunts have found nothing, and return the first failure."""
         stage = partial(_stage, searched=searched, observer=observer)
-        with stage("the evaluation of the quorums"):
-            self._queue += copy.hunts_of_disjoint_quorums(self._loaded)
+        self._queue += copy.hunts_of_disjoint_quorums()
         if failure := self._run_queue(searched, observer, loaded, checks_lemmas):
             return failure
         if checks_lemmas:

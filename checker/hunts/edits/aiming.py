@@ -103,6 +103,12 @@ class CopyCheck:
 
     # --- before the search --------------------------------------------------------------------------------------------
 
+    def evaluate_quorums(self, modules: LoadedModules) -> None:
+        if self._original is not None and self._differences:
+            self._quorums = check_quorums(self._original, self._model.target(), self._edits, modules)
+        if self._quorums is not None:
+            self._evidence.settled = self._quorums.settled
+
     def survey(self, searched: Problem, load: Callable[[CatalogHunt], Problem | None]) -> list[EditReport]:
         """Find the models that use each edited definition. Helpers are left out of the result."""
         if not self._differences:
@@ -153,7 +159,11 @@ class CopyCheck:
         uses = self._edits.uses(problem)
         visit = Visit(configuration.scope, reads_edit=uses.may_change_result)
 
-        if self._original is not None and uses.may_change_steps:
+        is_unchanged = not uses.may_change_result or self._has_usual_quorums(uses, configuration.target, modules)
+        if is_unchanged and self._is_as_bundled(configuration, problem):
+            visit = replace(visit, is_brief=True)
+            steps = ceil(steps * BRIEF_SHARE)
+        elif self._original is not None and uses.may_change_steps:
             own = own_edits(problem, self._edits, uses.in_behaviour)
             try:
                 compared = with_original(problem, in_original(configuration.target, self._original.folder), modules)
@@ -172,9 +182,6 @@ class CopyCheck:
             except NotComparable as reason:
                 visit = replace(visit, obstacle=str(reason))
             visit = replace(visit, exercises=tuple((Change(edit), Exercise.NOT_COMPARED) for edit in own))
-        elif not uses.may_change_result and self._is_as_bundled(configuration, problem):
-            visit = replace(visit, is_brief=True)
-            steps = ceil(steps * BRIEF_SHARE)
 
         aim = Aim(lemmas=lemmas)
         result = walk(problem, steps, aim)
@@ -185,6 +192,9 @@ class CopyCheck:
         if self._original is None or not self._evidence.uses.get(hunt, Uses()).may_change_steps:
             return None
         return in_original(target, self._original.folder)
+
+    def _has_usual_quorums(self, uses: Uses, target: Target, modules: LoadedModules) -> bool:
+        return self._quorums is not None and self._quorums.leaves_unchanged(uses, target, modules)
 
     def _is_as_bundled(self, configuration: Configuration, problem: Problem) -> bool:
         """Test whether the original lists this hunt, with the same configuration and options."""
@@ -211,7 +221,9 @@ class CopyCheck:
 
     def progress_models(self, modules: LoadedModules) -> Iterator[ProgressModel]:
         equivalent = self._evidence.with_exercise(Exercise.EQUIVALENT)
-        return self.progress.models(equivalent, self._evidence.only_adding(), modules)
+        for model in self.progress.models(equivalent, self._evidence.only_adding(), modules):
+            if not self._has_usual_quorums(model.uses, model.entry.target(), modules):
+                yield model
 
     def find_blocking_changes(
         self, configure: Callable[[CatalogHunt], Configuration], modules: LoadedModules, walk: Walk
@@ -235,7 +247,7 @@ class CopyCheck:
         removals = Removals(self._edits, self._original.folder, modules, walk)
         for model in self.progress.passed:
             if model.is_liveness:
-                wanted = {change for change in changes if change.edit in model.edits}
+                wanted = {change for change in changes if change.edit in model.uses.anywhere}
                 changes -= removals.met_in(model.entry.target(), wanted, LIVENESS_STEPS)
         for hunt, visit in evidence.visits:
             if not visit.is_further and (wanted := changes.intersection(visit.removing) - evidence.blocking):
@@ -244,16 +256,10 @@ class CopyCheck:
 
     # --- further hunts ------------------------------------------------------------------------------------------------
 
-    def hunts_of_disjoint_quorums(self, modules: LoadedModules) -> list[tuple[CatalogHunt, int]]:
-        """Evaluate the quorum rules. If they do not meet at some size, return a hunt with that many nodes."""
-        if self._original is None or not self._differences:
-            return []
-        self._quorums = check_quorums(self._original.name, self._model.target(), self._edits, modules)
-        if self._quorums is None:
-            return []
-        self._evidence.settled = self._quorums.settled
+    def hunts_of_disjoint_quorums(self) -> list[tuple[CatalogHunt, int]]:
+        """Return a hunt with the fewest nodes whose quorums do not meet, if there is such a number."""
         own = [hunt for hunt in self._model.hunts if hunt.model is None]
-        if self._quorums.disjoint_in is None or not own:
+        if self._quorums is None or self._quorums.disjoint_in is None or not own:
             return []
         hunt = with_constants(max(own, key=cluster_size), (self._quorums.disjoint_in,))
         return [(hunt, min(hunt.steps, UNIT_STEPS) * DISJOINT_UNITS)]
@@ -269,11 +275,11 @@ class CopyCheck:
         suspects = [(hunt, visit.signs) for hunt, visit in self._evidence.visits if _has_sign(visit)]
         # Walks reach a deep new step late, so they have taken the fewest steps after it.
         suspects.sort(key=lambda suspect: (not suspect[1].has_broken_lemma, -suspect[1].level))
-        affected = [hunt for hunt, visit in self._evidence.visits if visit.reads_edit]
+        affected = [hunt for hunt, visit in self._evidence.visits if visit.reads_edit and not visit.is_brief]
         hunts = list(dict.fromkeys([*self._failed, *(hunt for hunt, _ in suspects)] or affected))
         if not checks_lemmas:
             return _shares(hunts, HARM_UNITS)
-        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief for _, visit in self._evidence.visits)
+        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief and not visit.reads_edit for _, visit in self._evidence.visits)
         units = FURTHER_UNITS.get(self._original.name if self._original else "", 0) + saved
         steps = Counter(dict(self._hunts_of_failed_proof(model)))
         steps.update(dict(self._grown_hunts()))

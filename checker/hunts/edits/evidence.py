@@ -149,6 +149,8 @@ class Evidence:
     def _exercise_of(self, edit: Edit) -> Exercise:
         if changes := self.changes_of(edit):
             return min(changes.values(), key=SEVERITY.index)
+        if edit in self.settled and self.visits:  # each hunt had the original's quorums
+            return Exercise.NOT_REACHED
         if any(edit in uses.in_behaviour for uses in self.uses.values()):
             return Exercise.NOT_HUNTED
         if edit in self._in_properties:

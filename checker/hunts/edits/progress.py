@@ -26,7 +26,7 @@ from ...targets.catalog import CatalogModel, Suite, Target
 from ...targets.loading import LoadedModules, load_problem
 from ..lemmas import GROWTH, LEAST_STATES, without_lemmas
 from .differences import Edit
-from .uses import Edits
+from .uses import Edits, Uses
 
 VIOLATIONS = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY, Verdict.DEADLOCK)
 
@@ -35,10 +35,10 @@ Search = Callable[[Problem, Target, Limits], CheckResult]
 
 
 class ProgressModel(Struct):
-    """A liveness or witness model, and the edits in its Init, Next and properties."""
+    """A liveness or witness model, and the edits that it uses."""
 
     entry: CatalogModel
-    edits: frozenset[Edit]
+    uses: Uses
     is_liveness: bool
 
     @property
@@ -103,7 +103,7 @@ class Progress:
         relevant = {
             edit for edit in relevant if not edit.is_new or edit in self._edits.replacements(problem, _roots(problem))
         }
-        return ProgressModel(entry, uses.anywhere, is_liveness) if relevant or uses.has_declaration else None
+        return ProgressModel(entry, uses, is_liveness) if relevant or uses.has_declaration else None
 
     def check(
         self, model: ProgressModel, searched: CheckResult, search: Search, modules: LoadedModules
@@ -152,7 +152,9 @@ class Progress:
         self.warnings.append(Notice(WarningKind.UNTESTED_EDIT, text, name, cure=f"try `comitia test {entry.name}`"))
 
     def using(self, edit: Edit, *, is_liveness: bool) -> tuple[str, ...]:
-        return tuple(model.name for model in self.passed if edit in model.edits and model.is_liveness == is_liveness)
+        return tuple(
+            model.name for model in self.passed if edit in model.uses.anywhere and model.is_liveness == is_liveness
+        )
 
 
 def _roots(problem: Problem) -> list[ir.Expr | None]:

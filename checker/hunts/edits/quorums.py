@@ -7,19 +7,23 @@ model assumes the same about its thresholds.
 from __future__ import annotations
 
 from collections.abc import Set
+from contextlib import suppress
 from typing import Any
 
 from ....model.diagnostics import SpecError, quantity
 from ....model.problem import Problem
 from ....model.semantics import ir
-from ....model.structs import Struct
+from ....model.structs import Struct, replace
+from ....model.values import show
 from ....model.warning_kinds import Notice, WarningKind
 from ...analysis.reachable import nodes_of
 from ...interactive.session import Session
-from ...targets.catalog import Target
+from ...targets.catalog import Suite, Target
 from ...targets.loading import LoadedModules
 from .differences import Edit
-from .uses import Edits
+from .growth import GROWN_SIZE
+from .original import in_original
+from .uses import Edits, Uses
 
 MOST_NODES = 15
 MOST_NODES_FOR_ALL_SUBSETS = 9
@@ -27,7 +31,7 @@ MOST_NODES_FOR_ALL_SUBSETS = 9
 only counts."""
 ALL = "set of all nodes"
 
-Quorums = Set[frozenset[Any]]
+Quorums = Set[frozenset[str]]
 
 
 class Rules(Struct):
@@ -107,25 +111,46 @@ RULES = {
 class QuorumReport(Struct):
     """What the edited rules do for up to MOST_NODES nodes."""
 
-    settled: frozenset[Edit] = frozenset()
-    """The edits that only change quorums, if those meet and can be formed at each size."""
+    rules: Rules
+    edits: frozenset[Edit]
+    """The edits that change nothing but quorums."""
+    unchanged: frozenset[int]
+    """The sizes at which the quorums are those of the original."""
     fault: str | None = None
-    """What is wrong at the first size where they do not, or why they cannot be evaluated."""
+    """What is wrong at the first size where they do not meet or cannot be formed, or why they have no value."""
     disjoint_in: str | None = None
     """The assignment of the nodes with which two quorums first fail to meet."""
+
+    @property
+    def settled(self) -> frozenset[Edit]:
+        """The edits that need no hunt at other sizes."""
+        return self.edits if self.fault is None else frozenset()
+
+    def leaves_unchanged(self, uses: Uses, target: Target, modules: LoadedModules) -> bool:
+        """Test whether a model uses only edits of the quorums, and has a size at which those are the original's."""
+        if uses.has_declaration or not uses.anywhere or not uses.anywhere <= self.edits:
+            return False
+        session = Session.open(target, modules)
+        try:
+            with session.active():
+                size = len(_as_set(session.value(session.expression(self.rules.nodes))))
+        except SpecError:  # a model of the user's own may name its nodes otherwise
+            return False
+        # Raft applies its rules to each membership too.
+        return self.unchanged.issuperset([size] if self.rules.is_byzantine else range(1, size + 1))
 
     def warnings(self) -> list[Notice]:
         cure = "correct the quorum rules, or accept this if you never run that size"
         return [] if self.fault is None else [Notice(WarningKind.UNSAFE_QUORUMS, self.fault, "quorums", cure=cure)]
 
 
-def check_quorums(protocol: str, target: Target, edits: Edits, modules: LoadedModules) -> QuorumReport | None:
+def check_quorums(original: Suite, target: Target, edits: Edits, modules: LoadedModules) -> QuorumReport | None:
     """Evaluate the rules in the model `target`. Return None if no edit changes them."""
-    rules = RULES.get(protocol)
+    rules = RULES.get(original.name)
     if rules is None:
         return None
-    session = Session.open(target, modules)
     try:
+        session = Session.open(target, modules)
         with session.active():
             formulas = [session.expression(f"{{Q \\in {{}} : {formula}}}") for formula in rules.kinds.values()]
     except SpecError:  # the copy has renamed a rule, or the model is about another module
@@ -133,21 +158,27 @@ def check_quorums(protocol: str, target: Target, edits: Edits, modules: LoadedMo
     if not edits.used_by(session.problem, formulas):
         return None
 
-    unavailable = None
+    report = QuorumReport(rules, _of_quorums_only(rules, session.problem, formulas, edits), frozenset())
+    is_comparable = not edits.uses(session.problem).has_declaration
     for size in range(1, MOST_NODES + 1):
         nodes = quantity(size, "node")
+        sized = target.with_constants((rules.assignment(size),))
         try:
-            quorums = _quorums(rules, Session.open(target.with_constants((rules.assignment(size),)), modules), size)
+            quorums = _quorums(rules, Session.open(sized, modules), size)
         except SpecError as error:
-            return QuorumReport(fault=f"the quorum rules cannot be evaluated with {nodes}: {error.message}")
+            return replace(report, fault=f"the quorum rules cannot be evaluated with {nodes}: {error.message}")
         if fault := _disjoint(rules, quorums, size):
-            return QuorumReport(fault=f"with {nodes}, {fault}", disjoint_in=rules.assignment(size))
-        if unavailable is None and (fault := _unavailable(rules, quorums, size)):
-            unavailable = QuorumReport(fault=f"with {nodes}, {fault}")
-    return unavailable or QuorumReport(_settled(rules, session.problem, formulas, edits))
+            return replace(report, fault=f"with {nodes}, {fault}", disjoint_in=rules.assignment(size))
+        if report.fault is None and (fault := _unavailable(rules, quorums, size)):
+            report = replace(report, fault=f"with {nodes}, {fault}")
+        if is_comparable and size <= GROWN_SIZE:
+            with suppress(SpecError):  # the configuration may not suit the original
+                if quorums == _quorums(rules, Session.open(in_original(sized, original.folder), modules), size):
+                    report = replace(report, unchanged=report.unchanged | {size})
+    return report
 
 
-def _settled(rules: Rules, problem: Problem, formulas: list[ir.Expr], edits: Edits) -> frozenset[Edit]:
+def _of_quorums_only(rules: Rules, problem: Problem, formulas: list[ir.Expr], edits: Edits) -> frozenset[Edit]:
     settled: set[Edit | None] = set()
     for definition in nodes_of(problem, *formulas):
         if isinstance(definition, ir.Definition) and definition.name in rules.definitions:
@@ -170,10 +201,11 @@ def _quorums(rules: Rules, session: Session, size: int) -> dict[str, Quorums]:
     formulas = {**rules.kinds, ALL: f"Q = {nodes}", "": "TRUE"}
     with session.active():
         texts = {kind: f"{{Q \\in ({sets}) : {formula}}}" for kind, formula in formulas.items()}
-        return {kind: _as_set(session.value(session.expression(text))) for kind, text in texts.items()}
+        values = {kind: _as_set(session.value(session.expression(text))) for kind, text in texts.items()}
+        return {kind: {frozenset(map(show, each)) for each in quorums} for kind, quorums in values.items()}
 
 
-def _as_set(value: object) -> Quorums:
+def _as_set(value: object) -> frozenset[Any]:
     assert isinstance(value, frozenset)
     return value
 
