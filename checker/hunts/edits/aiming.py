@@ -57,6 +57,8 @@ GROWN_UNITS = 2
 """The work of a hunt with more nodes. Its steps are slow, so it takes at most UNIT_STEPS."""
 MOST_GROWN = 2
 """The most hunts with more nodes, and the most with larger bounds."""
+FIXED_BOUNDS = {("pbft", None)}
+"""The models whose steps grow exponentially with their bounds. A NEW-VIEW of PBFTCore may hold any set of reports."""
 DISJOINT_UNITS = 4
 """The work of the hunt with nodes whose quorums do not meet."""
 REMOVAL_SHARE = 0.25
@@ -307,7 +309,8 @@ class CopyCheck:
         unreached = self._evidence.with_exercise(Exercise.NOT_REACHED, Exercise.IN_PROPERTY) - self._evidence.settled
         by_model: dict[str | None, list[CatalogHunt]] = {}
         for hunt, _ in self._evidence.visits:
-            if not unreached.isdisjoint(self._evidence.uses.get(hunt, Uses()).anywhere):
+            may_grow = self._original is not None and (self._original.name, hunt.model) not in FIXED_BOUNDS
+            if may_grow and not unreached.isdisjoint(self._evidence.uses.get(hunt, Uses()).anywhere):
                 by_model.setdefault(hunt.model, []).append(hunt)
         # The hunt with the most steps has the quickest ones.
         quickest = [max(users, key=lambda hunt: hunt.steps) for users in by_model.values()][:MOST_GROWN]

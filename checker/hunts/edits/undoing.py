@@ -49,6 +49,7 @@ class Undoing:
     def __init__(self, compared: Compared, edits: Edits, own: frozenset[Edit]) -> None:
         problem = self._problem = compared.problem
         assert problem.init is not None and problem.next is not None
+        self._edits = edits
         copies = _definitions(problem, problem.init, problem.next)
         originals = _definitions(problem, compared.init, compared.next)
         self._twins = {
@@ -100,6 +101,9 @@ class Undoing:
 
     def bodies_of(self, change: Change) -> tuple[ir.Expr, ...]:
         return tuple(body for body in self._bodies.values() if any(site.change == change for site in sites_in(body)))
+
+    def is_unedited(self, node: ir.Node) -> bool:
+        return self._edits.at(node.span) is None
 
     def affects(self, formula: ir.Node) -> bool:
         return not self._affected.isdisjoint(self._called_by(formula))
@@ -183,6 +187,7 @@ class _Rewriter:
         self._choose = choose
         self._switches = () if switch is None else (switch,)
         self._copies: dict[ir.Definition, ir.Definition] = {}
+        self._follows_calls = True
 
     def copy(self, value: Any) -> Any:
         match value:
@@ -190,7 +195,15 @@ class _Rewriter:
                 return tuple(map(self.copy, value))
             case Site():
                 return self.copy(self._choose(value))
-            case ir.Call() | ir.OperatorRef() if rewritten := self._undoing.rewritten(value.target):
+            case ir.Enabled() if self._follows_calls and self._undoing.is_unedited(value):
+                # Only the models of time have one. It says when a timer may expire, and is no rule of the protocol.
+                self._follows_calls = False
+                enabled = self.copy(value)
+                self._follows_calls = True
+                return enabled
+            case ir.Call() | ir.OperatorRef() if self._follows_calls and (
+                rewritten := self._undoing.rewritten(value.target)
+            ):
                 return self._use(value, self._definition(*rewritten, self._switches))
             case ir.Let():
                 # A LET may be copied several times, and its definitions may use the names around it.
