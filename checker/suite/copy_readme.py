@@ -65,7 +65,7 @@ In this folder:
 
 | command | what it does |
 |---|---|
-| `comitia check .` | looks for a violation, and compares the steps with the original's; that needs `origin.toml` |
+| `comitia check .` | looks for a violation, and tests each edit against the original; that needs `origin.toml` |
 {verify}| `comitia test --quick` | runs the suite's small entries. After an edit, `--record` updates their counts |
 | `comitia test --strict` | runs all entries, which takes much longer |
 """

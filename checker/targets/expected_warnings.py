@@ -12,7 +12,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Doubt, Notice, WarningKind
 
 OTHER = "other"
 UNRECORDABLE = (WarningKind.HUNTS_LEFT_OUT, WarningKind.FALLBACK)
@@ -20,7 +20,7 @@ UNRECORDABLE = (WarningKind.HUNTS_LEFT_OUT, WarningKind.FALLBACK)
 KINDS = tuple(kind.key for kind in WarningKind if kind not in UNRECORDABLE)
 UNREAD = ("switched_off",)
 """The keys that a stored suite may have, and that no warning matches."""
-OF_COPIES = frozenset({WarningKind.UNTESTED_EDIT.key, WarningKind.FAILED_PROOF.key})
+OF_COPIES = frozenset(kind.key for kind in WarningKind if kind.doubt is Doubt.EDIT)
 """The keys of the warnings that only `check` gives, since the run of a suite compares no copy with its original."""
 OF_PARTS = (WarningKind.FALSE_PREMISE, WarningKind.CONSTANT)
 """These kinds are advice about part of a property, and doubts about a whole one. The advice has its own topic."""

@@ -70,7 +70,7 @@ def test_the_protocol_passes(protocol):
     result = comitia.check(protocol)
     assert result.passed
     assert not result.checked.left_out
-    ((modules, further_scopes),) = result.checked.sampled_modules.items()
+    modules, further_scopes = next(iter(result.checked.sampled_modules.items()))
     assert FOLLOWED_MODULES[protocol] in modules.split(", ")
     for scopes in (result.checked.sampled, further_scopes):
         sizes = {int(scope.split()[0]) for scope in scopes}

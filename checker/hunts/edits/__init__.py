@@ -5,27 +5,37 @@ hunts of a copy evaluate the original on their steps, and start most walks from 
 has failed, they prefer the states after a broken lemma. `compiled/runtime/hunt/suspicion.hpp` does both. A new step is
 no finding, since a safe variant has some too.
 
-1. Before the search, a survey finds the models and proofs that use each edit.
-2. The hunts that use an edit run first. One whose formulas, configuration, entry and options are unchanged takes a
-   tenth of its steps.
-3. The proofs are repeated for the actions that have changed.
-4. The saved steps go to further hunts, which repeat with other seeds those that have met a new step, or else all that
+1. Before the search, a survey finds the models that use each edit.
+2. Edited quorum rules are evaluated for each size of the cluster.
+3. The hunts that use an edit run first. One whose formulas, configuration, entry and options are unchanged takes a
+   tenth of its steps. So does one at whose size the edited quorums are the original's.
+4. If quorums do not meet at some size, one hunt takes that size.
+5. The liveness and witness models that use an edit run.
+6. The proofs are repeated for the actions that have changed.
+7. The saved steps go to further hunts, which repeat with other seeds those that have met a new step, or else all that
    use an edit. Raft and PBFT get some more, and so do the edits in a failed proof. If that proof's constants have
-   larger numbers than the model, one hunt takes those. An edit that may add steps gets more nodes.
-   The search for harm has longer further hunts.
+   larger numbers than the model, one hunt takes those. An edit that may add steps gets more nodes, and one that no walk
+   has reached gets larger bounds.
+8. Walks in the original look for the steps that the edits remove.
 
-An edit of the steps is *tested* if a walk has taken a new step that needs it, or if it only removes steps. If the walks
-meet no such step, a proof for any size suffices only for a definition that has become stricter.
+An *edit* is a definition that differs, and each conjunct or disjunct in which it differs is a *change*. An edit of the
+steps is *tested* if each change is. One that may add steps needs a walk with a new step that needs it. Without that, a
+proof for any size suffices only for a stricter definition, or for quorums that still meet. One that removes a step of a
+hunt must also remove one of a liveness model.
 
 origins: finds the original, also that of an earlier release.
 differences: recognises a copy, and lists the definitions that differ.
 uses: finds the edits that a model uses.
 shapes: compares formulas by their structure.
 original: adds the original's Init and Next to a model of the copy.
-probes: tells which edit a new step needs.
-growth: adds nodes to a hunt.
-new_steps: describes a new step for the report.
+alignment: splits an edit into its changes.
+undoing: rewrites formulas with some changes undone.
+probes: tells which change a new or removed step needs.
+new_steps: confirms a new step, and describes it for the report.
+quorums: evaluates edited quorum rules.
+progress, removals: run the liveness and witness models, and find the changes that those do not test.
+growth, further: enlarge a hunt, and choose the further hunts.
 changes, proofs: decide which part of a proof must be repeated, and run it.
 evidence: decides whether each edit is tested.
-aiming: decides which hunts get how many steps, and summarises them. `hunts/sampling.py` calls it.
+aiming: runs all this for `hunts/sampling.py`, and summarises it.
 """

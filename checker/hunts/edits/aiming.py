@@ -2,8 +2,6 @@
 
 The listed hunts come first. One that is just as in the original, which passes it, takes few steps. The others watch for
 signs of harm. *Further* hunts then repeat the most promising ones with other seeds.
-
-Work is measured in *units*. A unit is one listed hunt, up to UNIT_STEPS, since these take about the same time.
 """
 
 from __future__ import annotations
@@ -26,44 +24,27 @@ from ...results.signs import Signs
 from ...targets.catalog import CatalogHunt, CatalogModel, Suite, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules
+from . import further
 from .alignment import Change
 from .differences import by_file, config_words, copied_protocol, edits_of
 from .evidence import Evidence, Visit
-from .growth import cluster_size, grown, with_constants, with_larger_bounds
 from .new_steps import are_new, first_new_step, new_step_of
 from .original import ORIGINAL, Compared, NotComparable, in_original, with_original
 from .origins import original_of
 from .probes import PROBE, Probes
 from .progress import Progress, ProgressModel
-from .proofs import Proofs, larger_constants
+from .proofs import Proofs
 from .quorums import MOST_NODES, QuorumReport, check_quorums
 from .removals import Removals
 from .undoing import own_edits
 from .uses import Edits, Uses, own_files
 
-UNIT_STEPS = 1_000_000
 BRIEF_SHARE = 0.1
 """The share of its steps that a hunt takes if no edit affects it. The further hunts get the rest."""
 FURTHER_UNITS = {"raft": 2, "pbft": 1}
 """The additional work of the further hunts. The checks of the other protocols have no time to spare."""
 HARM_UNITS = 4
 """The work of the further hunts after a lemma has failed. The check fails then anyway."""
-PROOF_UNITS = 2
-"""The work of the hunt with the constants of a failed proof."""
-FAILED_STEP_UNITS = 6
-FAILED_STEP_HUNTS = 3
-"""So much more work goes to so many of the hunts that have met a new step of an edit whose proof fails."""
-GROWN_UNITS = 2
-"""The work of a hunt with more nodes. Its steps are slow, so it takes at most UNIT_STEPS."""
-MOST_GROWN = 2
-"""The most hunts with more nodes, and the most with larger bounds."""
-FIXED_BOUNDS = {("pbft", None)}
-"""The models whose steps grow exponentially with their bounds. A NEW-VIEW of PBFTCore may hold any set of reports."""
-DISJOINT_UNITS = 4
-"""The work of the hunt with nodes whose quorums do not meet."""
-REMOVAL_SHARE = 0.25
-"""The share of a hunt's steps in which it looks for removed steps. Those of a liveness model take LIVENESS_STEPS."""
-LIVENESS_STEPS = 200_000
 PROOF_SECONDS = 4
 """For each listed hunt, the allowance for the proofs, in the `seconds` of their entries."""
 UNKNOWN_ORIGINAL = "the original is unknown, since `origin.toml` is missing, or is that of no release"
@@ -230,41 +211,17 @@ class CopyCheck:
     def find_blocking_changes(
         self, configure: Callable[[CatalogHunt], Configuration], modules: LoadedModules, walk: Walk
     ) -> None:
-        """Find the changes that remove a step of a hunt, but none of a liveness model.
-
-        A change of an effect replaces steps by others. It counts only if a liveness model could have shown its harm.
-        """
-        evidence = self._evidence
-        changes = {
-            change
-            for change in evidence.removing_changes()
-            if change.edit not in evidence.settled
-            and (
-                evidence.changes_of(change.edit).get(change) is not Exercise.EXERCISED
-                or self.progress.using(change.edit, is_liveness=True)
-            )
-        }
-        if self._original is None or not changes:
-            return
-        removals = Removals(self._edits, self._original.folder, modules, walk)
-        for model in self.progress.passed:
-            if model.is_liveness:
-                wanted = {change for change in changes if change.edit in model.uses.anywhere}
-                changes -= removals.met_in(model.entry.target(), wanted, LIVENESS_STEPS)
-        for hunt, visit in evidence.visits:
-            if not visit.is_further and (wanted := changes.intersection(visit.removing) - evidence.blocking):
-                steps = ceil(min(hunt.steps, UNIT_STEPS) * REMOVAL_SHARE)
-                evidence.blocking |= removals.met_in(configure(hunt).target, wanted, steps)
+        if self._original is not None:
+            removals = Removals(self._edits, self._original.folder, modules, walk)
+            self._evidence.blocking = removals.blocking_changes(self._evidence, self.progress, configure)
 
     # --- further hunts ------------------------------------------------------------------------------------------------
 
-    def hunts_of_disjoint_quorums(self) -> list[tuple[CatalogHunt, int]]:
+    def hunts_of_disjoint_quorums(self) -> further.Planned:
         """Return a hunt with the fewest nodes whose quorums do not meet, if there is such a number."""
-        own = [hunt for hunt in self._model.hunts if hunt.model is None]
-        if self._quorums is None or self._quorums.disjoint_in is None or not own:
+        if self._quorums is None or self._quorums.disjoint_in is None:
             return []
-        hunt = with_constants(max(own, key=cluster_size), (self._quorums.disjoint_in,))
-        return [(hunt, min(hunt.steps, UNIT_STEPS) * DISJOINT_UNITS)]
+        return further.with_nodes(self._model, self._quorums.disjoint_in)
 
     def prove(self) -> None:
         removing = self._evidence.removing()
@@ -272,67 +229,20 @@ class CopyCheck:
 
     def further_hunts(
         self, model: Problem, load: Callable[[CatalogHunt], Problem | None], *, checks_lemmas: bool
-    ) -> list[tuple[CatalogHunt, int]]:
-        """Choose the hunts that follow the listed ones, each with its steps. `model` is the checked one."""
-        suspects = [(hunt, visit.signs) for hunt, visit in self._evidence.visits if _has_sign(visit)]
-        # Walks reach a deep new step late, so they have taken the fewest steps after it.
-        suspects.sort(key=lambda suspect: (not suspect[1].has_broken_lemma, -suspect[1].level))
-        affected = [hunt for hunt, visit in self._evidence.visits if visit.reads_edit and not visit.is_brief]
-        hunts = list(dict.fromkeys([*self._failed, *(hunt for hunt, _ in suspects)] or affected))
+    ) -> further.Planned:
+        """Choose the hunts that follow the listed ones. `model` is the checked one."""
+        evidence = self._evidence
         if not checks_lemmas:
-            return _shares(hunts, HARM_UNITS)
-        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief and not visit.reads_edit for _, visit in self._evidence.visits)
-        units = FURTHER_UNITS.get(self._original.name if self._original else "", 0) + saved
-        steps = Counter(dict(self._hunts_of_failed_proof(model)))
-        steps.update(dict(self._grown_hunts()))
-        steps.update(dict(self._longer_hunts(load)))
-        steps.update(dict(_shares(hunts, units)))
+            return further.promising(evidence, self._failed, HARM_UNITS)
+        protocol = self._original.name if self._original else ""
+        saved = (1 - BRIEF_SHARE) * sum(visit.is_brief and not visit.reads_edit for _, visit in evidence.visits)
+        steps: Counter[CatalogHunt] = Counter()
+        if self._proofs.failure is not None:
+            steps.update(dict(further.for_failed_proof(evidence, self._proofs.failure, self._model, model)))
+        steps.update(dict(further.with_more_nodes(evidence)))
+        steps.update(dict(further.for_unreached_changes(evidence, protocol, load)))
+        steps.update(dict(further.promising(evidence, self._failed, FURTHER_UNITS.get(protocol, 0) + saved)))
         return list(steps.items())
-
-    def _grown_hunts(self) -> list[tuple[CatalogHunt, int]]:
-        """Return a hunt with more nodes for each model in which an edit may add a step or weaken a rule.
-
-        One new step does not excuse an edit, and neither does a proof, which may cover other properties. Quorums
-        that meet at each size are excused.
-        """
-        edits = self._evidence.reports.keys() - self._evidence.removing() - self._evidence.settled
-        by_model: dict[str | None, list[CatalogHunt]] = {}
-        for hunt, _ in self._evidence.visits:
-            uses = self._evidence.uses.get(hunt, Uses())
-            if uses.has_declaration or not edits.isdisjoint(uses.anywhere):
-                by_model.setdefault(hunt.model, []).append(hunt)
-        hunts = list(filter(None, (grown(max(users, key=cluster_size)) for users in by_model.values())))
-        return [(hunt, min(hunt.steps * GROWN_UNITS, UNIT_STEPS)) for hunt in hunts[:MOST_GROWN]]
-
-    def _longer_hunts(self, load: Callable[[CatalogHunt], Problem | None]) -> list[tuple[CatalogHunt, int]]:
-        """Return a hunt with larger bounds for each model in which no walk has reached a change."""
-        unreached = self._evidence.with_exercise(Exercise.NOT_REACHED, Exercise.IN_PROPERTY) - self._evidence.settled
-        by_model: dict[str | None, list[CatalogHunt]] = {}
-        for hunt, _ in self._evidence.visits:
-            may_grow = self._original is not None and (self._original.name, hunt.model) not in FIXED_BOUNDS
-            if may_grow and not unreached.isdisjoint(self._evidence.uses.get(hunt, Uses()).anywhere):
-                by_model.setdefault(hunt.model, []).append(hunt)
-        # The hunt with the most steps has the quickest ones.
-        quickest = [max(users, key=lambda hunt: hunt.steps) for users in by_model.values()][:MOST_GROWN]
-        hunts = (with_larger_bounds(hunt, problem.assigned) for hunt in quickest if (problem := load(hunt)))
-        return [(hunt, min(hunt.steps, UNIT_STEPS)) for hunt in hunts if hunt is not None]
-
-    def _hunts_of_failed_proof(self, model: Problem) -> list[tuple[CatalogHunt, int]]:
-        """Return the hunts that have exercised the edits of a failed proof, and one with its larger constants."""
-        failure = self._proofs.failure
-        if failure is None:
-            return []
-        suspects = [
-            (hunt, visit)
-            for hunt, visit in self._evidence.visits
-            if any(change.edit in failure.edits and result is Exercise.EXERCISED for change, result in visit.exercises)
-        ]
-        suspects.sort(key=lambda suspect: -suspect[1].signs.level)
-        further = _shares([hunt for hunt, _ in suspects[:FAILED_STEP_HUNTS]], FAILED_STEP_UNITS)
-        if constants := larger_constants(failure.proof, model):
-            steps = self._model.hunts[0].steps
-            further.append((CatalogHunt(constants, steps), min(steps, UNIT_STEPS) * PROOF_UNITS))
-        return further
 
     # --- the result ---------------------------------------------------------------------------------------------------
 
@@ -402,16 +312,6 @@ def _walk_with_probes(
 
 def _short_name(model: CatalogModel) -> str:
     return model.name.rpartition("/")[2]
-
-
-def _has_sign(visit: Visit) -> bool:
-    return bool(visit.signs.level or visit.signs.failure or visit.signs.has_broken_lemma)
-
-
-def _shares(hunts: list[CatalogHunt], units: float) -> list[tuple[CatalogHunt, int]]:
-    """Divide some work among the first hunts. Each is loaded again, which needs about a unit to pay."""
-    chosen = hunts[: round(units)]
-    return [(hunt, round(min(hunt.steps, UNIT_STEPS) * units / len(chosen))) for hunt in chosen]
 
 
 def _untested_warning(edit: EditReport) -> Notice:

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Set
 
 from ....model.diagnostics import SpecError
+from ....model.files import read_data
 from ....model.modules.closure import load_closure
 from ....model.modules.library import Library
 from ....model.problem import Problem
@@ -24,8 +25,10 @@ from ...control.interface import Limits
 from ...results.check_result import CheckResult, Verdict
 from ...targets.catalog import CatalogModel, Suite, Target
 from ...targets.loading import LoadedModules, load_problem
+from ...targets.settings import add_goals
 from ..lemmas import GROWTH, LEAST_STATES, without_lemmas
 from .differences import Edit
+from .undoing import own_edits
 from .uses import Edits, Uses
 
 VIOLATIONS = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY, Verdict.DEADLOCK)
@@ -74,7 +77,7 @@ class Progress:
                     known[family] = self._examine(entry, modules, harmless, only_adding)
             except SpecError as error:
                 known[family] = None
-                if _is_witness(entry) or self._was_liveness(entry):
+                if _is_witness(entry) or self._may_be_liveness(entry):
                     self._leave_out(entry, error.message)
             if model := known.get(family):
                 yield replace(model, entry=entry)
@@ -84,9 +87,9 @@ class Progress:
         names = load_closure(module, Library(module, entry.library)).names
         return any(f"{name}.tla" in self._edits.files for name in names)
 
-    def _was_liveness(self, entry: CatalogModel) -> bool:
+    def _may_be_liveness(self, entry: CatalogModel) -> bool:
         """Test whether a model that cannot be loaded may have a temporal property."""
-        return entry.temporal_property is not None or "PROPERT" in (entry.root / entry.config).read_text("latin-1")
+        return entry.temporal_property is not None or b"PROPERT" in read_data(entry.root / entry.config)
 
     def _examine(
         self, entry: CatalogModel, modules: LoadedModules, harmless: Set[Edit], only_adding: Set[Edit]
@@ -98,11 +101,8 @@ class Progress:
         is_liveness = entry.violated is None and bool(is_temporal)
         if not (is_liveness or _is_witness(entry)):
             return None
-        relevant = uses.anywhere - harmless - (frozenset() if is_liveness else only_adding)
-        # The helpers of an edit count only through it.
-        relevant = {
-            edit for edit in relevant if not edit.is_new or edit in self._edits.replacements(problem, _roots(problem))
-        }
+        own = own_edits(problem, self._edits, uses.in_behaviour) | (uses.anywhere - uses.in_behaviour)
+        relevant = own - harmless - (frozenset() if is_liveness else only_adding)
         return ProgressModel(entry, uses, is_liveness) if relevant or uses.has_declaration else None
 
     def check(
@@ -114,8 +114,6 @@ class Progress:
         try:
             loaded = load_problem(target, modules)
             if entry.reachable:
-                from ...targets.settings import add_goals
-
                 add_goals(loaded, list(entry.reachable))
             checks_deadlock = model.is_liveness and loaded.check_deadlock
             problem = replace(without_lemmas(loaded, target), goals=loaded.goals, check_deadlock=checks_deadlock)
@@ -155,10 +153,6 @@ class Progress:
         return tuple(
             model.name for model in self.passed if edit in model.uses.anywhere and model.is_liveness == is_liveness
         )
-
-
-def _roots(problem: Problem) -> list[ir.Expr | None]:
-    return [problem.init, problem.next]
 
 
 def _is_witness(entry: CatalogModel) -> bool:

@@ -1,112 +1,30 @@
 """Tests the check of a copy on a tiny protocol, which stands in for a bundled one."""
 
-import json
-import shutil
 from pathlib import Path
 
 import comitia
 import pytest
-from comitia.checker.hunts.edits import origins, proofs
-from comitia.checker.targets.catalog import Suite
-from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
+from comitia.checker.hunts.edits import proofs
 
 from ...support import run
+from .tank import (
+    ANY_SIZE,
+    BOTH_PROVERS,
+    FILES,
+    FINITE,
+    NEEDS_SEVEN_TURNS,
+    ONE_MORE,
+    PROOF,
+    add_entry,
+    add_proof,
+    check,
+    copy,
+    edit,
+    exercises,
+    proved_actions,
+)
 
-TANK = r"""EXTENDS Naturals
-CONSTANT Top
-VARIABLES level, turns
-Init == level = 0 /\ turns = 0
-MayFill == level < 3
-Fill(n) == MayFill /\ level' = level + n /\ UNCHANGED turns
-Drain == level > 0 /\ level' = level - 1 /\ UNCHANGED turns
-Turn == turns < Top /\ turns' = turns + 1 /\ UNCHANGED level
-Next == Fill(1) \/ Drain \/ Turn
-Spare == 0
-Highest == 4
-Margin == level < 6
-NoSpill == level < 8
-FewTurns == turns < 9"""
-MODULES = {
-    "Tank": TANK,
-    "MCTank": "EXTENDS Tank\nStep == IF level = 0 THEN Fill(1) ELSE level > 0 /\\ Next",
-    "TankProof": r"""EXTENDS Tank
-ASSUME Top \in Nat
-TypeOK == level \in Nat /\ turns \in Nat
-Low == level <= Highest
-Inv == TypeOK /\ Low""",
-    "Gauge": "EXTENDS Naturals\nCONSTANT Top\nVARIABLE x\nInit == x = 0\nNext == x' = (x + 1) % Top\nLow == x < 9",
-}
-FILES = {
-    **{f"{name}.tla": f"---- MODULE {name} ----\n{body}\n====" for name, body in MODULES.items()},
-    "MCTank.cfg": "INIT Init NEXT Step CONSTANT Top = 1 INVARIANTS Margin NoSpill FewTurns",
-    "TankProof.cfg": "INIT Init NEXT Next CONSTANT Top = 1",
-    "Gauge.cfg": "INIT Init NEXT Next CONSTANT Top = 2 INVARIANT Low",
-    "origin.toml": 'digest = "1"',
-    "models.toml": """lemmas = ["Margin"]
-[[model]]
-name = "standard"
-module = "MCTank.tla"
-check_default = true
-hunts = [{ steps = 5_000, constants.Top = 4 }, { steps = 5_000, model = "gauge", constants.Top = 5 }]
-[[model]]
-name = "gauge"
-module = "Gauge.tla"
-""",
-}
-PROOF = '[[proof]]\nname = "bounded"\nmodule = "TankProof.tla"\ninvariant = "Inv"\nimplies = ["NoSpill"]\nseconds = 1\n'
-FINITE = "constants.Top = 6\nmax_integer = 9\n"
-ANY_SIZE = "any_size = true\n"
-BOTH_PROVERS = pytest.mark.parametrize("options", [FINITE, ANY_SIZE], ids=["finite", "any-size"])
-NEEDS_SEVEN_TURNS = "Tank.tla", "level > 0", r"level + turns \div 7 > 0"
-ONE_MORE = "Tank.tla", "level < 3", r"level < 3 + turns \div 4"
-
-
-@pytest.fixture(autouse=True)
-def copy(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    bundled = tmp_path / "bundled"
-    (bundled / "tank").mkdir(parents=True)
-    for name, text in FILES.items():
-        (bundled / "tank" / name).write_text(text)
-    shutil.copytree(bundled / "tank", "mine")
-    monkeypatch.setitem(FOLLOWED_MODULES, "tank", "Tank")
-    monkeypatch.setattr(origins, "specs_folder", lambda: bundled)
-    monkeypatch.setattr(origins, "bundled_suite", lambda name: Suite(name, bundled))
-
-
-def edit(file, old, new):
-    path = Path("mine", file)
-    assert old in path.read_text()
-    path.write_text(path.read_text().replace(old, new))
-
-
-def add_proof(options=FINITE, seconds=1):
-    for folder in ("bundled/tank", "mine"):
-        entry = PROOF.replace("seconds = 1", f"seconds = {seconds}")
-        Path(folder, "models.toml").write_text(FILES["models.toml"] + entry + options)
-
-
-def exercises(report):
-    return {each["name"]: each["exercise"] for each in report["comparison"]["edits"]}
-
-
-def proved_actions(report):
-    """Return the actions of the only proof, or None for the whole. The proof of all actions must agree."""
-    (proof,) = report["comparison"]["proof_reports"]
-    assert proof["answer"] == "proved"
-    assert run("prove", "inductive", "mine/bounded").exit_code == 0
-    return proof["actions"]
-
-
-def check(*options, exit_code=None):
-    """Return the output on one line, and the JSON report. By default, only an open edit may keep it from passing."""
-    result = run("check", "mine", "--json", "report.json", *options)
-    report = json.loads(Path("report.json").read_text())
-    if exit_code is None:
-        is_open = "not tested" in result.output or "not proved" in report["comparison"]["proofs"].values()
-        exit_code = 3 if is_open else 0
-    assert result.exit_code == exit_code, result.output
-    return " ".join(result.output.split()), report
+__all__ = ["copy"]
 
 
 def test_an_unchanged_copy_takes_few_steps(compiler):
@@ -190,8 +108,7 @@ def test_a_pass_says_what_was_compared(compiler, edits, line):
 
 @pytest.mark.pinned
 def test_an_error_in_the_original_is_reported_and_is_no_finding(compiler):
-    Path("bundled/tank/Tank.tla").write_text(FILES["Tank.tla"].replace("level < 3", r"6 \div (3 - level) > 0"))
-    edit("Tank.tla", "MayFill ==", "Unused == 0\nMayFill ==")
+    Path("bundled/tank/Tank.tla").write_text(FILES["Tank.tla"].replace("level < 3", r"6 \div (2 - level) > 0"))
     output, _ = check()
     assert "some steps were not compared: the original cannot be evaluated" in output
 
@@ -202,7 +119,7 @@ def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compile
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 4")
     output, report = check(exit_code=12)
     assert output.startswith(
-        "progress: the edit of MayFill in Tank.tla is used by models: standard; no proof "
+        "progress: the edit of MayFill in Tank.tla is used by models: standard "
         "progress: the complete search passed: 8 states the lemma Margin is violated with Top = 4"
     )
     assert (report["violated"], report["lemmas"]["has_harm"]) == ("NoSpill", True)
@@ -215,7 +132,7 @@ def test_each_edit_is_judged_alone(compiler):
     edit(*ONE_MORE)
     edit(*NEEDS_SEVEN_TURNS)
     edit("Tank.tla", "Turn == turns < Top", "Turn == IsCalm /\\ turns < Top")
-    edit("Tank.tla", "Init ==", "IsCalm == level # 2\nInit ==")
+    edit("Tank.tla", "Init ==", "IsCalm == level # 7\nInit ==")
     edit("Tank.tla", "Spare == 0", "Spare == 1")
     edit("Tank.tla", "turns < 9", "turns < 8")
     output, report = check("--workers", "1", exit_code=3)
@@ -238,7 +155,7 @@ Next == Splash \/ Leak \/ """
     edit("Tank.tla", "Next == ", actions)
     edit("Tank.tla", r"level = 0 /\ turns", r"level \in 0..1 /\ turns")
     edit("MCTank.cfg", "NEXT Step", "NEXT Next")
-    expected = {"Init": "exercised", "Splash": "exercised", "Leak": "not reached", "Next": "exercised"}
+    expected = {"Init": "exercised", "Splash": "exercised", "Leak": "not reached", "Next": "not reached"}
     assert exercises(check()[1]) == expected
 
 
@@ -296,8 +213,8 @@ def test_a_rule_that_has_moved_to_a_new_module_is_judged(compiler, rule, exercis
 @pytest.mark.parametrize(
     ("helper", "call", "exercise"),
     [
-        ("Below(n) == level < n", "Below(3)", "only removes steps"),
-        ("Raised(n) == n", "Raised(level) < 3", "only removes steps"),
+        ("Below(n) == level < n", "Below(3)", "equivalent"),
+        ("Raised(n) == n", "Raised(level) < 3", "equivalent"),
         ("Below(n) == level < n", "Below(4)", "exercised"),
     ],
     ids=["guard", "value", "other-argument"],
@@ -433,7 +350,7 @@ def test_a_proof_for_any_size_covers_a_stricter_rule(compiler, options, exit_cod
     add_proof(options)
     for folder in ("bundled/tank", "mine"):
         Path(folder, "Tank.tla").write_text(FILES["Tank.tla"].replace("== MayFill", "== (MayFill <=> TRUE)"))
-    edit("Tank.tla", "level < 3", r"level < 3 /\ level # 2")
+    edit("Tank.tla", "level < 3", r"level < 3 /\ level # 7")
     _, report = check("--strict", exit_code=exit_code)
     assert (exercises(report), proved_actions(report)) == ({"MayFill": "narrows"}, ["Fill"])
 
@@ -474,7 +391,7 @@ def test_an_edit_of_what_the_release_has_proved_needs_the_whole_proof(options, c
 @pytest.mark.parametrize(("seconds", "answers"), [(6, {"bounded": "proved"}), (7, {})])
 def test_an_edit_that_only_removes_steps_gets_only_a_quick_proof(compiler, seconds, answers):
     add_proof(seconds=seconds)
-    edit("Tank.tla", "level < 3", r"level < 3 /\ level # 2")
+    edit("Tank.tla", "level < 3", r"level < 3 /\ level # 7")
     assert check("--strict")[1]["comparison"]["proofs"] == answers
 
 
@@ -495,11 +412,26 @@ def test_a_proof_that_needs_too_much_work_is_neither_proved_nor_failed(monkeypat
 
 
 @pytest.mark.pinned
-def test_a_proof_for_any_size_that_is_left_out_is_in_the_first_line(compiler):
+def test_a_proof_that_is_left_out_is_a_doubt_of_its_own(compiler):
     add_proof(ANY_SIZE, seconds=100)
     edit(*ONE_MORE)
-    advice = "(try `comitia prove inductive mine/bounded`)"
-    assert f"no error found, but the edit of MayFill is not proved for any size {advice}" in check("--strict")[0]
+    output, _ = check(exit_code=3)
+    assert "inconclusive (edit bounded not run)" in output
+    assert "try `comitia prove inductive mine/bounded`" in output
+    check("--accept", "edit bounded not run", exit_code=0)
+    add_proof(ANY_SIZE)
+    edit("Tank.tla", "level < 3 +", "level < 4 +")
+    assert "inconclusive (edit bounded)" in check("--accept", "edit bounded not run", exit_code=3)[0]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("seconds", "exit_code"), [((1, 100), 0), ((100, 1), 3)], ids=["stronger", "weaker"])
+def test_only_a_stronger_proof_excuses_one_that_is_left_out(compiler, seconds, exit_code):
+    add_proof(ANY_SIZE, seconds[0])
+    finite = PROOF.replace("bounded", "finite").replace("seconds = 1", f"seconds = {seconds[1]}") + FINITE
+    add_entry(finite.replace('["NoSpill"]', '["NoSpill", "Margin"]'))
+    edit(*ONE_MORE)
+    assert set(check(exit_code=exit_code)[1]["comparison"]["proofs"].values()) == {"proved", "not run"}
 
 
 @pytest.mark.pinned
@@ -511,8 +443,8 @@ def test_nothing_is_proved_if_a_model_replaces_a_new_helper(compiler):
     assert "bounded is not run: a model's configuration replaces Extra" in check()[0]
 
 
-def test_a_missing_prover_fails_no_check(compiler, monkeypatch):
+def test_a_missing_prover_is_a_doubt(compiler, monkeypatch):
     monkeypatch.setattr(proofs, "find_spec", lambda _name: None)
     add_proof()
     edit(*ONE_MORE)
-    assert "bounded is not run" in check("--strict")[0]
+    assert "was not run, since the prover is not installed" in check(exit_code=3)[0]

@@ -1,0 +1,107 @@
+"""Chooses the *further* hunts of a copy, which follow the listed ones, and their steps.
+
+Work is measured in *units*. A unit is one listed hunt, up to UNIT_STEPS, since these take about the same time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ....model.problem import Problem
+from ...results.check_result import Exercise
+from ...targets.catalog import CatalogHunt, CatalogModel
+from .evidence import Evidence, Visit
+from .growth import cluster_size, grown, with_constants, with_larger_bounds
+from .proofs import Outcome, larger_constants
+from .uses import Uses
+
+UNIT_STEPS = 1_000_000
+PROOF_UNITS = 2
+"""The work of the hunt with the constants of a failed proof."""
+FAILED_STEP_UNITS = 6
+FAILED_STEP_HUNTS = 3
+"""So much more work goes to so many of the hunts that have met a new step of an edit whose proof fails."""
+GROWN_UNITS = 2
+"""The work of a hunt with more nodes. Its steps are slow, so it takes at most UNIT_STEPS."""
+MOST_GROWN = 2
+"""The most hunts with more nodes, and the most with larger bounds."""
+FIXED_BOUNDS = {("pbft", None)}
+"""The models whose steps grow exponentially with their bounds. A NEW-VIEW of PBFTCore may hold any set of reports."""
+DISJOINT_UNITS = 4
+"""The work of the hunt with nodes whose quorums do not meet."""
+
+Planned = list[tuple[CatalogHunt, int]]
+"""Hunts, each with its steps."""
+
+
+def promising(evidence: Evidence, failed: list[CatalogHunt], units: float) -> Planned:
+    """Repeat the hunts that have failed or met a sign of harm, or else all that use an edit."""
+    suspects = [(hunt, visit.signs) for hunt, visit in evidence.visits if _has_sign(visit)]
+    # Walks reach a deep new step late, so they have taken the fewest steps after it.
+    suspects.sort(key=lambda suspect: (not suspect[1].has_broken_lemma, -suspect[1].level))
+    affected = [hunt for hunt, visit in evidence.visits if visit.reads_edit and not visit.is_brief]
+    return _shares(list(dict.fromkeys([*failed, *(hunt for hunt, _ in suspects)] or affected)), units)
+
+
+def with_nodes(model: CatalogModel, assignment: str) -> Planned:
+    """Return the model's largest hunt, with the nodes whose quorums do not meet."""
+    own = [hunt for hunt in model.hunts if hunt.model is None]
+    if not own:
+        return []
+    hunt = with_constants(max(own, key=cluster_size), (assignment,))
+    return [(hunt, min(hunt.steps, UNIT_STEPS) * DISJOINT_UNITS)]
+
+
+def with_more_nodes(evidence: Evidence) -> Planned:
+    """Return a hunt with more nodes for each model in which an edit may add a step or weaken a rule.
+
+    One new step does not excuse an edit, and neither does a proof, which may cover other properties. Quorums
+    that meet at each size are excused.
+    """
+    edits = evidence.reports.keys() - evidence.removing() - evidence.settled
+    by_model: dict[str | None, list[CatalogHunt]] = {}
+    for hunt, _ in evidence.visits:
+        uses = evidence.uses.get(hunt, Uses())
+        if uses.has_declaration or not edits.isdisjoint(uses.anywhere):
+            by_model.setdefault(hunt.model, []).append(hunt)
+    hunts = list(filter(None, (grown(max(users, key=cluster_size)) for users in by_model.values())))
+    return [(hunt, min(hunt.steps * GROWN_UNITS, UNIT_STEPS)) for hunt in hunts[:MOST_GROWN]]
+
+
+def for_unreached_changes(evidence: Evidence, protocol: str, load: Callable[[CatalogHunt], Problem | None]) -> Planned:
+    """Return a hunt with larger bounds for each model in which no walk has reached a change."""
+    unreached = evidence.with_exercise(Exercise.NOT_REACHED, Exercise.IN_PROPERTY) - evidence.settled
+    by_model: dict[str | None, list[CatalogHunt]] = {}
+    for hunt, _ in evidence.visits:
+        may_grow = (protocol, hunt.model) not in FIXED_BOUNDS
+        if may_grow and not unreached.isdisjoint(evidence.uses.get(hunt, Uses()).anywhere):
+            by_model.setdefault(hunt.model, []).append(hunt)
+    # The hunt with the most steps has the quickest ones.
+    quickest = [max(users, key=lambda hunt: hunt.steps) for users in by_model.values()][:MOST_GROWN]
+    hunts = (with_larger_bounds(hunt, problem.assigned) for hunt in quickest if (problem := load(hunt)))
+    return [(hunt, min(hunt.steps, UNIT_STEPS)) for hunt in hunts if hunt is not None]
+
+
+def for_failed_proof(evidence: Evidence, failure: Outcome, entry: CatalogModel, model: Problem) -> Planned:
+    """Return the hunts that have exercised the edits of a failed proof, and one with its larger constants."""
+    suspects = [
+        (hunt, visit)
+        for hunt, visit in evidence.visits
+        if any(change.edit in failure.edits and result is Exercise.EXERCISED for change, result in visit.exercises)
+    ]
+    suspects.sort(key=lambda suspect: -suspect[1].signs.level)
+    further = _shares([hunt for hunt, _ in suspects[:FAILED_STEP_HUNTS]], FAILED_STEP_UNITS)
+    if constants := larger_constants(failure.proof, model):
+        steps = entry.hunts[0].steps
+        further.append((CatalogHunt(constants, steps), min(steps, UNIT_STEPS) * PROOF_UNITS))
+    return further
+
+
+def _has_sign(visit: Visit) -> bool:
+    return bool(visit.signs.level or visit.signs.failure or visit.signs.has_broken_lemma)
+
+
+def _shares(hunts: list[CatalogHunt], units: float) -> Planned:
+    """Divide some work among the first hunts. Each is loaded again, which needs about a unit to pay."""
+    chosen = hunts[: round(units)]
+    return [(hunt, round(min(hunt.steps, UNIT_STEPS) * units / len(chosen))) for hunt in chosen]

@@ -1,0 +1,112 @@
+"""Tests that each changed conjunct or disjunct of a copy is judged alone."""
+
+from pathlib import Path
+
+import pytest
+from comitia.checker.hunts.edits.differences import edits_of
+from comitia.checker.hunts.edits.original import in_original, with_original
+from comitia.checker.hunts.edits.probes import Probes
+from comitia.checker.hunts.edits.undoing import own_edits
+from comitia.checker.hunts.edits.uses import Edits
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.loading import LoadedModules, load_problem
+
+from ...support import run
+from .tank import FILES, check, copy, edit, exercises
+
+__all__ = ["copy"]
+ADDS, REMOVES, BOTH, SAME = "adds", "removes", "both", "same"
+DRAIN = r"level > 0 /\ level' = level - 1 /\ UNCHANGED turns"
+
+
+def changes(old, new, helper=""):
+    """Return the text of each change between two guards of Fill, with what it may do to the steps."""
+    for folder, guard in (("bundled/tank", f"MayFill == {old}"), ("mine", f"{helper}\nMayFill == {new}")):
+        Path(folder, "Tank.tla").write_text(FILES["Tank.tla"].replace("MayFill == level < 3", guard))
+    target = find_target("./mine/standard")
+    problem = load_problem(target)
+    edits = Edits(Path("mine"), edits_of(Path("mine"), Path("bundled/tank")))
+    compared = with_original(problem, in_original(target, Path("bundled/tank")), LoadedModules())
+    probes = Probes(compared, edits, own_edits(problem, edits, edits.uses(problem).in_behaviour))
+    kinds = {(True, True): BOTH, (True, False): ADDS, (False, True): REMOVES, (False, False): SAME}
+    return {
+        change.text.rpartition(" (")[0]: kinds[exercise in ("not reached", "narrows"), change in probes.removing]
+        for change, exercise in probes.exercises((), has_new_step=False)
+    }
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        (r"level < 3 /\ turns < 5", r"turns < 5 /\ level < 3", {"": SAME}),
+        (r"\E k \in 1..3 : level < k", r"\E j \in 1..3 : level < j", {"": SAME}),
+        ("level < 3", "LET top == 3 IN level < top", {"": SAME}),
+        ("LET top == 3 IN level < top", "level < 3", {"": SAME}),
+        ("level < 3", "3 > level", {"`3 > level`": SAME}),
+        ("level < 3", "~(level >= 3)", {"`~(level >= 3)`": SAME}),
+        (r"level < 3 /\ turns < 5", "level <= 3", {"`level <= 3`": ADDS, "without `turns < 5`": ADDS}),
+        (r"level < 3 \/ turns = 5", "level < 3", {"without `turns = 5`": REMOVES}),
+        (r"~(level > 3 \/ turns = 5)", "~(level > 3)", {"without `turns = 5`": ADDS}),
+        ("level < 3", r"level < 3 \/ turns = 1 \/ turns = 9", {"`turns = 1`": ADDS, "`turns = 9`": ADDS}),
+        (r"\E k \in 1..3 : level < k", r"\E k \in (1..3) \ {2} : level < k", {r"`(1..3) \ {2}`": REMOVES}),
+        (r"\A k \in 1..3 : level # k", r"\A k \in (1..3) \ {2} : level # k", {r"`(1..3) \ {2}`": ADDS}),
+        (
+            "IF turns = 1 THEN level < 3 ELSE level < 2",
+            "IF turns = 1 THEN level < 4 ELSE level = 1",
+            {"`level < 4`": BOTH, "`level = 1`": BOTH},
+        ),
+        (
+            "LET top == 3 low == 1 IN level < top /\\ turns > low",
+            "LET top == 4 IN level < top",
+            {"`4`": BOTH, "without `turns > low`": ADDS},
+        ),
+    ],
+)
+def test_an_edit_is_split_into_its_changes(old, new, expected):
+    assert changes(old, new) == expected
+
+
+@pytest.mark.pinned
+def test_a_helper_hides_no_disjunct_and_captures_no_name():
+    helper = r"Late(n) == n = 1 \/ n = 9"
+    assert changes("level < 3", r"level < 3 \/ Late(turns)", helper) == {"`n = 1`": ADDS, "`n = 9`": ADDS}
+    old = r"\E k \in 1..3 : \E k2 \in 1..3 : k2 < k2"
+    helper = r"Below(n) == \E k \in 1..3 : k < n"
+    assert changes(old, r"\E k \in 1..3 : Below(k)", helper) == {"`k < n`": BOTH}
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("new", "untested"),
+    [
+        (r"level > 0 /\ level' \in {0, level - 1} /\ turns' = IF turns > 20 THEN 0 ELSE turns", "turns' = IF"),
+        (rf"({DRAIN}) \/ (level' = 1 /\ UNCHANGED turns /\ (level = 3 \/ turns = 20))", "`turns = 20` (Tank.tla:8)"),
+    ],
+    ids=["conjunct", "disjunct"],
+)
+def test_a_harmless_change_does_not_vouch_for_another(compiler, new, untested):
+    edit("Tank.tla", DRAIN, new)
+    output, report = check(exit_code=3)
+    assert "the copy has steps that the original forbids" in output
+    ((change,),) = (each["untested"] for each in report["comparison"]["edits"])
+    assert untested in change
+    assert change in output
+
+
+@pytest.mark.pinned
+def test_a_step_that_another_action_allows_is_not_new(compiler):
+    edit("Tank.tla", DRAIN, r"level > 0 /\ (level' = level - 1 \/ (level = 1 /\ level' = 2)) /\ UNCHANGED turns")
+    output, report = check(exit_code=3)
+    assert "no walk met a step that the original forbids" in output
+    assert exercises(report) == {"Drain": "not reached"}
+
+
+@pytest.mark.pinned
+def test_a_change_that_no_walk_reaches_gets_larger_bounds(compiler):
+    for folder in ("bundled/tank", "mine"):
+        for path in Path(folder).iterdir():
+            path.write_text(path.read_text().replace("Top", "MaxTurn"))
+    edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 6")
+    _, report = check(exit_code=12)
+    assert (report["violated"], report["hunted_in"]) == ("NoSpill", "MaxTurn = 6")
+    assert run("replay", "mine/standard", "report.json").exit_code == 12

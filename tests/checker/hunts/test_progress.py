@@ -1,0 +1,92 @@
+"""Tests that the edits of a copy are tested for progress."""
+
+from pathlib import Path
+
+import pytest
+from comitia.checker.hunts.edits import progress
+
+from .tank import ONE_MORE, add_entry, check, copy, edit, exercises
+
+__all__ = ["copy"]
+LIVE = r"""---- MODULE TankLive ----
+EXTENDS Tank
+Spec == Init /\ [][Fill(1) \/ Turn]_<<level, turns>> /\ WF_<<level, turns>>(Fill(1) \/ Turn)
+Fills == <>(level = 3)
+NeverFull == level < 3
+===="""
+ENTRIES = {
+    "live": 'name = "live"\n',
+    "witness": 'name = "witness-full"\nverdict = "invariant"\nviolated = "NeverFull"\n',
+    "reachable": 'name = "goal"\nconfig = "TankProof.cfg"\nreachable = ["level = 3"]\n',
+}
+STOPS_AT_TWO = "Tank.tla", "level < 3", r"level < 3 /\ level # 2"
+
+
+def add_model(kind):
+    for folder in ("bundled/tank", "mine"):
+        Path(folder, "TankLive.tla").write_text(LIVE)
+        Path(folder, "TankLive.cfg").write_text("SPECIFICATION Spec CONSTANT Top = 1 PROPERTY Fills")
+    add_entry(f'[[model]]\nmodule = "TankLive.tla"\ndeadlock = false\n{ENTRIES[kind]}')
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("kind", "exit_code", "headline"),
+    [
+        ("live", 13, "Fills is violated"),
+        ("witness", 10, "no reachable state satisfies `~NeverFull`"),
+        ("reachable", 10, "no reachable state satisfies `level = 3`"),
+    ],
+)
+def test_a_copy_that_stops_fails(compiler, kind, exit_code, headline):
+    add_model(kind)
+    edit(*STOPS_AT_TWO)
+    output, report = check(exit_code=exit_code)
+    assert headline in output
+    assert f"found in the model {report['found_in']}, which tests progress" in output
+    assert "differs from tank: MayFill" in output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("guard", "untested"),
+    [
+        ("turns > 0", []),
+        ("turns < 20", []),
+        ("turns < 3", ["`turns < 3` (Tank.tla:6)"]),
+        (r"turns > 0 /\ turns < 3", ["`turns < 3` (Tank.tla:6)"]),
+    ],
+    ids=["in-the-liveness-model", "nowhere", "only-in-a-hunt", "beside-a-tested-one"],
+)
+def test_a_removed_step_must_be_one_of_a_liveness_model(compiler, guard, untested):
+    add_model("live")
+    edit("Tank.tla", "level < 3", rf"level < 3 /\ {guard}")
+    edit("MCTank.cfg", "INVARIANTS", "CHECK_DEADLOCK FALSE INVARIANTS")
+    edit("MCTank.tla", "IF level = 0", r"IF level = 0 /\ turns = 1")
+    edit("MCTank.tla", r"level > 0 /\ ", "")
+    Path("bundled/tank/MCTank.tla").write_text(Path("mine/MCTank.tla").read_text())
+    output, report = check(exit_code=3 if untested else 0)
+    assert exercises(report) == {"MayFill": "may block" if untested else "only removes steps"}
+    assert report["comparison"]["edits"][0]["untested"] == untested
+    assert "progress: liveness holds in live" in output
+
+
+def test_a_witness_runs_only_if_steps_may_be_lost(compiler):
+    add_model("witness")
+    edit("Tank.tla", "level < 3", r"level < 3 \/ (level = 3 /\ turns = 4)")
+    assert check(exit_code=0)[1]["comparison"]["edits"][0]["witness_models"] == []
+    edit("Tank.tla", "level < 3", "level < 2 + 1")
+    assert check(exit_code=3)[1]["comparison"]["edits"][0]["witness_models"] == ["witness-full"]
+
+
+@pytest.mark.pinned
+def test_a_model_that_cannot_decide_is_a_doubt(compiler, monkeypatch):
+    add_model("live")
+    edit(*ONE_MORE)
+    with monkeypatch.context() as patch:
+        patch.setattr(progress, "LEAST_STATES", 2)
+        assert "its search has not ended" in check(exit_code=3)[0]
+    edit("TankLive.cfg", "Top = 1", "Top = 1 PROPERTY Missing")
+    assert "progress is not tested in mine/live" in check(exit_code=3)[0]
+    edit("models.toml", 'name = "live"', 'name = "live"\nskip = "not needed"')
+    assert "progress is not tested" not in check()[0]

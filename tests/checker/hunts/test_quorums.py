@@ -1,0 +1,72 @@
+"""Tests the evaluation of edited quorum rules, in copies of the bundled protocols."""
+
+import shutil
+
+import comitia
+import pytest
+from comitia.checker.hunts.edits.differences import edits_of
+from comitia.checker.hunts.edits.quorums import check_quorums
+from comitia.checker.hunts.edits.uses import Edits
+from comitia.checker.targets.catalog import bundled_suite, find_target
+from comitia.checker.targets.loading import LoadedModules
+
+COMMIT = "CommitQuorumRule(voters, Q, isMajority) == isMajority"
+ELECTION = "ElectionQuorumRule(voters, Q, isMajority) == isMajority"
+FOUR_COMMIT = COMMIT + r" \/ Cardinality(Q) >= 4"
+
+
+def edited(tmp_path, file, *replacements):
+    module = tmp_path / file
+    shutil.copytree(bundled_suite(module.parent.name).folder, module.parent, copy_function=shutil.copyfile)
+    for old, new in replacements:
+        assert module.read_text().count(old) == 1
+        module.write_text(module.read_text().replace(old, new))
+    return module.parent
+
+
+def report_on(folder):
+    original = bundled_suite(folder.name)
+    edits = Edits(folder, edits_of(folder, original.folder))
+    return check_quorums(original, find_target(f"{folder}/standard"), edits, LoadedModules())
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("file", "old", "new", "fault"),
+    [
+        ("raft/Raft.tla", COMMIT, COMMIT + r" \/ Cardinality(Q) = 7", "15 nodes, one election quorum of 8 and one"),
+        ("paxos/Paxos.tla", COMMIT, FOUR_COMMIT, "9 nodes, one election quorum of 5 and one commit quorum of 4"),
+        ("multipaxos/MultiPaxos.tla", COMMIT, COMMIT + r" \/ Cardinality(Q) > 1", "5 nodes"),
+        ("zab/Zab.tla", ELECTION, ELECTION + r" /\ Q = voters", "3 nodes, there is no election quorum if 1 of"),
+        (
+            "pbft/PBFTReplicas.tla",
+            "WeakQuorum == F + 1",
+            "WeakQuorum == IF F > 2 THEN 3 ELSE F + 1",
+            "10 nodes, a weak",
+        ),
+        ("hotstuff/HotStuffReplicas.tla", r"(N + F) \div 2 + 1", "N", "4 nodes, there is no quorum"),
+        ("tendermint/TendermintReplicas.tla", "3 * Power(S) > 2 *", "2 * Power(S) >", "5 nodes, one quorum of 3"),
+    ],
+)
+def test_the_first_size_with_a_fault_is_found(tmp_path, file, old, new, fault):
+    report = report_on(edited(tmp_path, file, (old, new)))
+    assert f"with {fault}" in report.fault
+    assert not report.settled
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("voters", "settled"), [("voters", 2), ("Server", 1)])
+def test_a_rule_is_settled_only_if_it_depends_on_its_arguments_alone(tmp_path, voters, settled):
+    flexible = (
+        (COMMIT, COMMIT + r" \/ Cardinality(Q) >= 2"),
+        (ELECTION, ELECTION + rf" /\ Cardinality({voters} \ Q) <= 1"),
+    )
+    report = report_on(edited(tmp_path, "zab/Zab.tla", *flexible))
+    assert (report.fault, len(report.settled), report.unchanged) == (None, settled, {1, 2, 3})
+
+
+@pytest.mark.pinned
+def test_a_hunt_takes_the_first_size_at_which_quorums_do_not_meet(tmp_path, compiler):
+    result = comitia.check(edited(tmp_path, "zab/Zab.tla", (COMMIT, FOUR_COMMIT)), workers=1)
+    assert result.violated == "LeaderCompleteness"
+    assert result.hunted_in.startswith("9 servers")
