@@ -403,6 +403,8 @@ class Hunts:
             return False
 
     def _note_omission(self, configuration: Configuration, reason: LeftOut) -> None:
+        if reason.is_expected and configuration.hunt not in self._model.hunts:
+            return  # nobody has asked for this further hunt
         self._left_out.setdefault(str(reason), []).append(configuration.other_model or configuration.scope)
         if not reason.is_expected:
             warning = Notice(WarningKind.HUNTS_LEFT_OUT, f"hunts were left out: {reason}", "hunts")

@@ -264,7 +264,9 @@ def test_a_harmless_new_step_does_not_spare_an_edit_more_nodes(compiler):
 @pytest.mark.parametrize("assumption", ["Cardinality(Node) < 7", "<<TRUE, TRUE, TRUE>>[Cardinality(Node)]"])
 def test_a_model_that_does_not_suit_more_nodes_is_no_finding(compiler, assumption):
     add_nodes(assumption)
-    assert "inconclusive (edit MayFill)" in check()[0]
+    output, _ = check()
+    assert "inconclusive (edit MayFill)" in output
+    assert "left out" not in output
 
 
 def test_the_hunts_that_use_an_edit_run_first(compiler):
