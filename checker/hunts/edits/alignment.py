@@ -11,10 +11,10 @@ Similarity decides which items of two junctions are paired. A poor choice gives 
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Set
+from collections.abc import Iterator, Set
 from difflib import SequenceMatcher
 from itertools import product
-from typing import Any
+from typing import Any, cast
 
 from ....model.problem import Problem
 from ....model.semantics import ir
@@ -64,7 +64,7 @@ def sites_in(node: ir.Node) -> list[Site]:
 class Aligner:
     """Aligns the definitions of one edit. The `own` edits are aligned by themselves, and other new ones are inlined."""
 
-    def __init__(self, problem: Problem, edits: Edits, own: Container[Edit], edit: Edit) -> None:
+    def __init__(self, problem: Problem, edits: Edits, own: Set[Edit], edit: Edit) -> None:
         self._problem = problem
         self._edits = edits
         self._own = own
@@ -101,8 +101,7 @@ class Aligner:
                 return self._merge_junctions(new, old)
             merged = self._merge_parts(new, old)
         except _Mismatch:
-            is_other_call = isinstance(new, ir.Call) and not self._mentions(old, new)
-            if is_other_call and (body := self._body_of(new)) is not None:
+            if isinstance(new, ir.Call) and not self._mentions(old, new) and (body := self._body_of(new)) is not None:
                 merged = self._merge(body, old)
                 return self._site(new, old) if sites_in(merged) else merged
             return self._site(new, old)
@@ -159,7 +158,7 @@ class Aligner:
         if list(pairs) != [former for former in formers if former in pairs]:
             raise _Mismatch  # a former body might call a later definition
 
-        self._renamed.update(pairs)
+        self._renamed.update(pairs.items())
         self._added.update(set(definitions).difference(pairs.values()))
         self._lost.append(ir.Let(old.span, tuple(former for former in formers if former not in pairs), former_body))
         for former, definition in pairs.items():
@@ -210,7 +209,7 @@ class Aligner:
         body = self._body_of(expr) if isinstance(expr, ir.Call) else None
         return self._components(body) if isinstance(body, ir.Tuple) else [expr]
 
-    def _added_disjunct(self, expr: ir.Expr) -> Site:
+    def _added_disjunct(self, expr: ir.Expr) -> ir.Expr:
         return self._site(self._with_cases(expr), ir.Literal(expr.span, False), f"`{_quoted(expr)}`")
 
     def _with_cases(self, expr: ir.Expr) -> ir.Expr:
@@ -234,13 +233,14 @@ class Aligner:
         is_closed = isinstance(expr, ir.Call) and all(isinstance(arg, ir.Literal) for arg in expr.args)
         return is_closed and self._problem.levels.level_of(expr) is ir.Level.CONSTANT
 
-    def _site(self, new: ir.Expr, old: ir.Expr, text: str = "") -> Site:
+    def _site(self, new: ir.Expr, old: ir.Expr, text: str = "") -> ir.Expr:
         span = new.span
         place = f"{span.source.path.name if span.source.path else span.source.name}:{span.line}"
         change = Change(self._edit, f"{text or f'`{_quoted(new)}`'} ({place})", (span.column, old.span.line))
         for let in reversed(self._lost):
             old = within(let, old)
-        return Site(span, change, new, substitute(old, {}, self._renamed))
+        # A site stands for an expression only until `undoing` has replaced it.
+        return cast(ir.Expr, Site(span, change, new, substitute(old, {}, self._renamed)))
 
     def _without_helper(self, expr: ir.Expr) -> ir.Expr:
         """Inline the call of a definition that the original lacks."""

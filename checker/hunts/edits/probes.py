@@ -58,6 +58,8 @@ class Probes:
         self._adding = [change for change, form in forms.items() if not self._implies(copy, form)] + whole
         self.removing = [change for change, form in forms.items() if not self._implies(form, copy)] + whole
         """The changes that may remove steps."""
+        if whole and self._implies((compared.init, compared.next), behaviour):
+            self.removing = []
         self.may_add_steps = bool(self._adding) or not self._is_exact
         if self.may_add_steps and self._implies(behaviour, (compared.init, compared.next)):
             self._adding = []

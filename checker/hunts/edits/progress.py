@@ -133,6 +133,8 @@ class Progress:
             result = result.with_counterexamples(lambda behaviour: replace(behaviour, model=entry.name))
             return replace(replace(result, warnings=()).with_reports_of(searched), found_in=entry.name), problem
 
+        if result.is_interrupted:
+            raise KeyboardInterrupt
         if result.verdict is entry.verdict and not result.unchecked:
             self.passed.append(model)
         elif result.error is not None:

@@ -18,7 +18,7 @@ from ....model.values import show
 from ....model.warning_kinds import Notice, WarningKind
 from ...analysis.reachable import nodes_of
 from ...interactive.session import Session
-from ...targets.catalog import Suite, Target
+from ...targets.catalog import Suite, Target, assigned_name
 from ...targets.loading import LoadedModules
 from .differences import Edit
 from .growth import GROWN_SIZE
@@ -182,9 +182,10 @@ def _of_quorums_only(rules: Rules, problem: Problem, formulas: list[ir.Expr], ed
     settled: set[Edit | None] = set()
     for definition in nodes_of(problem, *formulas):
         if isinstance(definition, ir.Definition) and definition.name in rules.definitions:
-            # A rule with parameters is also applied to other voters, so it must depend on nothing else.
-            calls = (node for node in nodes_of(problem, definition.body) if isinstance(node, ir.Call))
-            if not (definition.params and any(isinstance(call.target, ir.Constant) for call in calls)):
+            # A rule with parameters is also applied to other voters, and any rule in models with other constants.
+            called = (node.target for node in nodes_of(problem, definition.body) if isinstance(node, ir.Call))
+            constants = {target.name for target in called if isinstance(target, ir.Constant)}
+            if constants <= (set() if definition.params else {assigned_name(rules.constant), "DroppedGuards"}):
                 settled.add(edits.at(definition.span))
     return frozenset(filter(None, settled))
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ....model.problem import Problem
 from ...control.interface import Aim
-from ...results.check_result import CheckResult, Exercise
+from ...results.check_result import CheckResult, Exercise, Verdict
 from ...targets.catalog import CatalogHunt, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules, load_problem
@@ -45,16 +45,19 @@ class Removals:
         for model in progress.passed:
             if model.is_liveness:
                 wanted = {change for change in changes if change.edit in model.uses.anywhere}
-                changes -= self._met_in(model.entry.target(), wanted, LIVENESS_STEPS)
-        blocking: set[Change] = set()
+                changes -= self._met_in(model.entry.target(), wanted, LIVENESS_STEPS) or set()
+
+        # No probe tells the steps of an edit that cannot be undone.
+        blocking = {change for change in changes if not change.text and not _adds_steps(change, evidence)}
         for hunt, visit in evidence.visits:
             if not visit.is_further:
-                wanted = changes.intersection(visit.removing) - blocking
-                blocking |= self._met_in(configure(hunt).target, wanted, ceil(min(hunt.steps, UNIT_STEPS) * HUNT_SHARE))
+                wanted = {change for change in visit.removing if change.text and change in changes} - blocking
+                met = self._met_in(configure(hunt).target, wanted, ceil(min(hunt.steps, UNIT_STEPS) * HUNT_SHARE))
+                blocking |= wanted if met is None else met
         return blocking
 
-    def _met_in(self, target: Target, changes: Set[Change], steps: int) -> set[Change]:
-        """Return those of the changes that remove a step of a walk in a model of the copy."""
+    def _met_in(self, target: Target, changes: Set[Change], steps: int) -> set[Change] | None:
+        """Return those of the changes that remove a step of a walk in a model, or None if the walks cannot tell."""
         if not changes:
             return set()
         problem = load_problem(target, self._modules)
@@ -62,18 +65,21 @@ class Removals:
         try:
             compared = with_original(problem, in_original(target, self._folder), self._modules)
         except NotComparable:
-            return set()
+            return None
         probed = Probes(compared, self._edits, own).for_removed_steps(changes)
         if probed is None:
             return set()
         aim = Aim(frozenset({ORIGINAL}), probes=frozenset({PROBE}))
-        self._walk(probed.problem, steps, aim)
-        return probed.met(aim.signs)
+        result = self._walk(probed.problem, steps, aim)
+        return probed.met(aim.signs) if result.verdict is Verdict.INCOMPLETE else None
+
+
+def _adds_steps(change: Change, evidence: Evidence) -> bool:
+    return evidence.changes_of(change.edit).get(change) is Exercise.EXERCISED
 
 
 def _may_block(change: Change, evidence: Evidence, progress: Progress) -> bool:
-    """A changed effect replaces steps by others. That counts only if a liveness model could have shown its harm."""
+    """Test whether a change needs a liveness model. A changed effect does only if one uses it, as it adds steps too."""
     if change.edit in evidence.settled:
         return False
-    adds_steps = evidence.changes_of(change.edit).get(change) is Exercise.EXERCISED
-    return not adds_steps or bool(progress.using(change.edit, is_liveness=True))
+    return not _adds_steps(change, evidence) or bool(progress.using(change.edit, is_liveness=True))

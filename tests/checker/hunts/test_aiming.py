@@ -432,7 +432,7 @@ def test_only_a_stronger_proof_excuses_one_that_is_left_out(compiler, seconds, e
     add_proof(ANY_SIZE, seconds[0])
     finite = PROOF.replace("bounded", "finite").replace("seconds = 1", f"seconds = {seconds[1]}") + FINITE
     add_entry(finite.replace('["NoSpill"]', '["NoSpill", "Margin"]'))
-    edit(*ONE_MORE)
+    edit("Tank.tla", "level < 3", "level < 4")
     assert set(check(exit_code=exit_code)[1]["comparison"]["proofs"].values()) == {"proved", "not run"}
 
 
