@@ -57,7 +57,7 @@ if TYPE_CHECKING:
     from .ahead import HuntsAhead
     from .edits.aiming import CopyCheck
     from .edits.evidence import Visit
-    from .edits.progress import Search
+    from .edits.progress import ProgressModel, Search
 
 
 class Load(Protocol):
@@ -165,6 +165,7 @@ class Hunts:
         if failed.found_in is not None:
             suite = Suite(self._model.protocol, self._model.root)
             target = next(entry for entry in suite.models if entry.name == failed.found_in).target()
+            target = target.with_constants(behaviour.constants if behaviour else ())
         try:
             with current_order().installed():
                 problem = load_problem(target, self._loaded)
@@ -243,29 +244,33 @@ class Hunts:
         checks_lemmas: bool,
     ) -> CheckResult | None:
         """Test the edits of a copy whose listed hunts have found nothing, and return the first failure."""
-        stage = partial(_stage, searched=searched, observer=observer)
         self._queue += copy.hunts_of_disjoint_quorums()
         if failure := self._run_queue(searched, observer, loaded, checks_lemmas):
             return failure
         if checks_lemmas:
-            if failure := self._check_progress(copy, searched, observer, loaded):
+            if failure := self._check_progress(copy, copy.progress_models(self._loaded), searched, observer, loaded):
                 return failure
-            with stage("the proof of the edits"):
+            with _stage("the proof of the edits", searched, observer):
                 copy.prove()
         with current_order().installed():
             self._queue += copy.further_hunts(self._problem, self._load_if_possible, checks_lemmas=checks_lemmas)
         failure = self._run_queue(searched, observer, loaded, checks_lemmas)
         if failure is None and checks_lemmas:
-            with stage("the search for removed steps"):
-                walk = partial(self._walk, workers=self._workers, observer=None)
-                copy.find_blocking_changes(self._configuration, self._loaded, walk)
+            walk = partial(self._walk, workers=self._workers, observer=None)
+            models = copy.models_for_blocking_changes(self._configuration, self._loaded, walk)
+            return self._check_progress(copy, models, searched, observer, loaded)
         return failure
 
     def _check_progress(
-        self, copy: CopyCheck, searched: CheckResult, observer: Observer | None, loaded: Callable[[Problem], None]
+        self,
+        copy: CopyCheck,
+        models: Iterator[ProgressModel],
+        searched: CheckResult,
+        observer: Observer | None,
+        loaded: Callable[[Problem], None],
     ) -> CheckResult | None:
         with _stage("the test of progress", searched, observer):
-            for model in copy.progress_models(self._loaded):
+            for model in models:
                 if isinstance(observer, StageObserver):
                     observer.stage(f"testing progress in {model.name}")
                 if failed := copy.progress.check(model, searched, self._search, self._loaded):

@@ -280,13 +280,14 @@ def _hunt_lines(result: CheckResult) -> Iterator[str]:
         yield f"  the complete search passed; found in the model {result.found_in}, which tests progress"
         if result.counterexample is None:
             yield "  if your variant is not meant to get there, remove that model, or give its entry a `skip`"
-    if result.hunted_in is None:
+    elif result.hunted_in is None:
         return
-    follows_lemma = result.lemmas is not None and result.lemmas.has_harm
-    search = "" if follows_lemma else "the complete search passed; "
-    yield f"  {search}found by sampling: {result.hunted_in}"
+    else:
+        follows_lemma = result.lemmas is not None and result.lemmas.has_harm
+        search = "" if follows_lemma else "the complete search passed; "
+        yield f"  {search}found by sampling: {result.hunted_in}"
     behaviour = result.counterexample
-    if behaviour is None or not (behaviour.constants or behaviour.model):
+    if behaviour is None or not (behaviour.constants or (behaviour.model and result.hunted_in)):
         return
     from shlex import quote
 

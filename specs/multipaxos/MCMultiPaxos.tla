@@ -16,13 +16,17 @@ MCSlot   == 1..MaxSlot
 Symmetry == Permutations(Acceptor) \cup Permutations(Value)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Liveness. If no ballot follows the last one, and its leader and the       *)
-(* acceptors keep taking steps, a value is chosen for each slot and every    *)
-(* acceptor learns it, whatever the earlier ballots do.                      *)
+(* Liveness. If no ballot follows the last one, and its leader and a quorum  *)
+(* keep taking steps, a value is chosen for each slot and that quorum learns *)
+(* it, whatever the earlier ballots do. One acceptor may stop at any time.   *)
 (*****************************************************************************)
+Survivors ==
+  LET Q == Acceptor \ {CHOOSE a \in Acceptor : TRUE}
+  IN  IF Q \in ElectionQuorums /\ Q \in CommitQuorums THEN Q ELSE Acceptor
+
 FairSpec ==
   /\ Spec
-  /\ \A a \in Acceptor :
+  /\ \A a \in Survivors :
         /\ WF_vars(Promise(a, MaxBallot))
         /\ WF_vars(\E p \in proposals : p.ballot = MaxBallot /\ Accept(a, p))
         /\ WF_vars(\E p \in proposals : Learn(a, p) \/ Fetch(a, p))
@@ -30,5 +34,5 @@ FairSpec ==
   /\ WF_vars(\E s \in Slot, v \in Value : Propose(MaxBallot, s, v))
 
 AllChosen == \A s \in Slot : <>(Chosen(s) # {})
-AllLearnt == \A a \in Acceptor : <>(learnt[a] = MaxSlot)
+AllLearnt == \A a \in Survivors : <>(learnt[a] = MaxSlot)
 =============================================================================

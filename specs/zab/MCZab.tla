@@ -70,7 +70,23 @@ CalmNext ==
      /\ \E e \in Epoch \ {MaxEpoch} :
            StepOf(e) \/ \E l \in Server : OfferEpoch(l, e)
 
-FairSpec == Init /\ [][CalmNext]_vars /\ WF_vars(LastEpochNext)
+(*****************************************************************************)
+(* One follower of the last epoch may stop at any time, if the others are a  *)
+(* quorum. Only their steps are fair.                                        *)
+(*****************************************************************************)
+Stopped ==
+  LET followers == {s \in Server : ~ Offers(s, MaxEpoch) /\ ~ Leads(s, MaxEpoch)}
+      spare     == {s \in followers : /\ SufficeToElect(Server \ {s})
+                                      /\ SufficeToCommit(Server \ {s})}
+  IN  IF HasBegun /\ spare # {} THEN {CHOOSE s \in spare : TRUE} ELSE {}
+
+SureStep ==
+  /\ LastEpochNext
+  /\ \A s \in Stopped : /\ acceptedEpoch'[s] = acceptedEpoch[s]
+                        /\ currentEpoch'[s] = currentEpoch[s]
+                        /\ history'[s] = history[s]
+
+FairSpec == Init /\ [][CalmNext]_vars /\ WF_vars(SureStep)
 
 Progress ==
   <>(MaxEpoch \in DOMAIN proposed /\ Committed(MaxEpoch) # <<>>)

@@ -32,7 +32,7 @@ from .new_steps import are_new, first_new_step, new_step_of
 from .original import ORIGINAL, Compared, NotComparable, in_original, with_original
 from .origins import original_of
 from .probes import PROBE, Probes
-from .progress import Progress, ProgressModel
+from .progress import Progress, ProgressModel, forbids_stalls
 from .proofs import Proofs
 from .quorums import MOST_NODES, QuorumReport, check_quorums
 from .removals import Removals
@@ -68,7 +68,7 @@ class CopyCheck:
         self._edits = Edits(self._folder, edits)
         suite = Suite(self._model.protocol, self._model.root)
         self._proofs = Proofs(suite, original, self._edits)
-        self.progress = Progress(suite, self._edits)
+        self.progress = Progress(suite, original, self._edits)
         self._quorums: QuorumReport | None = None
         self._has_own_seed = has_own_seed
         self._evidence = Evidence()
@@ -140,7 +140,8 @@ class CopyCheck:
             problem = replace(problem, check_deadlock=False)  # a deadlock is no harm to safety
         steps = configuration.steps
         uses = self._edits.uses(problem)
-        visit = Visit(configuration.scope, reads_edit=uses.may_change_result)
+        is_timed = configuration.other_model is not None and forbids_stalls(problem)
+        visit = Visit(configuration.scope, reads_edit=uses.may_change_result, is_timed=is_timed)
 
         is_unchanged = not uses.may_change_result or self._has_usual_quorums(uses, configuration.target, modules)
         if is_unchanged and self._is_as_bundled(configuration, problem):
@@ -208,12 +209,14 @@ class CopyCheck:
             if not self._has_usual_quorums(model.uses, model.entry.target(), modules):
                 yield model
 
-    def find_blocking_changes(
+    def models_for_blocking_changes(
         self, configure: Callable[[CatalogHunt], Configuration], modules: LoadedModules, walk: Walk
-    ) -> None:
+    ) -> Iterator[ProgressModel]:
+        """Find the changes that no liveness model has tested, and yield larger models that would."""
         if self._original is not None:
             removals = Removals(self._edits, self._original.folder, modules, walk)
-            self._evidence.blocking = removals.blocking_changes(self._evidence, self.progress, configure)
+            self._evidence.blocking = removals.blocking_changes(self._evidence, self.progress, self._proofs, configure)
+            yield from removals.larger_models(self._evidence.blocking, self.progress)
 
     # --- further hunts ------------------------------------------------------------------------------------------------
 

@@ -38,6 +38,8 @@ class Visit(Struct):
     is_further: bool = False
     reads_edit: bool = False
     is_compared: bool = False
+    is_timed: bool = False
+    """True in a liveness model. A timer may expire there because a rule is stricter, which is no step that it adds."""
     obstacle: str | None = None
     """The reason why its steps were not compared with the original's, although it reads an edit."""
     signs: Signs = Signs()
@@ -138,7 +140,8 @@ class Evidence:
     def changes_of(self, edit: Edit) -> dict[Change, Exercise]:
         """Combine the results of all hunts for each change of an edit."""
         shown: dict[Change, set[Exercise]] = {}
-        for _, visit in self.visits:
+        visits = [visit for _, visit in self.visits if any(change.edit == edit for change, _ in visit.exercises)]
+        for visit in [visit for visit in visits if not visit.is_timed] or visits:
             for change, exercise in visit.exercises:
                 if change.edit == edit:
                     shown.setdefault(change, set()).add(exercise)

@@ -40,9 +40,13 @@ def grown(hunt: CatalogHunt) -> CatalogHunt | None:
 
 def with_larger_bounds(hunt: CatalogHunt, assigned: Mapping[str, str]) -> CatalogHunt | None:
     """Return the hunt with larger bounds, or None if it has none. `assigned` has the constants of its model."""
-    bounds = {name: int(value) for name, value in assigned.items() if BOUND.fullmatch(f"{name} = {value}")}
-    larger = tuple(f"{name} = {value + BOUND_GROWTH}" for name, value in bounds.items())
+    larger = raised_bounds(assigned, BOUND_GROWTH)
     return with_constants(hunt, larger) if larger else None
+
+
+def raised_bounds(assigned: Mapping[str, str], growth: int) -> tuple[str, ...]:
+    bounds = {name: value for name, value in assigned.items() if BOUND.fullmatch(f"{name} = {value}")}
+    return tuple(f"{name} = {int(value) + growth}" for name, value in bounds.items())
 
 
 def with_constants(hunt: CatalogHunt, constants: tuple[str, ...]) -> CatalogHunt:

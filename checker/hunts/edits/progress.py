@@ -5,12 +5,14 @@ some state. It has `reachable` predicates, or `witness` in its name and a formul
 cannot make a state unreachable, so a witness runs only for an edit that may remove steps.
 
 A liveness model says nothing about a change that removes none of its steps. So walks in the original look for such a
-step: first in the liveness models, and then in the hunts. If only a hunt has one, the change is not tested.
+step: first in the liveness models, and then in the hunts. If only a hunt has one, a liveness model gets a larger bound
+with which it has one too. Failing that, the change is not tested.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Set
+from functools import partial
 
 from ....model.diagnostics import SpecError
 from ....model.files import read_data
@@ -19,6 +21,7 @@ from ....model.modules.library import Library
 from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.structs import Struct, replace
+from ....model.values.order import current_order
 from ....model.warning_kinds import Notice, WarningKind
 from ...analysis.reachable import nodes_of
 from ...control.interface import Limits
@@ -32,6 +35,8 @@ from .undoing import own_edits
 from .uses import Edits, Uses
 
 VIOLATIONS = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY, Verdict.DEADLOCK)
+LARGER_STATES = 1_000_000
+"""The most states of a liveness model with a larger bound."""
 
 Search = Callable[[Problem, Target, Limits], CheckResult]
 """Checks a model as its entry asks, without hunts."""
@@ -43,17 +48,23 @@ class ProgressModel(Struct):
     entry: CatalogModel
     uses: Uses
     is_liveness: bool
+    larger: tuple[str, ...] = ()
+    """The assignments of the bounds that the check has raised, if any."""
 
     @property
     def name(self) -> str:
-        return self.entry.name.rpartition("/")[2]
+        return " with ".join([self.entry.name.rpartition("/")[2], *self.larger])
+
+    def target(self) -> Target:
+        return self.entry.target().with_constants(self.larger)
 
 
 class Progress:
     """The liveness and witness models of the suite `copy`, and what has become of them."""
 
-    def __init__(self, copy: Suite, edits: Edits) -> None:
+    def __init__(self, copy: Suite, original: Suite | None, edits: Edits) -> None:
         self._copy = copy
+        self._original = original
         self._edits = edits
         self.passed: list[ProgressModel] = []
         self.warnings: list[Notice] = []
@@ -78,7 +89,7 @@ class Progress:
             except SpecError as error:
                 known[family] = None
                 if _is_witness(entry) or self._may_be_liveness(entry):
-                    self._leave_out(entry, error.message)
+                    self._leave_out(ProgressModel(entry, Uses(), is_liveness=False), error.message)
             if model := known.get(family):
                 yield replace(model, entry=entry)
 
@@ -96,9 +107,7 @@ class Progress:
     ) -> ProgressModel | None:
         problem = load_problem(entry.target(), modules)
         uses = self._edits.uses(problem)
-        invariants = nodes_of(problem, *(invariant.expr for invariant in problem.invariants))
-        is_temporal = problem.temporal_properties or any(isinstance(node, ir.Enabled) for node in invariants)
-        is_liveness = entry.violated is None and bool(is_temporal)
+        is_liveness = entry.violated is None and (bool(problem.temporal_properties) or forbids_stalls(problem))
         if not (is_liveness or _is_witness(entry)):
             return None
         own = own_edits(problem, self._edits, uses.in_behaviour) | (uses.anywhere - uses.in_behaviour)
@@ -110,27 +119,26 @@ class Progress:
     ) -> tuple[CheckResult, Problem | None] | None:
         """Run a model. Return its failure, if any, with its problem if the failure has a behaviour."""
         entry = model.entry
-        target = entry.target()
         try:
-            loaded = load_problem(target, modules)
-            if entry.reachable:
-                add_goals(loaded, list(entry.reachable))
-            checks_deadlock = model.is_liveness and loaded.check_deadlock
-            problem = replace(without_lemmas(loaded, target), goals=loaded.goals, check_deadlock=checks_deadlock)
-            result = search(problem, target, Limits(max(GROWTH * (entry.distinct or 0), LEAST_STATES)))
+            result, problem = _searched(model, model.target(), search, modules)
+            if model.larger and result.verdict in VIOLATIONS and not self._holds_in_original(model, search, modules):
+                return None
         except SpecError as error:
-            self._leave_out(entry, error.message)
+            self._leave_out(model, error.message)
             return None
 
         lost = [goal for goal, path in result.witnesses if path is None]
         if entry.violated is not None and result.verdict is Verdict.PASS:
             lost = [f"~{entry.violated}"]
+        if lost and has_word(entry.name, "schedule"):
+            self._leave_out(model, "its script can no longer be followed to its end")
+            return None
         if lost:
             witnesses = tuple((goal, None) for goal in lost)
             failure = replace(searched, verdict=Verdict.ASSUMPTION, violated=lost[0], witnesses=witnesses, checked=None)
             return replace(failure, found_in=entry.name), None
         if entry.violated is None and result.verdict in VIOLATIONS:
-            result = result.with_counterexamples(lambda behaviour: replace(behaviour, model=entry.name))
+            result = result.with_counterexamples(partial(replace, model=entry.name, constants=model.larger))
             return replace(replace(result, warnings=()).with_reports_of(searched), found_in=entry.name), problem
 
         if result.is_interrupted:
@@ -138,18 +146,27 @@ class Progress:
         if result.verdict is entry.verdict and not result.unchecked:
             self.passed.append(model)
         elif result.error is not None:
-            self._leave_out(entry, result.error.message)
+            self._leave_out(model, result.error.message)
         elif result.verdict is Verdict.INCOMPLETE:
             goal = "its search has not ended" if model.is_liveness else "its witness was not reached"
-            self._leave_out(entry, f"{goal} within {result.stats.distinct:,} states")
+            self._leave_out(model, f"{goal} within {result.stats.distinct:,} states")
         else:
-            self._leave_out(entry, f"its verdict is `{result.verdict}`")
+            self._leave_out(model, f"its verdict is `{result.verdict}`")
         return None
 
-    def _leave_out(self, entry: CatalogModel, reason: str) -> None:
-        text = f"progress is not tested in {entry.name}: {reason}"
-        name = entry.name.rpartition("/")[2]
-        self.warnings.append(Notice(WarningKind.UNTESTED_EDIT, text, name, cure=f"try `comitia test {entry.name}`"))
+    def _holds_in_original(self, model: ProgressModel, search: Search, modules: LoadedModules) -> bool:
+        """Test whether a model suits its larger bounds. No entry says so."""
+        assert self._original is not None
+        target = model.target()
+        target = replace(target, module=self._original.folder / target.module.name)
+        with current_order().installed():
+            return _searched(model, target, search, modules)[0].verdict is model.entry.verdict
+
+    def _leave_out(self, model: ProgressModel, reason: str) -> None:
+        if not model.larger:  # the change for which it was enlarged keeps its own doubt
+            text = f"progress is not tested in {model.entry.name}: {reason}"
+            cure = f"try `comitia test {model.entry.name}`"
+            self.warnings.append(Notice(WarningKind.UNTESTED_EDIT, text, model.name, cure=cure))
 
     def using(self, edit: Edit, *, is_liveness: bool) -> tuple[str, ...]:
         return tuple(
@@ -157,8 +174,29 @@ class Progress:
         )
 
 
+def _searched(
+    model: ProgressModel, target: Target, search: Search, modules: LoadedModules
+) -> tuple[CheckResult, Problem]:
+    loaded = load_problem(target, modules)
+    if model.entry.reachable:
+        add_goals(loaded, list(model.entry.reachable))
+    checks_deadlock = model.is_liveness and loaded.check_deadlock
+    problem = replace(without_lemmas(loaded, target), goals=loaded.goals, check_deadlock=checks_deadlock)
+    states = LARGER_STATES if model.larger else max(GROWTH * (model.entry.distinct or 0), LEAST_STATES)
+    return search(problem, target, Limits(states)), problem
+
+
+def forbids_stalls(problem: Problem) -> bool:
+    nodes = nodes_of(problem, *(invariant.expr for invariant in problem.invariants))
+    return any(isinstance(node, ir.Enabled) for node in nodes)
+
+
+def has_word(name: str, word: str) -> bool:
+    return word in name.rpartition("/")[2].split("-")
+
+
 def _is_witness(entry: CatalogModel) -> bool:
-    is_named = "witness" in entry.name.rpartition("/")[2].split("-")
+    is_named = has_word(entry.name, "witness")
     return (is_named and entry.violated is not None) or (bool(entry.reachable) and entry.violated is None)
 
 

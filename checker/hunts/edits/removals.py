@@ -2,26 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Set
+from collections.abc import Callable, Iterator, Set
+from itertools import product
 from math import ceil
 from pathlib import Path
 
 from ....model.problem import Problem
+from ....model.structs import replace
 from ...control.interface import Aim
-from ...results.check_result import CheckResult, Exercise, Verdict
+from ...results.check_result import CheckResult, Exercise, ProofReport, Verdict
 from ...targets.catalog import CatalogHunt, Target
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules, load_problem
 from .alignment import Change
 from .evidence import Evidence
 from .further import UNIT_STEPS
+from .growth import BOUND_GROWTH, raised_bounds
 from .original import ORIGINAL, NotComparable, in_original, with_original
 from .probes import PROBE, Probes
-from .progress import Progress
+from .progress import Progress, ProgressModel, has_word
+from .proofs import Proofs
 from .undoing import own_edits
 from .uses import Edits
 
 LIVENESS_STEPS = 200_000
+MOST_LARGER = 2
+"""The most searches of liveness models with a larger bound."""
 HUNT_SHARE = 0.25
 """The share of a listed hunt's steps in which a removed step is looked for."""
 
@@ -38,10 +44,11 @@ class Removals:
         self._walk = walk
 
     def blocking_changes(
-        self, evidence: Evidence, progress: Progress, configure: Callable[[CatalogHunt], Configuration]
+        self, evidence: Evidence, progress: Progress, proofs: Proofs, configure: Callable[[CatalogHunt], Configuration]
     ) -> set[Change]:
         """Return the changes that remove a step of a hunt, but none of a liveness model."""
         changes = {change for change in evidence.removing_changes() if _may_block(change, evidence, progress)}
+        changes = {change for change in changes if not _is_proved_live(change, evidence, proofs)}
         for model in progress.passed:
             if model.is_liveness:
                 wanted = {change for change in changes if change.edit in model.uses.anywhere}
@@ -55,6 +62,27 @@ class Removals:
                 met = self._met_in(configure(hunt).target, wanted, ceil(min(hunt.steps, UNIT_STEPS) * HUNT_SHARE))
                 blocking |= wanted if met is None else met
         return blocking
+
+    def larger_models(self, blocking: set[Change], progress: Progress) -> Iterator[ProgressModel]:
+        """Yield liveness models with one larger bound, in which a blocking change removes a step.
+
+        The caller checks each. If it passes, its changes are taken out of `blocking`.
+        """
+        smallest: dict[str, ProgressModel] = {}
+        for model in progress.passed:
+            if model.is_liveness:
+                smallest.setdefault(model.entry.module, model)
+        searches = 0
+        for growth, model in product(range(1, BOUND_GROWTH + 1), smallest.values()):
+            if not any(change.edit in model.uses.anywhere for change in blocking):
+                continue
+            for bound in raised_bounds(load_problem(model.target(), self._modules).assigned, growth):
+                larger = replace(model, larger=(bound,))
+                if searches < MOST_LARGER and (met := self._met_in(larger.target(), blocking, LIVENESS_STEPS)):
+                    searches += 1
+                    yield larger
+                    if larger in progress.passed:
+                        blocking -= met
 
     def _met_in(self, target: Target, changes: Set[Change], steps: int) -> set[Change] | None:
         """Return those of the changes that remove a step of a walk in a model, or None if the walks cannot tell."""
@@ -76,6 +104,12 @@ class Removals:
 
 def _adds_steps(change: Change, evidence: Evidence) -> bool:
     return evidence.changes_of(change.edit).get(change) is Exercise.EXERCISED
+
+
+def _is_proved_live(change: Change, evidence: Evidence, proofs: Proofs) -> bool:
+    """Test whether a proof of progress holds for a changed effect. A stricter guard would keep any invariant."""
+    proved = (each for each in proofs.outcomes if each.answer == ProofReport.PROVED and change.edit in each.edits)
+    return _adds_steps(change, evidence) and any(has_word(each.proof.name, "progress") for each in proved)
 
 
 def _may_block(change: Change, evidence: Evidence, progress: Progress) -> bool:

@@ -182,6 +182,8 @@ class Shapes:
                 return self._is_subset(smaller.bound.set, larger)
             case ir.Builtin(), _ if smaller.operator.name in ("\\", r"\cap"):
                 return self._is_subset(smaller.args[0], larger)
+            case ir.SetEnumeration(), ir.Builtin() if larger.operator.name == "SUBSET":
+                return all(self._is_subset(element, larger.args[0]) for element in smaller.elements)
             case _, ir.Builtin() if larger.operator.name == r"\cup":
                 return any(self._is_subset(smaller, part) for part in larger.args)
             case _:
