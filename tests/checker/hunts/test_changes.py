@@ -53,6 +53,7 @@ def load(folder, text):
         (r"x \in (1..3) \ {2}", r"x \in 1..3", True),
         (r"x \in {2} \ (1..3)", r"x \in 1..3", False),
         (r"CASE A -> B /\ Is(1) [] OTHER -> B", "CASE A -> B [] OTHER -> B", True),
+        (r"\E s \in {{1}} : x \in s", r"\E s \in SUBSET {1} : x \in s", True),
         ("x < 6", "x <= 4", False),
         ("x < 5", "x >= 5", False),
         (r"(A /\ B) = FALSE", "A = FALSE", False),

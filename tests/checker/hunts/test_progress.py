@@ -90,3 +90,29 @@ def test_a_model_that_cannot_decide_is_a_doubt(compiler, monkeypatch):
     assert "progress is not tested in mine/live" in check(exit_code=3)[0]
     edit("models.toml", 'name = "live"', 'name = "live"\nskip = "not needed"')
     assert "progress is not tested" not in check()[0]
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("guard", "exit_code"), [("turns < 3", 13), (r"(turns # 2 \/ MaxTurn = 2)", 0)], ids=["blocks", "delays"]
+)
+def test_a_liveness_model_grows_until_it_meets_the_change(compiler, guard, exit_code):
+    add_model("live")
+    for folder in ("bundled/tank", "mine"):
+        for path in Path(folder).iterdir():
+            text = path.read_text().replace("Top", "MaxTurn").replace("IF level = 0", r"IF level = 0 /\ turns = 0")
+            text = text.replace(r"level > 0 /\ Next", "Next")
+            path.write_text(text.replace("INVARIANTS", "CHECK_DEADLOCK FALSE INVARIANTS"))
+    edit("Tank.tla", "level < 3", rf"level < 3 /\ {guard}")
+    output, _ = check(exit_code=exit_code)
+    expected = "the model mine/live with --constant MaxTurn=3" if exit_code else "in live, live with MaxTurn = 3"
+    assert expected in output
+
+
+def test_a_lost_script_is_a_doubt(compiler):
+    add_model("witness")
+    for folder in ("bundled/tank", "mine"):
+        suite = Path(folder, "models.toml")
+        suite.write_text(suite.read_text().replace("witness-full", "schedule-witness"))
+    edit(*STOPS_AT_TWO)
+    assert "mine/schedule-witness: its script can no longer be followed" in check(exit_code=3)[0]
