@@ -16,6 +16,7 @@ EXERCISES = {
     Exercise.AS_WRITTEN: "it is in no step, and is checked as you wrote it",
     Exercise.NARROWS: "it is stricter, and no walk met a step that it adds",
     Exercise.NOT_REACHED: "no walk met a step that it adds",
+    Exercise.COUNTS_NODES: "it adds steps by a count of its own, which may be wrong for more nodes",
     Exercise.MAY_BLOCK: "no liveness model has the steps that it removes",
     Exercise.IN_PROPERTY: "it is in no step, so the walks cannot tell where it changes a property",
     Exercise.NOT_COMPARED: "the walks could not be compared with the original",
@@ -23,8 +24,9 @@ EXERCISES = {
     Exercise.UNUSED: "no model of this check uses it",
 }
 REMEDIES = {
-    Exercise.NARROWS: "try larger or other constants",
-    Exercise.NOT_REACHED: "try larger or other constants",
+    Exercise.NARROWS: "try larger or other constants, or argue that it adds no step",
+    Exercise.NOT_REACHED: "try larger or other constants, or argue that it adds no step",
+    Exercise.COUNTS_NODES: "change the protocol's quorum rules instead, or argue that it is right for each size",
     Exercise.MAY_BLOCK: "add a liveness model in which it removes a step, or argue that it blocks nothing",
     Exercise.IN_PROPERTY: "try `--reachable` with a state that needs it",
     Exercise.NOT_COMPARED: "try `--reachable` with a state that needs it",

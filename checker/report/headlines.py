@@ -33,7 +33,8 @@ def headline(result: CheckResult) -> str:
         return f"{name} is false ({result.violated_at.place})"
     unreachable = [f"`{goal}`" for goal, path in result.witnesses if path is None]
     if result.verdict is Verdict.ASSUMPTION and unreachable:
-        return f"no reachable state satisfies {' or '.join(unreachable)}"
+        lost = f"the witness {result.found_in} is lost: " if result.found_in else ""
+        return f"{lost}no reachable state satisfies {' or '.join(unreachable)}"
     missing = [name for name, was_true in result.possible if not was_true]
     if result.verdict is Verdict.ASSUMPTION and result.violated in missing and not result.is_postcondition:
         were = "is not possible: it was" if len(missing) == 1 else "are not possible: they were"

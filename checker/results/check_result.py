@@ -328,6 +328,8 @@ class Exercise(StrEnum):
     NARROWS = "narrows"
     """The definition implies its original, and no walk has met a new step. Under a negation it could still add one."""
     NOT_REACHED = "not reached"
+    COUNTS_NODES = "counts nodes"
+    """It adds steps by a threshold of its own, which is neither evaluated nor proved for other sizes."""
     MAY_BLOCK = "may block"
     """It removes a step of a hunt, but none of a liveness model."""
     IN_PROPERTY = "read by a property"

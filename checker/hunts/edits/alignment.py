@@ -22,11 +22,15 @@ from ....model.semantics.names import bound_by, referent, within
 from ....model.semantics.substitute import substitute, unfold
 from ....model.structs import Struct, names_of, replace
 from ...analysis.actions import entered_definition
+from ...analysis.reachable import nodes_of
 from .differences import Edit
 from .uses import Edits
 
 COMPOUND = (ir.If, ir.Case, ir.Quantifier, ir.Record, ir.Except, ir.Update, ir.Bound, ir.Lambda)
 """The nodes whose parts are sites of their own."""
+CONVERSES = {"<": ">", ">": "<", r"\leq": r"\geq", r"\geq": r"\leq"}
+CONVERSES |= {name: name for name in ("=", "#", "+", r"\cup", r"\cap")}
+"""For each operator, the one that gives the same result for the operands in reverse order."""
 CONNECTIVES = frozenset({"=>", r"\lnot", r"\equiv"})
 
 
@@ -38,6 +42,8 @@ class Change(Struct, eq=True):
     """Its description for the report."""
     columns: tuple[int, ...] = ()
     """Tells it from other changes with the same description."""
+    counts: bool = False
+    """True if its text takes the size of a set, as a quorum that is written out does."""
 
 
 class Site(ir.Node):
@@ -86,6 +92,10 @@ class Aligner:
     def _merge(self, new: ir.Expr, old: ir.Expr) -> ir.Expr:
         new = self._without_helper(new)
         old = _bare(old)
+        if {type(new), type(old)} == {ir.If, ir.Case}:
+            new, old = _as_if(new), _as_if(old)
+        if self._is_mirrored(new, old):
+            return new
         if isinstance(old, ir.Call) and not self._mentions(new, old) and (body := self._body_of(old)) is not None:
             merged = self._merge(new, body)
             # Two calls may have unrelated bodies, and one site is best described by the call.
@@ -112,6 +122,14 @@ class Aligner:
         changed = [part for part in ir.children(merged) if sites_in(part)]
         is_inside = len(changed) == 1 and not isinstance(changed[0], Site)
         return merged if is_inside or not changed else self._site(new, old)
+
+    def _is_mirrored(self, new: ir.Expr, old: ir.Expr) -> bool:
+        """Test whether two operations differ only as `a < b` and `b > a` do."""
+        if not (isinstance(new, ir.Builtin) and isinstance(old, ir.Builtin)):
+            return False
+        if CONVERSES.get(new.operator.name) != old.operator.name or self._words(new) == self._words(old):
+            return False
+        return not any(map(sites_in, self._merge_field(new.args, old.args[::-1])))
 
     def _merge_parts(self, new: Any, old: Any) -> Any:
         if type(new) is not type(old) or len(bound_by(new)) != len(bound_by(old)):
@@ -237,6 +255,9 @@ class Aligner:
         span = new.span
         place = f"{span.source.path.name if span.source.path else span.source.name}:{span.line}"
         change = Change(self._edit, f"{text or f'`{_quoted(new)}`'} ({place})", (span.column, old.span.line))
+        calls = (node for node in nodes_of(self._problem, new) if isinstance(node, ir.Call | ir.Builtin))
+        if any(self._edits.at(call.span) and self._words(call)[0].startswith("Cardinality") for call in calls):
+            change = replace(change, counts=True)
         for let in reversed(self._lost):
             old = within(let, old)
         # A site stands for an expression only until `undoing` has replaced it.
@@ -295,6 +316,16 @@ class Aligner:
 
 def _bare(expr: ir.Expr) -> ir.Expr:
     return _bare(expr.items[0]) if isinstance(expr, ir.Junction) and len(expr.items) == 1 else expr
+
+
+def _as_if(expr: ir.Expr) -> ir.Expr:
+    """Rewrite a CASE with OTHER as nested IFs. The engines take the first arm that applies."""
+    if not isinstance(expr, ir.Case) or expr.other is None:
+        return expr
+    rest = expr.other
+    for condition, body in reversed(expr.arms):
+        rest = ir.If(condition.span, condition, body, rest)
+    return rest
 
 
 def _quoted(expr: ir.Expr) -> str:

@@ -118,13 +118,15 @@ class Evidence:
 
         # A proof may claim nothing about the harm of an edit. So it only confirms an edit that looks harmless anyway.
         is_harmless = exercise is Exercise.NARROWS or (exercise is Exercise.NOT_REACHED and edit in self.settled)
-        is_covered = is_harmless and any(outcome.proof.any_size for outcome in proved)
-        is_tested = exercise not in REMEDIES or is_covered
+        is_general = any(outcome.proof.any_size for outcome in proved)
+        is_tested = exercise not in REMEDIES or (is_harmless and is_general)
         changes = self.changes_of(edit)
         untested = [change for change, result in changes.items() if result is exercise and not is_tested]
+        counting = [change for change, result in changes.items() if change.counts and result is Exercise.EXERCISED]
+        if is_tested and counting and not is_general and edit not in self.settled:
+            exercise, untested, is_tested = Exercise.COUNTS_NODES, counting, False
         if is_tested and (untested := [change for change in changes if change in self.blocking]):
-            exercise = Exercise.MAY_BLOCK
-            is_tested = False
+            exercise, is_tested = Exercise.MAY_BLOCK, False
         return replace(
             self.reports[edit],
             proofs=proofs.using(edit),

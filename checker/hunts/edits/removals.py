@@ -11,7 +11,7 @@ from ....model.problem import Problem
 from ....model.structs import replace
 from ...control.interface import Aim
 from ...results.check_result import CheckResult, Exercise, ProofReport, Verdict
-from ...targets.catalog import CatalogHunt, Target
+from ...targets.catalog import CatalogHunt, Target, assigned_name
 from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules, load_problem
 from .alignment import Change
@@ -27,7 +27,8 @@ from .uses import Edits
 
 LIVENESS_STEPS = 200_000
 MOST_LARGER = 2
-"""The most searches of liveness models with a larger bound."""
+"""The most searches of liveness models with a larger bound, for each of the two reasons."""
+ROUNDS = ("MaxBallot", "MaxEpoch", "MaxRound", "MaxTerm", "MaxView")
 HUNT_SHARE = 0.25
 """The share of a listed hunt's steps in which a removed step is looked for."""
 
@@ -42,6 +43,8 @@ class Removals:
         self._folder = folder
         self._modules = modules
         self._walk = walk
+        self._meeting: list[ProgressModel] = []
+        """The liveness models that were the first to meet a removed step of some change."""
 
     def blocking_changes(
         self, evidence: Evidence, progress: Progress, proofs: Proofs, configure: Callable[[CatalogHunt], Configuration]
@@ -52,7 +55,9 @@ class Removals:
         for model in progress.passed:
             if model.is_liveness:
                 wanted = {change for change in changes if change.edit in model.uses.anywhere}
-                changes -= self._met_in(model.entry.target(), wanted, LIVENESS_STEPS) or set()
+                if met := self._met_in(model.target(), wanted, LIVENESS_STEPS):
+                    changes -= met
+                    self._meeting.append(model)
 
         # No probe tells the steps of an edit that cannot be undone.
         blocking = {change for change in changes if not change.text and not _adds_steps(change, evidence)}
@@ -63,6 +68,13 @@ class Removals:
                 blocking |= wanted if met is None else met
         return blocking
 
+    def longer_models(self) -> Iterator[ProgressModel]:
+        """Yield the liveness models that have met a removed step, with one more ballot. Its harm may need that."""
+        for model in self._meeting[:MOST_LARGER]:
+            bounds = raised_bounds(load_problem(model.target(), self._modules).assigned, 1)
+            if rounds := tuple(bound for bound in bounds if assigned_name(bound) in ROUNDS):
+                yield replace(model, larger=rounds)
+
     def larger_models(self, blocking: set[Change], progress: Progress) -> Iterator[ProgressModel]:
         """Yield liveness models with one larger bound, in which a blocking change removes a step.
 
@@ -70,7 +82,7 @@ class Removals:
         """
         smallest: dict[str, ProgressModel] = {}
         for model in progress.passed:
-            if model.is_liveness:
+            if model.is_liveness and not model.larger:
                 smallest.setdefault(model.entry.module, model)
         searches = 0
         for growth, model in product(range(1, BOUND_GROWTH + 1), smallest.values()):
@@ -80,8 +92,9 @@ class Removals:
                 larger = replace(model, larger=(bound,))
                 if searches < MOST_LARGER and (met := self._met_in(larger.target(), blocking, LIVENESS_STEPS)):
                     searches += 1
-                    yield larger
-                    if larger in progress.passed:
+                    if all(larger.name != other.name for other in progress.passed):
+                        yield larger
+                    if any(larger.name == other.name for other in progress.passed):
                         blocking -= met
 
     def _met_in(self, target: Target, changes: Set[Change], steps: int) -> set[Change] | None:

@@ -12,7 +12,7 @@ from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import LoadedModules, load_problem
 
 from ...support import run
-from .tank import FILES, check, copy, edit, exercises
+from .tank import ANY_SIZE, FILES, FINITE, add_proof, check, copy, edit, exercises
 
 __all__ = ["copy"]
 ADDS, REMOVES, BOTH, SAME = "adds", "removes", "both", "same"
@@ -42,7 +42,9 @@ def changes(old, new, helper=""):
         (r"\E k \in 1..3 : level < k", r"\E j \in 1..3 : level < j", {"": SAME}),
         ("level < 3", "LET top == 3 IN level < top", {"": SAME}),
         ("LET top == 3 IN level < top", "level < 3", {"": SAME}),
-        ("level < 3", "3 > level", {"`3 > level`": SAME}),
+        ("level < 3", "3 > level", {"": SAME}),
+        ("IF turns = 1 THEN level < 3 ELSE FALSE", "CASE 1 = turns -> level < 3 [] OTHER -> FALSE", {"": SAME}),
+        ("level - 1 < 3", "3 < level - 1", {"`3 < level - 1`": BOTH}),
         ("level < 3", "~(level >= 3)", {"`~(level >= 3)`": SAME}),
         (r"level < 3 /\ turns < 5", "level <= 3", {"`level <= 3`": ADDS, "without `turns < 5`": ADDS}),
         (r"level < 3 \/ turns = 5", "level < 3", {"without `turns = 5`": REMOVES}),
@@ -110,3 +112,15 @@ def test_a_change_that_no_walk_reaches_gets_larger_bounds(compiler):
     _, report = check(exit_code=12)
     assert (report["violated"], report["hunted_in"]) == ("NoSpill", "MaxTurn = 6")
     assert run("replay", "mine/standard", "report.json").exit_code == 12
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("proof", "exercise"), [(FINITE, "counts nodes"), (ANY_SIZE, "exercised")], ids=["finite", "any-size"]
+)
+def test_a_count_of_its_own_needs_a_proof_for_any_size(compiler, proof, exercise):
+    add_proof(proof)
+    for folder in ("bundled/tank", "mine"):
+        Path(folder, "Tank.tla").write_text(FILES["Tank.tla"].replace("Naturals", "Naturals, FiniteSets"))
+    edit("Tank.tla", "level < 3", r"level < 3 \/ (level = 3 /\ Cardinality({1, 2}) = 2)")
+    assert exercises(check()[1]) == {"MayFill": exercise}

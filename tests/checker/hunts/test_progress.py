@@ -116,3 +116,14 @@ def test_a_lost_script_is_a_doubt(compiler):
         suite.write_text(suite.read_text().replace("witness-full", "schedule-witness"))
     edit(*STOPS_AT_TWO)
     assert "mine/schedule-witness: its script can no longer be followed" in check(exit_code=3)[0]
+
+
+@pytest.mark.pinned
+def test_a_liveness_model_that_meets_a_change_gets_one_more_ballot(compiler):
+    add_model("live")
+    for folder in ("bundled/tank", "mine"):
+        for path in Path(folder).iterdir():
+            text = path.read_text().replace("Top", "MaxBallot")
+            path.write_text(text.replace("INVARIANTS", "CHECK_DEADLOCK FALSE INVARIANTS"))
+    edit("Tank.tla", "level < 3", r"level < 3 /\ (turns = 1 \/ turns + level = 0)")
+    assert "the model mine/live with --constant MaxBallot=2" in check(exit_code=13)[0]
