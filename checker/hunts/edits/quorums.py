@@ -18,7 +18,7 @@ from ....model.values import show
 from ....model.warning_kinds import Notice, WarningKind
 from ...analysis.reachable import nodes_of
 from ...interactive.session import Session
-from ...targets.catalog import Suite, Target, assigned_name
+from ...targets.catalog import Suite, Target
 from ...targets.loading import LoadedModules
 from .differences import Edit
 from .growth import GROWN_SIZE
@@ -153,12 +153,13 @@ def check_quorums(original: Suite, target: Target, edits: Edits, modules: Loaded
         session = Session.open(target, modules)
         with session.active():
             formulas = [session.expression(f"{{Q \\in {{}} : {formula}}}") for formula in rules.kinds.values()]
+            nodes_formula = session.expression(rules.nodes)
     except SpecError:  # the copy has renamed a rule, or the model is about another module
         return None
     if not edits.used_by(session.problem, formulas):
         return None
 
-    report = QuorumReport(rules, _of_quorums_only(rules, session.problem, formulas, edits), frozenset())
+    report = QuorumReport(rules, _of_quorums_only(rules, session.problem, formulas, nodes_formula, edits), frozenset())
     is_comparable = not edits.uses(session.problem).has_declaration
     for size in range(1, MOST_NODES + 1):
         nodes = quantity(size, "node")
@@ -178,16 +179,21 @@ def check_quorums(original: Suite, target: Target, edits: Edits, modules: Loaded
     return report
 
 
-def _of_quorums_only(rules: Rules, problem: Problem, formulas: list[ir.Expr], edits: Edits) -> frozenset[Edit]:
-    settled: set[Edit | None] = set()
+def _of_quorums_only(
+    rules: Rules, problem: Problem, formulas: list[ir.Expr], nodes: ir.Expr, edits: Edits
+) -> frozenset[Edit]:
+    def constants_in(formula: ir.Expr) -> set[str]:
+        called = (node.target for node in nodes_of(problem, formula) if isinstance(node, ir.Call))
+        return {target.name for target in called if isinstance(target, ir.Constant)}
+
+    found: set[Edit | None] = set()
     for definition in nodes_of(problem, *formulas):
         if isinstance(definition, ir.Definition) and definition.name in rules.definitions:
             # A rule with parameters is also applied to other voters, and any rule in models with other constants.
-            called = (node.target for node in nodes_of(problem, definition.body) if isinstance(node, ir.Call))
-            constants = {target.name for target in called if isinstance(target, ir.Constant)}
-            if constants <= (set() if definition.params else {assigned_name(rules.constant), "DroppedGuards"}):
-                settled.add(edits.at(definition.span))
-    return frozenset(filter(None, settled))
+            allowed = set() if definition.params else {*constants_in(nodes), "DroppedGuards"}
+            if constants_in(definition.body) <= allowed:
+                found.add(edits.at(definition.span))
+    return frozenset(filter(None, found))
 
 
 def _quorums(rules: Rules, session: Session, size: int) -> dict[str, Quorums]:

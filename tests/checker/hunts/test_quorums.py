@@ -66,6 +66,14 @@ def test_a_rule_is_settled_only_if_it_depends_on_its_arguments_alone(tmp_path, v
 
 
 @pytest.mark.pinned
+def test_the_flexible_quorums_of_pbft_are_settled(tmp_path):
+    commit = "CommitQuorumSize == Quorum", "CommitQuorumSize == 2 * F + 1"
+    view_change = "ViewChangeQuorumSize == Quorum", "ViewChangeQuorumSize == N - F"
+    report = report_on(edited(tmp_path, "pbft/PBFTReplicas.tla", commit, view_change))
+    assert (len(report.settled), report.unchanged) == (2, {1, 4, 7})
+
+
+@pytest.mark.pinned
 def test_a_hunt_takes_the_first_size_at_which_quorums_do_not_meet(tmp_path, compiler):
     result = comitia.check(edited(tmp_path, "zab/Zab.tla", (COMMIT, FOUR_COMMIT)), workers=1)
     assert result.violated == "LeaderCompleteness"
