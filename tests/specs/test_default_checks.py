@@ -138,6 +138,20 @@ def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_a
     assert comitia.check(module.parent, workers=FAILING_WORKERS).verdict in ("invariant", "assumption")
 
 
+def test_a_tentative_reply_of_pbft_violates_a_safety_property(tmp_path):
+    copy = tmp_path / "pbft"
+    shutil.copytree(specs_folder() / "pbft", copy, copy_function=shutil.copyfile)
+    commit = r"messages \cup {Commit(i, view[i], n, b)}"
+    replies = r"""\cup LET h == IF executed[i] = n - 1 THEN Apply(history[i], b) ELSE history[i]
+        IN {Reply(i, h[k], k) : k \in (Len(history[i]) + 1)..Len(h)}"""
+    (copy / "PBFT.tla").write_text((copy / "PBFT.tla").read_text().replace(commit, f"{commit} {replies}"))
+    config = (copy / "MCPBFTFeatures.cfg").read_text().partition("INVARIANTS")[0]
+    (copy / "MCPBFTFeatures.cfg").write_text(f"{config}INVARIANT AnswersMatchHistory")
+    constants = {"Client": "{c, d}", "MaxView": 1, "Result": "1..2"}
+    result = comitia.check(copy / "MCPBFTFeatures.tla", constants=constants, search="hunt", max_states=2_000_000)
+    assert result.violated == "AnswersMatchHistory"
+
+
 @pytest.mark.parametrize("protocol", GUARDS)
 def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
     target = find_target(f"{protocol}/standard")
