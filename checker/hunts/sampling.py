@@ -463,6 +463,8 @@ class Hunts:
             visit = None
         else:
             result, visit = self._copy.visit(configuration, problem, self._loaded, walk, checks_lemmas=checks_lemmas)
+            if visit.is_timed and refutes(result) and (reason := self._copy.progress.lacking(problem)):
+                raise LeftOut(reason)
 
         may_not_suit = configuration.other_model is not None and self._target.settings != self._model.settings
         if isinstance(result.error, UnsupportedError):

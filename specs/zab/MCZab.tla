@@ -54,7 +54,7 @@ PreparedSpec  == Prepared /\ [][Next]_vars
 (*****************************************************************************)
 (* Liveness. Earlier epochs may do anything, and end at any time. Then a     *)
 (* server with the most recent history offers to lead the last epoch. If no  *)
-(* other epoch interrupts it, it commits a transaction.                      *)
+(* other epoch interrupts it, it commits a transaction in every place.       *)
 (*****************************************************************************)
 HasBegun == \E l \in Server : Offers(l, MaxEpoch) \/ Leads(l, MaxEpoch)
 
@@ -89,5 +89,5 @@ SureStep ==
 FairSpec == Init /\ [][CalmNext]_vars /\ WF_vars(SureStep)
 
 Progress ==
-  <>(MaxEpoch \in DOMAIN proposed /\ Committed(MaxEpoch) # <<>>)
+  <>(MaxEpoch \in DOMAIN proposed /\ Len(Committed(MaxEpoch)) = MaxPlace)
 =============================================================================

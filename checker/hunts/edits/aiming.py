@@ -26,7 +26,7 @@ from ...targets.hunt_configuration import Configuration
 from ...targets.loading import LoadedModules
 from . import further
 from .alignment import Change
-from .differences import by_file, config_words, copied_protocol, edits_of
+from .differences import Edit, by_file, config_words, copied_protocol, edits_of
 from .evidence import Evidence, Visit
 from .new_steps import are_new, first_new_step, new_step_of
 from .original import ORIGINAL, Compared, NotComparable, in_original, with_original
@@ -45,7 +45,7 @@ FURTHER_UNITS = {"raft": 2, "pbft": 1}
 """The additional work of the further hunts. The checks of the other protocols have no time to spare."""
 HARM_UNITS = 4
 """The work of the further hunts after a lemma has failed. The check fails then anyway."""
-PROOF_SECONDS = 4
+PROOF_SECONDS = 5
 """For each listed hunt, the allowance for the proofs, in the `seconds` of their entries."""
 UNKNOWN_ORIGINAL = "the original is unknown, since `origin.toml` is missing, or is that of no release"
 NO_VALUE = "the original cannot be evaluated"
@@ -112,6 +112,7 @@ class CopyCheck:
             self._evidence.note_other_model(self._edits.uses(problem))
 
         self._evidence.list_edits(self._edits, _short_name(self._model))
+        self.progress.new_actions = self._evidence.new_actions()
         return list(self._evidence.reports.values())
 
     def _added_models(self) -> list[CatalogHunt]:
@@ -228,8 +229,12 @@ class CopyCheck:
         return further.with_nodes(self._model, self._quorums.disjoint_in)
 
     def prove(self) -> None:
-        removing = self._evidence.removing()
-        self._proofs.run(PROOF_SECONDS * len(self._model.hunts), removing, self._evidence.overridden)
+        self._proofs.run(PROOF_SECONDS * len(self._model.hunts), self._needing_no_proof(), self._evidence.overridden)
+
+    def _needing_no_proof(self) -> set[Edit]:
+        """Return the edits that add no step, and the helpers, which count through their callers."""
+        helpers = {edit for uses in self._evidence.uses.values() for edit in uses.in_behaviour}
+        return self._evidence.removing() | (helpers - self._evidence.reports.keys())
 
     def further_hunts(
         self, model: Problem, load: Callable[[CatalogHunt], Problem | None], *, checks_lemmas: bool
@@ -253,7 +258,7 @@ class CopyCheck:
     def warnings(self, comparison: Comparison) -> list[Notice]:
         warnings = [_untested_warning(edit) for edit in comparison.edits if not edit.is_tested]
         of_quorums = [] if self._quorums is None else self._quorums.warnings()
-        return [*of_quorums, *warnings, *self.progress.warnings, *self._proofs.warnings(self._evidence.removing())]
+        return [*of_quorums, *warnings, *self.progress.warnings, *self._proofs.warnings(self._needing_no_proof())]
 
     def comparison(self, load: Callable[[CatalogHunt], Problem]) -> Comparison:
         """Summarise a pass. `load` loads the model of a hunt."""

@@ -19,6 +19,7 @@ from typing import Any, cast
 from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by, referent, within
+from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.semantics.substitute import substitute, unfold
 from ....model.structs import Struct, names_of, replace
 from ...analysis.actions import entered_definition
@@ -31,6 +32,7 @@ COMPOUND = (ir.If, ir.Case, ir.Quantifier, ir.Record, ir.Except, ir.Update, ir.B
 CONVERSES = {"<": ">", ">": "<", r"\leq": r"\geq", r"\geq": r"\leq"}
 CONVERSES |= {name: name for name in ("=", "#", "+", r"\cup", r"\cap")}
 """For each operator, the one that gives the same result for the operands in reverse order."""
+OPPOSITES = {"=": "#", "#": "=", r"\in": r"\notin", r"\notin": r"\in"}
 CONNECTIVES = frozenset({"=>", r"\lnot", r"\equiv"})
 
 
@@ -94,6 +96,8 @@ class Aligner:
         old = _bare(old)
         if {type(new), type(old)} == {ir.If, ir.Case}:
             new, old = _as_if(new), _as_if(old)
+        if isinstance(new, ir.If) and isinstance(old, ir.If) and self._are_opposite(new.condition, old.condition):
+            old = ir.If(old.span, _negated(old.condition), old.otherwise, old.then)
         if self._is_mirrored(new, old):
             return new
         if isinstance(old, ir.Call) and not self._mentions(new, old) and (body := self._body_of(old)) is not None:
@@ -122,6 +126,9 @@ class Aligner:
         changed = [part for part in ir.children(merged) if sites_in(part)]
         is_inside = len(changed) == 1 and not isinstance(changed[0], Site)
         return merged if is_inside or not changed else self._site(new, old)
+
+    def _are_opposite(self, new: ir.Expr, old: ir.Expr) -> bool:
+        return bool(sites_in(self._merge(new, old))) and not sites_in(self._merge(new, _negated(old)))
 
     def _is_mirrored(self, new: ir.Expr, old: ir.Expr) -> bool:
         """Test whether two operations differ only as `a < b` and `b > a` do."""
@@ -316,6 +323,16 @@ class Aligner:
 
 def _bare(expr: ir.Expr) -> ir.Expr:
     return _bare(expr.items[0]) if isinstance(expr, ir.Junction) and len(expr.items) == 1 else expr
+
+
+def _negated(formula: ir.Expr) -> ir.Expr:
+    match formula:
+        case ir.Builtin(args=(operand,)) if formula.operator.name == r"\lnot":
+            return cast(ir.Expr, operand)
+        case ir.Builtin() if formula.operator.name in OPPOSITES:
+            return replace(formula, operator=LANGUAGE_OPERATORS[OPPOSITES[formula.operator.name]])
+        case _:
+            return ir.Builtin(formula.span, LANGUAGE_OPERATORS[r"\lnot"], (formula,))
 
 
 def _as_if(expr: ir.Expr) -> ir.Expr:

@@ -95,6 +95,10 @@ class Evidence:
         """Return the edits that add no step."""
         return self.with_exercise(Exercise.REMOVES_STEPS, Exercise.EQUIVALENT)
 
+    def new_actions(self) -> set[Edit]:
+        in_behaviour = {edit for uses in self.uses.values() for edit in uses.in_behaviour}
+        return {edit for edit in self.reports if edit.is_new and edit in in_behaviour}
+
     def removing_changes(self) -> set[Change]:
         """Return the changes that may remove steps."""
         return {change for _, visit in self.visits for change in visit.removing}

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from itertools import pairwise
 
 from ....model.problem import Problem
+from ....model.semantics import ir
 from ....model.values.order import current_order, rank_of
 from ...compiled.notation import Reader
 from ...explain.inner_actions import ActionFinder
@@ -43,6 +44,17 @@ def are_new(compared: Compared, signs: Signs) -> bool:
         with OpenModel(compared.problem, order=order).active() as program:
             is_step = program.compile_test(compared.next, action=True)
             return not any(_allows(is_step, *_states_of(step)) for step in steps)
+    finally:
+        order.select()
+
+
+def is_final(compared: Compared, step: Transition) -> bool:
+    """Test whether the original's behaviours end with a step."""
+    order = current_order()
+    try:
+        with OpenModel(compared.problem, order=order).active() as program:
+            can_go_on = program.compile_test(ir.Enabled(compared.next.span, compared.next))
+            return not _allows(can_go_on, _states_of(step)[-1])
     finally:
         order.select()
 

@@ -32,7 +32,7 @@ from ...targets.settings import add_goals
 from ..lemmas import GROWTH, LEAST_STATES, without_lemmas
 from .differences import Edit
 from .undoing import own_edits
-from .uses import Edits, Uses
+from .uses import Edits, Uses, own_files
 
 VIOLATIONS = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY, Verdict.DEADLOCK)
 LARGER_STATES = 1_000_000
@@ -66,6 +66,8 @@ class Progress:
         self._copy = copy
         self._original = original
         self._edits = edits
+        self.new_actions: set[Edit] = set()
+        """The actions that the original lacks."""
         self.passed: list[ProgressModel] = []
         self.warnings: list[Notice] = []
 
@@ -130,6 +132,10 @@ class Progress:
         lost = [goal for goal, path in result.witnesses if path is None]
         if entry.violated is not None and result.verdict is Verdict.PASS:
             lost = [f"~{entry.violated}"]
+        is_stuck = bool(lost) or (entry.violated is None and result.verdict in VIOLATIONS)
+        if is_stuck and (reason := self.lacking(problem)):
+            self._leave_out(model, reason)
+            return None
         if lost and has_word(entry.name, "schedule"):
             self._leave_out(model, "its script can no longer be followed to its end")
             return None
@@ -139,7 +145,9 @@ class Progress:
             return replace(failure, found_in=entry.name), None
         if entry.violated is None and result.verdict in VIOLATIONS:
             result = result.with_counterexamples(partial(replace, model=entry.name, constants=model.larger))
-            return replace(replace(result, warnings=warning_tuple()).with_reports_of(searched), found_in=entry.name), problem
+            return replace(
+                replace(result, warnings=warning_tuple()).with_reports_of(searched), found_in=entry.name
+            ), problem
 
         if result.is_interrupted:
             raise KeyboardInterrupt
@@ -153,6 +161,15 @@ class Progress:
         else:
             self._leave_out(model, f"its verdict is `{result.verdict}`")
         return None
+
+    def lacking(self, problem: Problem) -> str | None:
+        """Say which new action a model lacks, if any. One that lists its own actions may be stuck only for that."""
+        files = {path.name for path in own_files(problem.module)}
+        missing = self.new_actions - self._edits.uses(problem).in_behaviour
+        names = sorted(edit.name for edit in missing if edit.file in files)
+        if not names or problem.next is None:
+            return None
+        return f"{problem.module.name} gets stuck, but lacks the new action {names[0]}; add it to that model's steps"
 
     def _holds_in_original(self, model: ProgressModel, search: Search, modules: LoadedModules) -> bool:
         """Test whether a model suits its larger bounds. No entry says so."""

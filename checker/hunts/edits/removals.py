@@ -18,6 +18,7 @@ from .alignment import Change
 from .evidence import Evidence
 from .further import UNIT_STEPS
 from .growth import BOUND_GROWTH, raised_bounds
+from .new_steps import is_final
 from .original import ORIGINAL, NotComparable, in_original, with_original
 from .probes import PROBE, Probes
 from .progress import Progress, ProgressModel, has_word
@@ -43,6 +44,8 @@ class Removals:
         self._folder = folder
         self._modules = modules
         self._walk = walk
+        self._effects: set[Change] = set()
+        """The changes that replace steps by others."""
         self._meeting: list[ProgressModel] = []
         """The liveness models that were the first to meet a removed step of some change."""
 
@@ -52,6 +55,7 @@ class Removals:
         """Return the changes that remove a step of a hunt, but none of a liveness model."""
         changes = {change for change in evidence.removing_changes() if _may_block(change, evidence, progress)}
         changes = {change for change in changes if not _is_proved_live(change, evidence, proofs)}
+        self._effects = {change for change in changes if _adds_steps(change, evidence)}
         for model in progress.passed:
             if model.is_liveness:
                 wanted = {change for change in changes if change.edit in model.uses.anywhere}
@@ -64,7 +68,8 @@ class Removals:
         for hunt, visit in evidence.visits:
             if not visit.is_further:
                 wanted = {change for change in visit.removing if change.text and change in changes} - blocking
-                met = self._met_in(configure(hunt).target, wanted, ceil(min(hunt.steps, UNIT_STEPS) * HUNT_SHARE))
+                steps = ceil(min(hunt.steps, UNIT_STEPS) * HUNT_SHARE)
+                met = self._met_in(configure(hunt).target, wanted, steps, is_liveness=False)
                 blocking |= wanted if met is None else met
         return blocking
 
@@ -97,7 +102,9 @@ class Removals:
                     if any(larger.name == other.name for other in progress.passed):
                         blocking -= met
 
-    def _met_in(self, target: Target, changes: Set[Change], steps: int) -> set[Change] | None:
+    def _met_in(
+        self, target: Target, changes: Set[Change], steps: int, *, is_liveness: bool = True
+    ) -> set[Change] | None:
         """Return those of the changes that remove a step of a walk in a model, or None if the walks cannot tell."""
         if not changes:
             return set()
@@ -112,7 +119,12 @@ class Removals:
             return set()
         aim = Aim(frozenset({ORIGINAL}), probes=frozenset({PROBE}))
         result = self._walk(probed.problem, steps, aim)
-        return probed.met(aim.signs) if result.verdict is Verdict.INCOMPLETE else None
+        if result.verdict is not Verdict.INCOMPLETE:
+            return None
+        # A liveness model may end with the first decision, and then sees nothing of what that step has changed.
+        steps_met = ((probed.probed[position], step) for position, step in aim.signs.met_probes.items())
+        effects = self._effects if is_liveness else set()
+        return {change for change, step in steps_met if not (change in effects and is_final(compared, step))}
 
 
 def _adds_steps(change: Change, evidence: Evidence) -> bool:

@@ -44,6 +44,12 @@ def changes(old, new, helper=""):
         ("LET top == 3 IN level < top", "level < 3", {"": SAME}),
         ("level < 3", "3 > level", {"": SAME}),
         ("IF turns = 1 THEN level < 3 ELSE FALSE", "CASE 1 = turns -> level < 3 [] OTHER -> FALSE", {"": SAME}),
+        ("IF turns = 1 THEN level < 3 ELSE FALSE", "IF turns # 1 THEN FALSE ELSE level < 3", {"": SAME}),
+        (
+            "IF turns = 1 THEN level < 3 ELSE FALSE",
+            "IF turns # 1 THEN level < 3 ELSE FALSE",
+            {"`FALSE`": REMOVES, "`level < 3`": ADDS},
+        ),
         ("level - 1 < 3", "3 < level - 1", {"`3 < level - 1`": BOTH}),
         ("level < 3", "~(level >= 3)", {"`~(level >= 3)`": SAME}),
         (r"level < 3 /\ turns < 5", "level <= 3", {"`level <= 3`": ADDS, "without `turns < 5`": ADDS}),

@@ -127,3 +127,21 @@ def test_a_liveness_model_that_meets_a_change_gets_one_more_ballot(compiler):
             path.write_text(text.replace("INVARIANTS", "CHECK_DEADLOCK FALSE INVARIANTS"))
     edit("Tank.tla", "level < 3", r"level < 3 /\ (turns = 1 \/ turns + level = 0)")
     assert "the model mine/live with --constant MaxBallot=2" in check(exit_code=13)[0]
+
+
+@pytest.mark.pinned
+def test_a_model_that_lacks_a_new_action_shows_no_violation(compiler):
+    add_model("live")
+    edit(*STOPS_AT_TWO)
+    edit("Tank.tla", "Next == ", "TopUp == level = 2 /\\ level' = 3 /\\ UNCHANGED turns\nNext == TopUp \\/ ")
+    edit("MCTank.cfg", "NEXT Step", "NEXT Next")
+    assert "TankLive gets stuck, but lacks the new action TopUp" in check(exit_code=3)[0]
+
+
+@pytest.mark.pinned
+def test_a_changed_effect_is_not_tested_by_a_model_that_ends_with_it(compiler):
+    add_model("live")
+    for folder in ("bundled/tank", "mine"):
+        Path(folder, "TankLive.tla").write_text(LIVE.replace(r" \/ Turn", ""))
+    edit("Tank.tla", r"level + n /\ UNCHANGED turns", r"level + n /\ turns' = IF level = 2 THEN Top ELSE turns")
+    assert exercises(check(exit_code=3)[1]) == {"Fill": "may block"}
