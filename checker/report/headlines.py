@@ -33,7 +33,8 @@ def headline(result: CheckResult) -> str:
         return f"{name} is false ({result.violated_at.place})"
     unreachable = [f"`{goal}`" for goal, path in result.witnesses if path is None]
     if result.verdict is Verdict.ASSUMPTION and unreachable:
-        return f"no reachable state satisfies {' or '.join(unreachable)}"
+        lost = f"the witness {result.found_in} is lost: " if result.found_in else ""
+        return f"{lost}no reachable state satisfies {' or '.join(unreachable)}"
     missing = [name for name, was_true in result.possible if not was_true]
     if result.verdict is Verdict.ASSUMPTION and result.violated in missing and not result.is_postcondition:
         were = "is not possible: it was" if len(missing) == 1 else "are not possible: they were"
@@ -42,10 +43,6 @@ def headline(result: CheckResult) -> str:
         return f"the postcondition {result.violated} is false"
     if result.verdict is Verdict.INCOMPLETE:
         return _incomplete_headline(result)
-    if result.verdict is Verdict.PASS and result.comparison is not None:
-        from .comparison import caveats
-
-        return ", but ".join(filter(None, [HEADLINES[Verdict.PASS], "; and ".join(caveats(result.comparison))]))
     text = HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)
     return f"{text}; {ONLY_A_LEMMA}" if result.violates_only_lemmas else text
 

@@ -54,7 +54,7 @@ PreparedSpec  == Prepared /\ [][Next]_vars
 (*****************************************************************************)
 (* Liveness. Earlier epochs may do anything, and end at any time. Then a     *)
 (* server with the most recent history offers to lead the last epoch. If no  *)
-(* other epoch interrupts it, it commits a transaction.                      *)
+(* other epoch interrupts it, it commits a transaction in every place.       *)
 (*****************************************************************************)
 HasBegun == \E l \in Server : Offers(l, MaxEpoch) \/ Leads(l, MaxEpoch)
 
@@ -70,8 +70,24 @@ CalmNext ==
      /\ \E e \in Epoch \ {MaxEpoch} :
            StepOf(e) \/ \E l \in Server : OfferEpoch(l, e)
 
-FairSpec == Init /\ [][CalmNext]_vars /\ WF_vars(LastEpochNext)
+(*****************************************************************************)
+(* One follower of the last epoch may stop at any time, if the others are a  *)
+(* quorum. Only their steps are fair.                                        *)
+(*****************************************************************************)
+Stopped ==
+  LET followers == {s \in Server : ~ Offers(s, MaxEpoch) /\ ~ Leads(s, MaxEpoch)}
+      spare     == {s \in followers : /\ SufficeToElect(Server \ {s})
+                                      /\ SufficeToCommit(Server \ {s})}
+  IN  IF HasBegun /\ spare # {} THEN {CHOOSE s \in spare : TRUE} ELSE {}
+
+SureStep ==
+  /\ LastEpochNext
+  /\ \A s \in Stopped : /\ acceptedEpoch'[s] = acceptedEpoch[s]
+                        /\ currentEpoch'[s] = currentEpoch[s]
+                        /\ history'[s] = history[s]
+
+FairSpec == Init /\ [][CalmNext]_vars /\ WF_vars(SureStep)
 
 Progress ==
-  <>(MaxEpoch \in DOMAIN proposed /\ Committed(MaxEpoch) # <<>>)
+  <>(MaxEpoch \in DOMAIN proposed /\ Len(Committed(MaxEpoch)) = MaxPlace)
 =============================================================================

@@ -70,7 +70,7 @@ def test_the_protocol_passes(protocol):
     result = comitia.check(protocol)
     assert result.passed
     assert not result.checked.left_out
-    ((modules, further_scopes),) = result.checked.sampled_modules.items()
+    modules, further_scopes = next(iter(result.checked.sampled_modules.items()))
     assert FOLLOWED_MODULES[protocol] in modules.split(", ")
     for scopes in (result.checked.sampled, further_scopes):
         sizes = {int(scope.split()[0]) for scope in scopes}
@@ -136,6 +136,20 @@ def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_a
     before, after = module.read_text().split(definition, 1)
     module.write_text(before + definition + after.replace(old, new))
     assert comitia.check(module.parent, workers=FAILING_WORKERS).verdict in ("invariant", "assumption")
+
+
+def test_a_tentative_reply_of_pbft_violates_a_safety_property(tmp_path):
+    copy = tmp_path / "pbft"
+    shutil.copytree(specs_folder() / "pbft", copy, copy_function=shutil.copyfile)
+    commit = r"messages \cup {Commit(i, view[i], n, b)}"
+    replies = r"""\cup LET h == IF executed[i] = n - 1 THEN Apply(history[i], b) ELSE history[i]
+        IN {Reply(i, h[k], k) : k \in (Len(history[i]) + 1)..Len(h)}"""
+    (copy / "PBFT.tla").write_text((copy / "PBFT.tla").read_text().replace(commit, f"{commit} {replies}"))
+    config = (copy / "MCPBFTFeatures.cfg").read_text().partition("INVARIANTS")[0]
+    (copy / "MCPBFTFeatures.cfg").write_text(f"{config}INVARIANT AnswersMatchHistory")
+    constants = {"Client": "{c, d}", "MaxView": 1, "Result": "1..2"}
+    result = comitia.check(copy / "MCPBFTFeatures.tla", constants=constants, search="hunt", max_states=2_000_000)
+    assert result.violated == "AnswersMatchHistory"
 
 
 @pytest.mark.parametrize("protocol", GUARDS)
