@@ -45,8 +45,10 @@ func TestRecord(t *testing.T) {
 	var running sync.WaitGroup
 	var hasHung atomic.Bool // Further runs would only delay the report.
 	slots := make(chan struct{}, runtime.NumCPU())
-	for seed := *firstSeed; seed < *firstSeed+int64(*runs) && !hasHung.Load(); seed++ {
-		slots <- struct{}{}
+	for seed := *firstSeed; seed < *firstSeed+int64(*runs); seed++ {
+		if slots <- struct{}{}; hasHung.Load() {
+			break
+		}
 		running.Add(1)
 		go func(seed int64, scratch string) {
 			defer running.Done()
@@ -82,7 +84,7 @@ func record(program string, seed int64, scratch string) (hasEnded bool) {
 	check(os.WriteFile(runFile(seed, "txt"), text, 0o666))
 	message := err.Error()
 	if !hasEnded {
-		message = fmt.Sprint("the run did not end within ", runTimeout)
+		message = fmt.Sprint("the run did not end within ", runTimeout, "; see ", runFile(seed, "txt"))
 	} else if line := cause.Find(text); line != nil {
 		message, _, _ = strings.Cut(string(line), " [recovered")
 	}

@@ -22,6 +22,9 @@ const (
 	slowClock    = 12                    // the factor by which a slow clock stretches the timeouts
 )
 
+// Virtual time excludes cgo. If your system needs that, set this to false, and raise `timeout` well above a disk's delay.
+const hasVirtualTime = true
+
 type server struct {
 	*raft.Raft // nil while the server is down
 	id         raft.ServerID
@@ -49,9 +52,14 @@ func serverID(n int) raft.ServerID { return raft.ServerID(fmt.Sprint("n", n+1)) 
 // runProgram builds this test again with the clock of Go's playground, which moves only while all goroutines wait.
 // So neither a busy machine nor a slow disk makes the library's timers fire.
 func runProgram(t *testing.T) string {
+	if !hasVirtualTime {
+		return os.Args[0]
+	}
 	program := filepath.Join(t.TempDir(), "run.exe")
-	if output, err := exec.Command("go", "test", "-c", "-vet=off", "-tags=faketime", "-o", program).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, output)
+	build := exec.Command("go", "test", "-c", "-vet=off", "-tags=faketime", "-o", program)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // With cgo, that clock stands still.
+	if output, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%sIf your system needs cgo, set hasVirtualTime to false in cluster_test.go.", err, output)
 	}
 	return program
 }
@@ -150,7 +158,7 @@ func (c *cluster) restore() {
 			return err
 		}
 		backup := leader.Snapshot()
-		if err := backup.Error(); err != nil {
+		if err := checkSaved(backup.Error()); err != nil {
 			return err
 		}
 		meta, data, err := backup.Open()

@@ -174,6 +174,9 @@ func (c *cluster) restartSome() {
 	for _, s := range victims {
 		c.crash(s)
 	}
+	if hasVirtualTime && len(victims) == serverCount {
+		time.Sleep(5 * time.Minute) // A state machine that reads the clock will now replay its log differently.
+	}
 	c.wait(upTo(2 * timeout))
 	for _, s := range victims {
 		c.start(s)
@@ -228,11 +231,14 @@ func (c *cluster) takeSnapshots() {
 	c.wait(timeout)
 }
 
-// takeSnapshot fails the run if the state machine or a store fails. The library may also just decline.
-func takeSnapshot(server *raft.Raft) {
-	if err := server.Snapshot().Error(); err != nil && strings.HasPrefix(err.Error(), "failed to ") {
+func takeSnapshot(server *raft.Raft) { _ = checkSaved(server.Snapshot().Error()) }
+
+// checkSaved fails the run if a snapshot could not be saved. The library or the state machine may just decline one.
+func checkSaved(err error) error {
+	if err != nil && strings.HasPrefix(err.Error(), "failed to ") && !strings.HasPrefix(err.Error(), "failed to start") {
 		panic(err)
 	}
+	return err
 }
 
 func (c *cluster) transfer() {
