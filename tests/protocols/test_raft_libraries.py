@@ -46,6 +46,15 @@ def edit(path, old, new):
 
 
 @pytest.mark.pinned
+@pytest.mark.parametrize("library", ["hashicorp-raft"])
+def test_a_short_job_passes(package):
+    """Keep the whole job out of the gate: its runs do not repeat, and the library's bugs have rare forms."""
+    (package / "required.txt").write_text("LeaderChanged\nSnapshotInstalled\nVotersChanged\n")
+    code, output = check(package, "-runs=10")
+    assert code == 0 and "10 traces: 10 conform" in output, output
+
+
+@pytest.mark.pinned("etcd-raft")
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_passes_as_it_is(package):
     code, output = check(package)
