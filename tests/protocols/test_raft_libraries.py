@@ -132,7 +132,7 @@ def test_the_job_joins_an_existing_module_and_overwrites_no_edit(library, tmp_pa
 @pytest.mark.parametrize(("event", "validation", "code"), [("failed", 0, 3), ("failed", 1, 1), ("applied", 0, 0)])
 def test_a_failure_that_the_validation_has_not_reached_is_no_pass(tmp_path, event, validation, code):
     """No seed reliably fails just after a waived step, so scripts stand in for the recording and the validation."""
-    assert run("new", tmp_path / "job", "--from", "etcd-raft").exit_code == 0
+    assert run("new", str(tmp_path / "job"), "--from", "etcd-raft").exit_code == 0
     recording = f"""mkdir -p runs; echo '{{"event":"{event}"}}' > runs/seed-1.ndjson"""
     for name, body in (("go", recording), ("comitia", f"exit {validation}")):
         (tmp_path / name).write_text(f"#!/bin/sh\n{body}\n")
