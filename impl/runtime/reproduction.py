@@ -230,7 +230,9 @@ class Reproduction:
                 dispute, f"{reason}, and does not reproduce the saved bytes from either", self._advice_on_log()
             )
         if replayed is None and earlier == _Dispute(checksum):
-            self._refuse(earlier, _LOG_DIFFERS, "Only the log can show a cure, so undo any edit that affects `apply`")
+            self._refuse(
+                _Dispute(checksum), _LOG_DIFFERS, "Only the log can show a cure, so undo any edit that affects `apply`"
+            )
 
     def _compare_with_log(self, checksum: str, loaded: Likeness, replayed: Likeness | None) -> None:
         """Prefer a reproduced state to that from the log, unless `load` may be the reason why they differ."""
