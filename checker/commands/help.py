@@ -52,6 +52,7 @@ EXAMPLES = {
     "client export": "state.bin",
     "client get": "colour",
     "client health": "",
+    "client resume-locks": "",
     "client keys": "users/",
     "client lock": "nightly -- ./report.sh",
     "client put": "colour blue",
