@@ -27,7 +27,7 @@ PRECEDENCE = (
 )
 """If the hunts differ about a change, the first of their results counts."""
 SEVERITY = (*PRECEDENCE[1:4], Exercise.EXERCISED, *PRECEDENCE[4:])
-"""Of the results for the changes of an edit, the first is that of the edit."""
+"""An edit takes the result of its changes that comes first in this order."""
 
 
 class Visit(Struct):

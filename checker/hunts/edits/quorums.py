@@ -27,8 +27,8 @@ from .uses import Edits, Uses
 
 MOST_NODES = 15
 MOST_NODES_FOR_ALL_SUBSETS = 9
-"""Of a larger cluster, only two sets of each size and those that lack one node are tried. That decides each rule that
-only counts."""
+"""For a larger cluster, only two sets of each size and those that lack one node are tried. That is enough for a rule
+that only counts nodes."""
 ALL = "set of all nodes"
 
 Quorums = Set[frozenset[str]]
@@ -109,7 +109,7 @@ RULES = {
 
 
 class QuorumReport(Struct):
-    """What the edited rules do for up to MOST_NODES nodes."""
+    """The result of evaluating the edited rules for up to MOST_NODES nodes."""
 
     rules: Rules
     edits: frozenset[Edit]
@@ -117,7 +117,7 @@ class QuorumReport(Struct):
     unchanged: frozenset[int]
     """The sizes at which the quorums are those of the original."""
     fault: str | None = None
-    """What is wrong at the first size where they do not meet or cannot be formed, or why they have no value."""
+    """The first size at which quorums do not meet or cannot be formed, or the error in evaluating the rules."""
     disjoint_in: str | None = None
     """The assignment of the nodes with which two quorums first fail to meet."""
 
