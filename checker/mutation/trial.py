@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping
+from contextvars import copy_context
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -70,9 +71,15 @@ class Resources(NamedTuple):
 
 def check_unmutated(target: Target, resources: Resources, accepted: tuple[str, ...]) -> Summary | None:
     """Check a model as `comitia check` does. A schema's search cannot: it has no hunts, and seeks no doubts."""
+    caller = copy_context()
+
+    def pass_on_fallback(warning: Notice) -> None:
+        # The result has all warnings, but a search in the interpreter may take hours to give one.
+        if warning.kind is WarningKind.FALLBACK:
+            caller.run(warn, warning)
 
     def check(request: Request) -> Summary:
-        with diverted(lambda _warning: None):  # the result has them too
+        with diverted(pass_on_fallback):
             try:
                 return summary_of(run_check(target, request))
             except SpecError as error:
