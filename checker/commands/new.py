@@ -107,14 +107,16 @@ def _create(ctx: click.Context, folder: Path, protocol: str | None) -> None:
     write_files(folder, texts, is_edit=True)
 
     ctx.meta["report"] = {"files": [str(folder / name) for name in texts]}
-    click.echo(f"Wrote {len(texts)} files to {folder}. Next: {_next_step(folder, protocol)}")
+    place = "this folder" if folder == Path() else folder
+    click.echo(f"Wrote {len(texts)} files to {place}. Next: {_next_step(folder, protocol)}")
 
 
 def _next_step(folder: Path, protocol: str | None) -> str:
     if protocol is None:
         return f"comitia test {shlex.quote(str(folder))}"
     if protocol in LIBRARIES:
-        return f"cd {shlex.quote(str(folder))} && go mod tidy && sh {PACKAGE}/check.sh"
+        enter = "" if folder == Path() else f"cd {shlex.quote(str(folder))} && "
+        return f"{enter}go mod tidy && sh {PACKAGE}/check.sh"
     return f"read {folder / 'README.md'}"
 
 

@@ -129,6 +129,12 @@ def test_the_job_joins_an_existing_module_and_overwrites_no_edit(library, tmp_pa
     assert "will not overwrite raftcheck/system_test.go" in run("new", str(tmp_path), "--from", library).output
 
 
+def test_a_job_in_the_current_folder_needs_no_change_of_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    output = run("new", ".", "--from", "etcd-raft").output
+    assert output.endswith(" files to this folder. Next: go mod tidy && sh raftcheck/check.sh\n")
+
+
 @pytest.mark.parametrize(("event", "validation", "code"), [("failed", 0, 3), ("failed", 1, 1), ("applied", 0, 0)])
 def test_a_failure_that_the_validation_has_not_reached_is_no_pass(tmp_path, event, validation, code):
     """No seed reliably fails just after a waived step, so scripts stand in for the recording and the validation."""
