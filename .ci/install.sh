@@ -70,6 +70,13 @@ install_programs() {
     fi
 }
 
+# A test of the full tier records the libraft of Debian 12, and is skipped without it.
+install_libraft() {
+    if grep -qs '^12\.' /etc/debian_version; then
+        [ -f /usr/include/raft.h ] || install_package libraft-dev
+    fi
+}
+
 # Put Debian's etcd into the folder $1, and on the PATH. It is only unpacked, since installing it starts a service.
 install_etcd() {
     if command -v etcd >/dev/null; then return; fi
