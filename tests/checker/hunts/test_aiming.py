@@ -112,7 +112,7 @@ def test_a_new_step_that_only_a_liveness_model_has_is_said_to_test_nothing(compi
 def test_a_pass_says_what_was_compared(compiler, edits, line):
     for change in edits:
         edit(*change)
-    output, _ = check()
+    output, _ = check(exit_code=3 if "unknown" in line else None)
     assert line in output
     assert ("differs from" in output) == ("unknown" not in line)
     assert ("inconclusive (edit original)" in output) == ("unknown" in line)

@@ -35,10 +35,10 @@ def test_a_planted_bug_is_found(bug, copy):
 @pytest.mark.parametrize("edit", ["none", *SAFE_EDITS])
 def test_a_safe_edit_passes(edit, copy):
     result = comitia.verify("raft", core=write_copy(copy, SAFE_EDITS.get(edit, ())))
-    assert result
     # With that edit, a server with a fast clock and an old log keeps the others from campaigning.
-    needs_equal_clocks = edit == "a-new-term-restarts-the-timer"
-    assert ["budget `timing`" in warning for warning in result.warnings] == ([True] if needs_equal_clocks else [])
+    doubts = ("weaker timing",) if edit == "a-new-term-restarts-the-timer" else ()
+    assert (result.exit_code, result.doubts) == (3 if doubts else 0, doubts), result.report
+    assert len(result.warnings) == len(doubts)
     assert all(result.exercised["actions"].values()) and all(result.exercised["rules"].values())
 
 
