@@ -23,7 +23,7 @@ from ...model.diagnostics import InputError, MemoryExhausted, SpecError
 from ...model.structs import replace
 from ...model.warning_kinds import Notice, WarningKind
 from ..checking import Request, as_check, run_check
-from ..compiled.driver.budget import budget_of
+from ..compiled.driver.budget import SPILL_SHARE, budget_of, resident_bytes
 from ..compiled.driver.replay import EngineLimit, NotReplayable
 from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..control.forks import Finished, run_each, run_one
@@ -186,7 +186,8 @@ class Trial:
         workers = self._resources.workers
         distinct = original.stats.distinct
         budget = min(self._resources.budget or max(GROWTH * distinct, LEAST_STATES), MOST_STATES)
-        memory = max(LEAST_BYTES, STATE_BYTES * max(budget, distinct))
+        # A search counts the pages that it inherits, and a program that calls `comitia.mutate` may hold gigabytes.
+        memory = int(resident_bytes() / SPILL_SHARE) + max(LEAST_BYTES, STATE_BYTES * max(budget, distinct))
         run.options = replace(run.options, memory_bytes=min(memory, budget_of(None, None, workers).memory_bytes))
 
         # The probe evaluates Next up to once more for each mutant, so it gets that much more time.

@@ -15,6 +15,7 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.api import Request, run_check
 from comitia.checker.commands.cli import main
+from comitia.checker.compiled.driver.budget import resident_bytes
 from comitia.checker.compiled.toolchain import compilers
 from comitia.checker.control.interface import Limits, Options, Simulation
 from comitia.checker.mutation import campaign, trial
@@ -347,6 +348,15 @@ def test_mutants_write_to_private_copies(tmp_path, monkeypatch, engine_name):
                                    /\ Assert(CSVRecords(IF x = 0 THEN "log" ELSE "") = 2, "")"""
     found = outcomes(write(tmp_path, START + body), only=["Next"], engine=engine_name)
     assert set(found.values()) == {"undecided"} and Path("log").read_text() == "mine\n"
+
+
+@pytest.mark.pinned("interpreted")
+def test_the_memory_of_the_caller_does_not_count_against_a_mutant(tmp_path, monkeypatch, engine_name):
+    monkeypatch.setattr(trial, "LEAST_BYTES", resident_bytes() // 2)
+    monkeypatch.setattr(trial, "STATE_BYTES", 1)
+    body = r"Next == x < 3 /\ x' = x + 1  Small == x < 2000"
+    path = write(tmp_path, START + body, "INIT Init NEXT Next INVARIANT Small CHECK_DEADLOCK FALSE")
+    assert outcomes(path, only=["Next:drop:1"], engine=engine_name) == {"Next:drop:1": "killed"}
 
 
 def test_ordering_of_models_writes_to_private_copies(tmp_path, monkeypatch, engine_name):
