@@ -35,7 +35,9 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 @pytest.mark.pinned
 def test_a_correct_store_passes_as_a_daemon_with_shared_addresses():
     daemon = partial(command, variant="daemon", field="address")
-    report = replace(STORE, command=daemon, functions=["read", "write", "cas"]).check(1)
+    accept = [*STORE.accept, "weaker n0", "weaker n1"]  # In so short a run, a fault may hit a node's only `cas`.
+    report = replace(STORE, command=daemon, functions=["read", "write", "cas"], accept=accept).check(1)
+    assert re.findall(r"  (n\d): [1-9][\d,]* reads?, [1-9][\d,]* writes?;", report) == ["n0", "n1"]
     assert report.startswith("no error found in 1 run of 2 nodes\n  checked: linearizability\n  faults: partition ")
     assert "pass `spec`" in report
     assert not Path("failed-runs").exists()
