@@ -20,7 +20,7 @@ TABLE = "tests/times.json"
 QUICK_SECONDS = 0.1
 GATE_SECONDS = 1.0
 """A case that takes longer than this runs in the gate only if it is pinned, or would be its test's only one there."""
-ONLY_CASE_SECONDS = 3.0
+ONLY_CASE_SECONDS = 1.5
 """The gate has a case of every test whose cheapest case takes at most this long."""
 TEST_SECONDS = 1.0
 """The gate has this much time for all slow cases of one test that are not pinned."""
