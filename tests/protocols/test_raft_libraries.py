@@ -23,6 +23,28 @@ func (s *keyValue) ApplyBatch(entries []*raft.Log) []interface{} { panic("a batc
 CONFIGURATIONS = """
 func (s *keyValue) StoreConfiguration(uint64, raft.Configuration) { panic("a configuration") }
 """
+LATE_BACKUP = """package raftcheck
+
+import (
+	"os"
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+func TestLateBackup(*testing.T) {
+	recorder, backup := NewRecorder(os.Stdout), position{6, 2}
+	recorder.restores[backup] = true
+	receive := func(id raft.ServerID) *node {
+		n := &node{Recorder: recorder, id: id, logs: raft.NewInmemStore(), incoming: backup}
+		n.logRestore()
+		return n
+	}
+	receive("early")
+	receive("confirming").confirmRestore()
+	receive("late")
+}
+"""
 
 
 @pytest.fixture
@@ -59,6 +81,19 @@ def test_a_short_job_passes(package):
 def test_the_job_passes_as_it_is(package):
     code, output = check(package)
     assert code == 0 and re.search(r"(\d+) traces: \1 conform", output), output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("library", ["hashicorp-raft"])
+def test_a_restored_backup_is_logged_at_once_after_it_is_committed(package):
+    """Otherwise the effects of installing it late precede the event that a waiver excuses. Few runs reach that."""
+    (package / "backup_test.go").write_text(LATE_BACKUP)
+    command = ["go", "test", "-run", "^TestLateBackup$"]
+    done = subprocess.run(
+        command, cwd=package, env=os.environ | environment(), capture_output=True, text=True, check=False
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert re.findall(r'"snapshot_installed".*"node":"(\w+)"', done.stdout) == ["confirming", "late"]
 
 
 @pytest.mark.pinned

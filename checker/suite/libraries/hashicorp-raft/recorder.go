@@ -23,7 +23,7 @@ type Recorder struct {
 	nodes    map[raft.ServerID]*node
 	ids      map[raft.ServerAddress]raft.ServerID
 	entries  map[position]entry
-	restores map[position]bool // the snapshots that Raft.Restore has made
+	restores map[position]bool // the snapshots of Raft.Restore that are not known to be committed
 	states   states
 }
 
@@ -479,6 +479,7 @@ func (n *node) copyUpTo(at position) {
 func (n *node) confirmRestore() {
 	if n.unconfirmed.index > 0 {
 		n.log("snapshot_installed", n.term, n.unconfirmed.fields())
+		delete(n.restores, n.unconfirmed) // It is committed, so from now on it is a snapshot like any other.
 		n.unconfirmed = position{}
 	}
 }
