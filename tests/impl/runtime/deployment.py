@@ -102,6 +102,8 @@ async def deployed(folder, protocol, *, started=(), waits=True, **options):
         await cluster.start(*started)
         if not waits:
             cluster.serve_without_founders()
+        if not started:  # A founder turns requests away until it has met all others.
+            await until(lambda: all(one._router.is_serving for one in cluster.replicas.values()), PATIENCE_SECONDS)
         yield cluster
     finally:
         await cluster.client.close()
