@@ -47,6 +47,8 @@ def write_runs(*runs):
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(workers_option, "default_processes", lambda: 2)
+    # After earlier tests, this process may be too large for two forks.
+    monkeypatch.setattr(workers, "memory_shares", lambda wanted: (wanted, 1 << 40))
     Path("Counter.tla").write_text(SPEC)
     Path("Counter.trace.toml").write_text('unobserved = ["x"]\n')
     Path("runs").mkdir()
