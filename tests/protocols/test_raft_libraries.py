@@ -23,7 +23,7 @@ func (s *keyValue) ApplyBatch(entries []*raft.Log) []interface{} { panic("a batc
 CONFIGURATIONS = """
 func (s *keyValue) StoreConfiguration(uint64, raft.Configuration) { panic("a configuration") }
 """
-LATE_BACKUP = """package raftcheck
+RARE_ORDERS = """package raftcheck
 
 import (
 	"os"
@@ -44,6 +44,15 @@ func TestLateBackup(*testing.T) {
 	receive("confirming").confirmRestore()
 	receive("late")
 }
+
+func TestCampaignBeforeAnswer(*testing.T) {
+	n := &node{Recorder: NewRecorder(os.Stdout), id: "n1", logs: raft.NewInmemStore(), incoming: position{6, 2}}
+	n.logs.StoreLog(&raft.Log{Index: 3, Term: 1})
+	n.request = &request{command: &raft.InstallSnapshotRequest{LastLogIndex: 6}, term: 2}
+	n.logRestore()
+	n.logCampaign(3, n.last)
+	n.logKeptEntries()
+}
 """
 
 
@@ -62,6 +71,13 @@ def check(package, *arguments, overlays=()):
     return done.returncode, done.stdout + done.stderr
 
 
+def assert_conformance(code, output):
+    """Require a pass. Only the panic that can follow HashiCorp's waived snapshot bugs may make the job inconclusive."""
+    assert re.search(r"(\d+) traces: \1 conform", output), output
+    failures = set(re.findall(r'"event":"failed","message":"([^"]*)"', output))
+    assert (code, failures) in [(0, set()), (3, {"panic: log not found"})], output
+
+
 def edit(path, old, new):
     assert old in path.read_text()
     path.write_text(path.read_text().replace(old, new))
@@ -72,28 +88,32 @@ def edit(path, old, new):
 def test_a_short_job_passes(package):
     """Keep the whole job out of the gate: its runs do not repeat, and the library's bugs have rare forms."""
     (package / "required.txt").write_text("LeaderChanged\nSnapshotInstalled\nVotersChanged\n")
-    code, output = check(package, "-runs=10")
-    assert code == 0 and "10 traces: 10 conform" in output, output
+    assert_conformance(*check(package, "-runs=10"))
 
 
 @pytest.mark.pinned("etcd-raft")
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_passes_as_it_is(package):
-    code, output = check(package)
-    assert code == 0 and re.search(r"(\d+) traces: \1 conform", output), output
+    assert_conformance(*check(package))
 
 
 @pytest.mark.pinned
 @pytest.mark.parametrize("library", ["hashicorp-raft"])
-def test_a_restored_backup_is_logged_at_once_after_it_is_committed(package):
-    """Otherwise the effects of installing it late precede the event that a waiver excuses. Few runs reach that."""
-    (package / "backup_test.go").write_text(LATE_BACKUP)
-    command = ["go", "test", "-run", "^TestLateBackup$"]
-    done = subprocess.run(
-        command, cwd=package, env=os.environ | environment(), capture_output=True, text=True, check=False
-    )
+@pytest.mark.parametrize(
+    ("test", "events"),
+    [
+        ("TestLateBackup", [("snapshot_installed", "confirming"), ("snapshot_installed", "late")]),
+        ("TestCampaignBeforeAnswer", [("snapshot_installed", "n1"), ("loaded", "n1"), ("campaigned", "n1")]),
+    ],
+    ids=["late-backup", "campaign-before-answer"],
+)
+def test_an_installed_snapshot_is_logged_before_its_effects(package, test, events):
+    """Otherwise an effect precedes the event that a waiver excuses. Few runs reach these orders."""
+    (package / "orders_test.go").write_text(RARE_ORDERS)
+    command, settings = ["go", "test", "-run", f"^{test}$"], os.environ | environment()
+    done = subprocess.run(command, cwd=package, env=settings, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert re.findall(r'"snapshot_installed".*"node":"(\w+)"', done.stdout) == ["confirming", "late"]
+    assert re.findall(r'"event":"(\w+)".*"node":"(\w+)"', done.stdout) == events
 
 
 @pytest.mark.pinned

@@ -68,6 +68,7 @@ type node struct {
 	incoming                  position // the snapshot that the next Restore loads
 	replacedTerm              uint64   // the term that the log had at its index, or 0
 	unconfirmed               position // a snapshot of Raft.Restore that is loaded, but not yet logged
+	isInstalling              bool     // a snapshot is loaded at the start or on request, and the kept entries are not yet logged
 	snapshotState             string
 }
 
@@ -293,6 +294,9 @@ func (n *node) logDisk() {
 
 // logCampaign is called for the new term, the node's own vote and each request. The first of these counts.
 func (n *node) logCampaign(term uint64, last position) {
+	if term > n.campaignTerm {
+		n.logKeptEntries() // The main goroutine goes on while its last answer is still to be logged.
+	}
 	if term > n.campaignTerm || term == n.campaignTerm && last != n.advertised {
 		n.campaignTerm, n.advertised = term, last
 		n.log("campaigned", term, last.fields())
@@ -426,13 +430,20 @@ func (n *node) logAcknowledgement(index uint64) {
 
 // --- snapshots
 
+// isRequested reports whether the current request asks the node to install that snapshot.
+func (n *node) isRequested(at position) bool {
+	if n.request == nil {
+		return false
+	}
+	q, ok := n.request.command.(*raft.InstallSnapshotRequest)
+	return ok && q.LastLogIndex == at.index
+}
+
 // logCreation logs a snapshot that is about to be saved, if the node has taken it itself.
 func (n *node) logCreation(at position) {
-	if n.request != nil {
-		if q, ok := n.request.command.(*raft.InstallSnapshotRequest); ok && q.LastLogIndex == at.index {
-			n.incoming = at
-			return
-		}
+	if n.isRequested(at) {
+		n.incoming = at
+		return
 	}
 	if at.index > n.last.index && at.term == n.ledTerm {
 		// Raft.Restore skips indexes. They count as no-ops, which the leader has yet to commit.
@@ -450,6 +461,7 @@ func (n *node) logCreation(at position) {
 func (n *node) logRestore() {
 	at := n.incoming
 	n.voters, n.replacedTerm, n.unconfirmed = "", 0, position{}
+	n.isInstalling = n.server == nil || n.isRequested(at)
 	if e := n.stored(at.index); e != nil {
 		n.replacedTerm = e.Term
 	}
@@ -486,6 +498,10 @@ func (n *node) confirmRestore() {
 
 // logKeptEntries logs what the log still holds beside an installed snapshot. That must agree with it.
 func (n *node) logKeptEntries() {
+	if !n.isInstalling {
+		return
+	}
+	n.isInstalling = false
 	if e := n.lastStored(); e != nil && e.Index < n.incoming.index {
 		n.logLoaded(e)
 	}
