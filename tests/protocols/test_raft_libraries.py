@@ -45,9 +45,21 @@ func TestLateBackup(*testing.T) {
 	receive("late")
 }
 
-func TestCampaignBeforeAnswer(*testing.T) {
+func behindSnapshot() *node {
 	n := &node{Recorder: NewRecorder(os.Stdout), id: "n1", logs: raft.NewInmemStore(), incoming: position{6, 2}}
 	n.logs.StoreLog(&raft.Log{Index: 3, Term: 1})
+	return n
+}
+
+func TestStart(*testing.T) {
+	n := behindSnapshot()
+	n.logRestore()
+	n.logKeptEntries()
+}
+
+func TestCampaignBeforeAnswer(*testing.T) {
+	n := behindSnapshot()
+	n.server = &raft.Raft{}
 	n.request = &request{command: &raft.InstallSnapshotRequest{LastLogIndex: 6}, term: 2}
 	n.logRestore()
 	n.logCampaign(3, n.last)
@@ -103,9 +115,10 @@ def test_the_job_passes_as_it_is(package):
     ("test", "events"),
     [
         ("TestLateBackup", [("snapshot_installed", "confirming"), ("snapshot_installed", "late")]),
+        ("TestStart", [("snapshot_installed", "n1"), ("loaded", "n1")]),
         ("TestCampaignBeforeAnswer", [("snapshot_installed", "n1"), ("loaded", "n1"), ("campaigned", "n1")]),
     ],
-    ids=["late-backup", "campaign-before-answer"],
+    ids=["late-backup", "start", "campaign-before-answer"],
 )
 def test_an_installed_snapshot_is_logged_before_its_effects(package, test, events):
     """Otherwise an effect precedes the event that a waiver excuses. Few runs reach these orders."""

@@ -68,7 +68,7 @@ type node struct {
 	incoming                  position // the snapshot that the next Restore loads
 	replacedTerm              uint64   // the term that the log had at its index, or 0
 	unconfirmed               position // a snapshot of Raft.Restore that is loaded, but not yet logged
-	isInstalling              bool     // a snapshot is loaded at the start or on request, and the kept entries are not yet logged
+	isInstalling              bool     // the entries beside a loaded snapshot are not yet logged
 	snapshotState             string
 }
 
