@@ -101,13 +101,17 @@ def edit(path, old, new):
 def test_a_short_job_passes(package):
     """Keep the whole job out of the gate: its runs do not repeat, and the library's bugs have rare forms."""
     (package / "required.txt").write_text("LeaderChanged\nSnapshotInstalled\nVotersChanged\n")
-    assert_conformance(*check(package, "-runs=10"))
+    code, output = check(package, "-runs=10")
+    assert_conformance(code, output)
+    assert "10 traces: 10 conform" in output, output
 
 
 @pytest.mark.pinned("etcd-raft")
 @pytest.mark.parametrize("library", LIBRARIES)
-def test_the_job_passes_as_it_is(package):
-    assert_conformance(*check(package))
+def test_the_job_passes_as_it_is(library, package):
+    code, output = check(package)
+    assert_conformance(code, output)
+    assert code == 0 or library == "hashicorp-raft", output
 
 
 @pytest.mark.pinned
