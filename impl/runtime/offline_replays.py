@@ -18,6 +18,7 @@ from .errors import MachineFailed, StorageRefused, WrongCode
 from .guarded_machine import GuardedMachine
 from .machine import CheckedMachine, Keyed
 from .members.member import Member
+from .members.saver import has_tail
 from .storage.interface import Recovered
 
 
@@ -86,14 +87,16 @@ class OfflineReplays:
         """Choose `stored`, or the state of the last clean stop with the log after it. `parting` must be open.
 
         Applying the log before that stop restores any data outside the saved state. It is skipped anyway if another
-        source text of a machine of bytes has built a part of that state.
+        source text of a machine of bytes has built a part of that state, or if that state has a tail, as 0.9.0 could
+        leave it: the replay would end beyond the state that is loaded, and the tail be applied twice.
         """
         parting = self._guarded.parting
         if parting is None or parting.saved is None:
             return Start(stored, is_clean_stop=False)
         if self._guarded.reproduction is not None:
             self._guarded.reproduction.allows_other_save |= parting.spans_edit
-        rebuilds = applies_earlier_log and not parting.spans_edit
+        files = self._guarded.checked.files
+        rebuilds = applies_earlier_log and not parting.spans_edit and not has_tail(files, parting.saved.checkpoint)
         return Start(parting.resume(stored, self._rebuild if rebuilds else None), is_clean_stop=True)
 
     def check_forecast(self, data: Recovered, *, can_wait: bool) -> None:

@@ -381,14 +381,20 @@ class CoreMember(SessionMember):
     def parting_checkpoint(self) -> bytes | None:
         # A checkpoint that was under way has not taken effect.
         is_unfinished = self._compaction is not None or self._background.is_under_way
-        if not (self._has_unsaved_commands or is_unfinished):
+        # The next start would apply a tail with whatever code it has.
+        with_tail = self._saver.state_with_tail
+        if not (self._has_unsaved_commands or is_unfinished or with_tail):
             return None
-        state = self.states.save(self.sessions.save)
+        state = require_state_size(self.states.save(self.sessions.save), MAX_STATE_BYTES)
         # This checkpoint only stands for the log. A proposal in it would be missing from the log and from the trace.
         if isinstance(self.core, _ProposesLater):
             self.core.stop_proposing()
-        self.core.handle([Compaction(require_state_size(state, MAX_STATE_BYTES))])
-        return self._encode_checkpoint()
+        self.core.handle([Compaction(state)])
+        checkpoint = self._encode_checkpoint()
+        if with_tail is None:
+            return checkpoint
+        # A core may ignore a second snapshot of the same position.
+        return self._encode(_substitute(msgspec.msgpack.decode(checkpoint), with_tail, state))
 
     def restart_transfers(self) -> None:
         # Only a core that sends snapshots in parts holds on to an old one.
@@ -461,6 +467,15 @@ class CoreMember(SessionMember):
 
 def _requests_in(inputs: Iterable[Input]) -> list[_Request]:
     return [cast(_Request, cause.context) for cause in inputs if isinstance(cause, Proposal | Read)]
+
+
+def _substitute(value: object, old: bytes, new: bytes) -> object:
+    """Return a decoded MessagePack `value` with `new` in place of each element `old`."""
+    if isinstance(value, list):
+        return [_substitute(item, old, new) for item in cast("list[object]", value)]
+    if isinstance(value, dict):
+        return {key: _substitute(item, old, new) for key, item in cast("dict[object, object]", value).items()}
+    return new if value == old else value
 
 
 def _require_majorities(core: object, nodes: Collection[str]) -> None:

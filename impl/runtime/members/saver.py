@@ -10,10 +10,16 @@ from collections.abc import Sequence
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..snapshots.files import StateFiles
+from ..snapshots.files import StateFiles, references_in
 from .sessions import Sessions
 
 _decode_tail = msgspec.msgpack.Decoder(list[tuple[int, list[bytes]]]).decode
+_EMPTY_TAIL = msgspec.msgpack.encode([])
+
+
+def has_tail(files: StateFiles, checkpoint: bytes) -> bool:
+    """Return True if loading the state of `checkpoint` applies commands. Raises StorageDamaged."""
+    return any(files.tail_bytes(reference) > len(_EMPTY_TAIL) for reference in references_in(checkpoint))
 
 
 class Saver:
@@ -24,9 +30,12 @@ class Saver:
         self._files = files
         # The entries applied since the background save began, each after its index. None while no save is under way.
         self._tail: list[tuple[int, Sequence[bytes]]] | None = None
+        self.state_with_tail: bytes | None = None
+        """The reference to a file that gives the current state only by applying a tail, if there is one."""
 
     def note(self, index: int, envelopes: Sequence[bytes]) -> None:
         """Record that the entry at `index` has been applied."""
+        self.state_with_tail = None
         if self._tail is not None:
             self._tail.append((index, envelopes))
 
@@ -43,7 +52,10 @@ class Saver:
             return None
         tail = self._tail
         self._tail = None
-        return self._files.finish_save(msgspec.msgpack.encode(tail))
+        state = self._files.finish_save(msgspec.msgpack.encode(tail))
+        if tail:
+            self.state_with_tail = state
+        return state
 
     def load(self, state: bytes) -> None:
         """Replace the state by one that `poll` returned, and abandon a save in progress."""
@@ -62,3 +74,4 @@ class Saver:
             else:
                 self._sessions.apply_batch(index, envelopes)
         results.fresh = fresh
+        self.state_with_tail = state if entries else None

@@ -28,6 +28,7 @@ from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from contextlib import closing, contextmanager
 from itertools import chain
 from pathlib import Path
+from typing import BinaryIO
 
 from ..embedding import in_thread
 from ..errors import StorageDamaged, StorageFailed, reason_of
@@ -76,6 +77,10 @@ def _reference_to(parts: Iterable[bytes]) -> bytes:
 def _path_of(folder: Path, reference: bytes) -> Path:
     _magic, digest, _size = _REFERENCE.unpack(reference)
     return folder / f"{_PREFIX}{digest.hex()}"
+
+
+def _read_footer(file: BinaryIO, size: int) -> bytes:
+    return os.pread(file.fileno(), _LENGTH.size, max(0, size - _LENGTH.size))
 
 
 @contextmanager
@@ -306,7 +311,7 @@ class StateFiles:
         try:
             with path.open("rb") as file:
                 # The lengths are not verified yet, so they are kept within the size of the file.
-                footer = os.pread(file.fileno(), _LENGTH.size, max(0, size - _LENGTH.size))
+                footer = _read_footer(file, size)
                 tail_start = size - len(footer) - int.from_bytes(footer, "little")
                 head = file.read(_LENGTH.size)
                 wrapper_bytes = min(int.from_bytes(head, "little"), size)
@@ -325,6 +330,17 @@ class StateFiles:
         """Return the path of the file that `reference` names."""
         assert self.folder is not None
         return _path_of(self.folder, reference)
+
+    def tail_bytes(self, reference: bytes) -> int:
+        """Return the size that a file states for its tail, or 0 if there is no such file. Raises StorageDamaged."""
+        path = self.path_of(reference)
+        if not path.exists():  # A client's bytes may look like a reference.
+            return 0
+        try:
+            with path.open("rb") as file:
+                return int.from_bytes(_read_footer(file, size_of(reference)), "little")
+        except OSError as error:
+            raise StorageDamaged(path, 0, reason_of(error)) from error
 
     def damage_of(self, reference: bytes) -> str:
         """Read a file, and return what is wrong with it, if anything. Raises OSError if that cannot be told now."""
