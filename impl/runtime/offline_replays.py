@@ -30,6 +30,13 @@ class Start(NamedTuple):
     """True if the checkpoint is the state of the last clean stop, in place of the storage's own."""
 
 
+class LogEnd(NamedTuple):
+    """The term and `position` at which a log ends, and the number of `commands` that a replay would apply."""
+
+    position: tuple[int, int]
+    commands: int
+
+
 class _CommandCounter:
     """Stands in for `machine` in a replay, and only counts its commands."""
 
@@ -60,11 +67,11 @@ class OfflineReplays:
         self._guarded = guarded
         self._founders = founders
 
-    def count_commands(self, data: Recovered) -> int:
-        """Return the number of commands that a replay would apply, without running the state machine."""
+    def find_end(self, data: Recovered) -> LogEnd:
+        """Read a log to its end, without running the state machine."""
         counter = _CommandCounter(self._guarded.machine)
-        self._make_member(self._guarded.wrap(counter), data).salvage()
-        return counter.count
+        position = self._make_member(self._guarded.wrap(counter), data).salvage()
+        return LogEnd(position, counter.count)
 
     def check_edit(self, since_last_save: Recovered) -> None:
         """Raise ChangedPast if an edited machine of bytes could change the effect of the unsaved commands."""
@@ -77,7 +84,7 @@ class OfflineReplays:
         if edits is None or not edits.is_pending:
             return
         try:
-            has_commands = self.count_commands(since_last_save) > 0
+            has_commands = self.find_end(since_last_save).commands > 0
         except StorageRefused:  # The member was still fetching a state, so its log cannot be applied yet.
             has_commands = True
         if has_commands:

@@ -76,6 +76,7 @@ class _Note(msgspec.Struct):
     extent: Extent | None = None
     """The log at the last clean stop, to which the remaining fields belong."""
     position: int = 0
+    """Unused. Other readers of folder format 5 need the field."""
     program: list[str] = []
     forecast: _Forecast | None = None
     is_disputed: bool = False
@@ -207,11 +208,10 @@ class Parting:
             raise ChangedPast(f"this code gives another effect than before to {_UNAPPLIED}")
         self.is_foreseen = True
 
-    def stopped_at(self) -> int:
-        """Return the position of the state that this run starts from. Raises WrongCode if it may be outdated."""
+    def require_saved_stop(self) -> None:
+        """Raise WrongCode unless this run starts from the state with which the last one has ended."""
         if not self._is_current or (self.saved is not None and not self._uses_checkpoint):
             raise WrongCode(f"{self._notebook.path_of_note(PARTING).parent} has no saved state of its last run")
-        return self._note.position
 
     def begin_run(self) -> None:
         """Drop the note if the member has served from the log alone since. Raises StorageFailed."""

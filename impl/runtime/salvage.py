@@ -29,7 +29,7 @@ class Replay(Enum):
     CHECKED = auto()
     """They must reproduce the records."""
     NONE = auto()
-    """They are left out, which needs a clean stop."""
+    """They are only counted. That needs a clean stop, and the state is complete only if there are none."""
     UNCHECKED = auto()
     """They get whatever effect the code now gives them."""
 
@@ -40,7 +40,7 @@ class Salvage:
     def __init__(self, guarded: GuardedMachine) -> None:
         self._guarded = guarded
         self.unchecked_calls = 0
-        """After `run`, the number of last calls that may have got another effect."""
+        """After `run`, the number of last calls that may have got another effect, or are left out."""
 
     def run(self, stored: Recovered, note_failure: Callable[[bytes], None], replay: Replay) -> Salvaged:
         """Apply every stored command, and pass those that raise to `note_failure`."""
@@ -54,10 +54,10 @@ class Salvage:
         start = self._prepare(stored, replay)
         guarded.rewind(is_clean_stop=start.is_clean_stop)
         member = guarded.make_member(guarded.protocol, guarded.checked, start.data, guarded.nodes)
-        position = self._apply_log(member, replay)
+        position = self._apply_log(member, start.data, replay)
 
         history = guarded.history
-        if history is not None and replay is not Replay.UNCHECKED:
+        if history is not None and replay is Replay.CHECKED:
             self.unchecked_calls = history.unchecked_calls
         label = b"" if history is None else history.service.label()
         state = label + guarded.checked.save()
@@ -71,7 +71,7 @@ class Salvage:
             return Start(stored, is_clean_stop=False)
         replays = OfflineReplays(guarded, guarded.nodes)
         since_last_save = guarded.parting.open(stored)
-        calls = 0 if replay is Replay.NONE else replays.count_commands(since_last_save)
+        calls = 0 if replay is Replay.NONE else replays.find_end(since_last_save).commands
 
         if replay is Replay.UNCHECKED:
             self.unchecked_calls = calls
@@ -90,17 +90,18 @@ class Salvage:
             replays.check_forecast(start.data, can_wait=False)
         return start
 
-    def _apply_log(self, member: Member, replay: Replay) -> tuple[int, int]:
-        """Bring the machine to its last state, and return the term and position of that state."""
+    def _apply_log(self, member: Member, data: Recovered, replay: Replay) -> tuple[int, int]:
+        """Bring the machine to its last state, and return the term and position of the log's end."""
         parting = self._guarded.parting
         if replay is not Replay.NONE or parting is None:
             return member.salvage()
 
-        position = parting.stopped_at()
+        parting.require_saved_stop()
+        position, self.unchecked_calls = OfflineReplays(self._guarded, self._guarded.nodes).find_end(data)
         # Some members load their checkpoint in their first round.
         member.handle(0)
         member.saved()
-        return 0, position
+        return position
 
 
 def _report_failures(checked: CheckedMachine, note_failure: Callable[[bytes], None]) -> None:

@@ -97,7 +97,7 @@ class Survey:
                 f"May change: the effect of the last {self.chosen.unchecked} calls, which follow the saved state. They"
                 " are not checked against any record."
             )
-        elif unchecked := max(survivor.unchecked for survivor in self.survivors):
+        elif self.replay is Replay.CHECKED and (unchecked := max(one.unchecked for one in self.survivors)):
             lines.append(
                 f"May change: the effect of the last {unchecked} calls. The code is edited, and reproduces every"
                 " record, but not every folder has the state after these calls."
@@ -128,8 +128,8 @@ async def survey(
     except ChangedPast as error:
         refusal = error
 
-    # This code contradicts the records, so try the states that the members saved at a clean stop. The member that has
-    # applied the most has every acknowledged write, so no call needs to be applied again.
+    # This code contradicts the records, so try the states that the members saved at a clean stop. The most recent
+    # folder may have saved all its calls, so that none needs to be applied again.
     try:
         return await _survey(file, cluster, make_machine, folders, Replay.NONE)
     except WrongCode as error:
@@ -233,6 +233,9 @@ class _Surveyor:
         if best is None:
             raise ServiceError(_no_survivor(self._file, self._cluster, self._survivors, self._has_machine_failed))
 
+        # A lost member may have acknowledged these calls, or this one before a crash.
+        if self._replay is Replay.NONE and best.unchecked:
+            raise WrongCode(f"the saved state of {best.name} lacks the last {best.unchecked} calls of its log")
         # A class's replay is checked by its records of states, which a machine of bytes lacks.
         if self._replay is Replay.CHECKED and best.unchecked and not self._is_class:
             exact = [survivor.name for survivor in self._survivors if survivor.position and not survivor.unchecked]

@@ -233,7 +233,8 @@ def test_a_member_that_has_lagged_through_an_edit_is_replaced(tmp_path, protocol
     async def main():
         async with deployed(tmp_path, protocol, machine=first) as cluster:
             await all_have(cluster, await pay(cluster, 10))
-            await cluster.stop("n3")
+            await cluster.stop()
+            await cluster.start("n1", "n2")
             await all_have(cluster, await pay(cluster, 100))
             await cluster.stop()
             await cluster.start(machine=edited)
@@ -331,6 +332,36 @@ def test_recovery_prefers_a_saved_state_to_an_edited_replay(tmp_path):
             await cluster.stop("n1", keeps_log=True)
             await cluster.stop()
             assert list((await survey(cluster.file, ChargingPurse)).state) == [100]
+
+    run(main)
+
+
+@pytest.mark.pinned("raft-bytes-alone", "raft-bytes-beside-an-older-state")
+@pytest.mark.parametrize("survivors", [["n1"], ["n1", "n3"]], ids=["alone", "beside-an-older-state"])
+@pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)], ids=["bytes", "class"])
+@pytest.mark.parametrize("protocol", ["raft", "zab"])
+def test_recovery_keeps_the_calls_that_a_run_without_a_quorum_has_not_applied_again(
+    tmp_path, protocol, first, edited, survivors
+):
+    async def main():
+        async with deployed(tmp_path, protocol, machine=first) as cluster:
+            await all_have(cluster, await pay(cluster, 10))
+            await cluster.stop()
+            await cluster.start("n1", "n2")
+            await all_have(cluster, await pay(cluster, 100))
+            await (cluster.stop(keeps_log=True) if first is Purse else cluster.crash())
+            await cluster.start("n1")
+            await until(lambda: cluster.replicas["n1"].counters.rounds)
+            await cluster.stop()
+
+            folders = [tmp_path / name for name in survivors]
+            with pytest.raises(WrongCode, match="--accept-changes"):
+                await survey(cluster.file, edited, folders)
+            plan = await survey(cluster.file, edited, folders, accept_changes=True)
+            assert plan.chosen.name == "n1" and "May change" in str(plan)
+            await recover(plan)
+            await cluster.start(machine=edited)
+            assert await pay(cluster) == [10, 93]
 
     run(main)
 

@@ -9,7 +9,8 @@ from unittest import mock
 import pytest
 from comitia.impl.multipaxos.core import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
-from comitia.impl.runtime import command, connect_async, guarded_machine, query
+from comitia.impl.runtime import command, connect_async, guarded_machine, query, survey
+from comitia.impl.runtime.errors import WrongCode
 from comitia.impl.runtime.members import core_member
 from comitia.impl.runtime.snapshots.files import StateFiles
 from comitia.impl.zab.core import ZabCore
@@ -56,6 +57,10 @@ class DoublingSum(Sum):
         self.total += 2 * amount
 
 
+# An edit keeps the name of the class, which a folder records.
+Doubling.__name__, DoublingSum.__name__ = "Counter", "Sum"
+
+
 @pytest.fixture(autouse=True)
 def large_states(monkeypatch):
     """Put each state into a file, and keep no log entries that it covers."""
@@ -100,7 +105,7 @@ def adder(cluster):
 
 @pytest.mark.pinned("paxos-Counter-unfinished", "paxos-Doubling-finished")
 @pytest.mark.parametrize("takes_effect", [False, True], ids=["unfinished", "finished"])
-@pytest.mark.parametrize("machine", [Counter, Doubling])
+@pytest.mark.parametrize("machine", [Counter, Doubling], ids=["Counter", "Doubling"])
 @pytest.mark.parametrize("protocol", [*KEEPING_A_SNAPSHOT, "raft", "epaxos"])
 def test_any_code_follows_a_stop_right_after_a_background_save(tmp_path, protocol, machine, takes_effect, caplog):
     async def main():
@@ -170,6 +175,9 @@ def test_a_stop_that_has_stored_a_tail_is_resumed(tmp_path, protocol, caplog):
         async with deployed(tmp_path, protocol, size=1) as cluster:
             with mock.patch.object(core_member, "_substitute", lambda value, _old, _new: value):
                 await stop_after_a_tail(cluster, adder(cluster), takes_effect=False)
+            assert (await survey(cluster.file, Counter)).state == b"112"
+            with pytest.raises(WrongCode, match="--accept-changes"):
+                await survey(cluster.file, Doubling)
             await cluster.start()
             assert await cluster.client.submit(b"0") == b"112"
             await cluster.stop()
