@@ -396,10 +396,7 @@ class Replica(Receiver):
         await self._client.close()
 
     async def salvage(self, note_failure: Callable[[bytes], None], *, replay: Replay = Replay.CHECKED) -> Salvaged:
-        """Apply every stored command, instead of starting, and pass those that raise to `note_failure`; see `survey`.
-
-        Return the position, the state, whether the folder records this state machine, and the members in its log.
-        """
+        """Apply every stored command instead of starting, and pass failing ones to `note_failure`; see `survey`."""
         try:
             read = self._storage.inspect if isinstance(self._storage, DiskStorage) else self._storage.recover
             recovered = await asyncio.get_running_loop().run_in_executor(self._writer, read)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from enum import Enum, auto
 from functools import wraps
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple
 
 from .clock import NOT_UPGRADED
 from .guarded_machine import GuardedMachine
@@ -19,8 +19,16 @@ from .offline_replays import OfflineReplays, Start
 from .storage.interface import Recovered
 from .storage.metadata import machine_of, require_machine
 
-Salvaged: TypeAlias = tuple[tuple[int, int], bytes, bool, frozenset[str]]
-"""The term and position of the log's end, the state, whether the folder names its class, and the members in the log."""
+
+class Salvaged(NamedTuple):
+    """The term and `position` of the log's end, the `state` there, and the `members` that the log names."""
+
+    position: tuple[int, int]
+    state: bytes
+    names_machine: bool
+    members: frozenset[str]
+    unordered: int
+    """See `Member.unordered`."""
 
 
 class Replay(Enum):
@@ -62,7 +70,7 @@ class Salvage:
         label = b"" if history is None else history.service.label()
         state = label + guarded.checked.save()
         names_machine = bool(machine_of(guarded.notebook))
-        return position, state, names_machine, member.members
+        return Salvaged(position, state, names_machine, member.members, member.unordered)
 
     def _prepare(self, stored: Recovered, replay: Replay) -> Start:
         """Return the data to recover from, and set up the checks that `replay` asks for."""

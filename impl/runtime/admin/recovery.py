@@ -32,7 +32,8 @@ class Survivor:
     """The folder of the member `name`. Its log ends at `position`, or is unusable. `problem` says what is wrong.
 
     `failures` counts the commands that raised when the log was replayed. `members` are those that its log names.
-    `unchecked` counts the last calls whose effect under the previous code no record shows.
+    `unchecked` counts the last calls whose effect under the previous code no record shows, and `unordered` the last
+    commands whose order the log does not settle.
     """
 
     name: str
@@ -42,6 +43,7 @@ class Survivor:
     failures: int = 0
     members: frozenset[str] = frozenset()
     unchecked: int = 0
+    unordered: int = 0
 
     def __str__(self) -> str:
         if self.position is None:
@@ -92,6 +94,15 @@ class Survey:
             " cut off, that is every write since then. That includes locks, whose holders may still be at work.",
             f"May take effect: writes that had reached {name} but were never acknowledged.",
         ]
+        if self.cluster.protocol != "raft":
+            lines.append(
+                f"May be lost too: writes that {name} has after a gap in its log, or did not know to be decided."
+            )
+        if self.chosen.unordered:
+            lines.append(
+                f"May change: the order, and so the effect, of the last {self.chosen.unordered} commands, even if they"
+                f" were acknowledged. {name} had not applied them."
+            )
         if self.replay is Replay.UNCHECKED:
             lines.append(
                 f"May change: the effect of the last {self.chosen.unchecked} calls, which follow the saved state. They"
@@ -178,22 +189,24 @@ class _Surveyor:
         self._is_class = is_service(type(replica.machine))
         failed: list[bytes] = []
         try:
-            position, state, names_machine, members = await replica.salvage(failed.append, replay=self._replay)
+            found = await replica.salvage(failed.append, replay=self._replay)
         except (StorageDamaged, StorageRefused, MachineFailed) as error:
             self._skip_unusable(name, folder, error)
             return
         # Unless the folder names its state machine, only the commands can show which it is.
-        if self._assumes_store and not names_machine and not all(map(is_store_command, failed)):
+        if self._assumes_store and not found.names_machine and not all(map(is_store_command, failed)):
             raise ServiceError(f"{folder}: its log has commands that are not the key-value store's; {_NAME_THE_CLASS}")
 
         problem = _reason_for_stopping(folder)
-        survivor = Survivor(name, folder, position, problem, len(failed), members, replica.unchecked_calls)
+        survivor = Survivor(
+            name, folder, found.position, problem, len(failed), found.members, replica.unchecked_calls, found.unordered
+        )
         self._survivors.append(survivor)
         if not problem and replica.recorded_state is not None:
             self._disputants.setdefault(replica.recorded_state, []).append(name)
         if self._best is None or _rank(survivor) > _rank(self._best):
             self._best = survivor
-            self._best_state = state
+            self._best_state = found.state
             self._saved_by = replica.saves
 
     def _member_of(self, folder: Path) -> str:
@@ -256,9 +269,9 @@ def _reason_for_stopping(folder: Path) -> str:
     return first_sentence.strip()
 
 
-def _rank(survivor: Survivor) -> tuple[bool, tuple[int, int], int]:
+def _rank(survivor: Survivor) -> tuple[bool, tuple[int, int], int, int]:
     """Prefer a member that has not stopped itself, then the most recent, and then one whose effects are certain."""
-    return not survivor.problem, survivor.position or (0, 0), -survivor.unchecked
+    return not survivor.problem, survivor.position or (0, 0), -survivor.unchecked, -survivor.unordered
 
 
 def _no_survivor(file: Path, cluster: Cluster, unusable: Sequence[Survivor], has_machine_failed: bool) -> str:

@@ -446,6 +446,7 @@ class CoreMember(SessionMember):
             return 0, cast(int, self.core.status().get("applied", 0))
         position, commands = salvage(self.core, self._commuting is not None)
         self._apply_commands(commands, cast(int, self.core.status().get("applied", 0)))
+        self.unordered = 0 if self._protocol.has_leader else len(commands)
         return position
 
     # Status ----------------------------------------------------------------------------------------------------------

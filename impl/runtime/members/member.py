@@ -66,6 +66,8 @@ class Member(ABC):
     """The members with which a slow transfer is making progress. The core gets them with each tick."""
     applying = 0
     """The position of the entry whose commands are being applied or were last, with a crash-tolerant protocol."""
+    unordered = 0
+    """After `salvage`, the number of last commands whose order other members may have decided differently."""
     saves_alone = True
     """False if a checkpoint can only have a state that the members have agreed on."""
     may_skip_ticks = True

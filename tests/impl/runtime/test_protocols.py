@@ -69,7 +69,7 @@ def test_a_protocol_without_salvage_is_salvaged_as_far_as_possible(tmp_path, mon
     async def main():
         async with Replica("n1", nodes, Counter(), tmp_path, protocol=own) as replica:
             await replica.submit(b"5", 30)
-        _, state, _, _ = await Replica("n1", nodes, Counter(), tmp_path, protocol=own).salvage(pytest.fail)
+        _, state, *_ = await Replica("n1", nodes, Counter(), tmp_path, protocol=own).salvage(pytest.fail)
         assert state == b"5" and ("only decided commands" in caplog.text) == is_foreign
 
     run(main)

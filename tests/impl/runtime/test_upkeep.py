@@ -10,6 +10,7 @@ from dataclasses import replace
 import pytest
 from comitia.impl import raft
 from comitia.impl.agreement.snapshots import CheckpointPolicy
+from comitia.impl.epaxos.messages import Commit
 from comitia.impl.multipaxos.core import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
 from comitia.impl.runtime import Client, back_up, byzantine, guarded_machine, recover, replace_member, restore, survey
@@ -116,6 +117,31 @@ def test_a_byzantine_member_fetches_a_copy_of_a_damaged_state_file(tmp_path, pro
             path.write_bytes(content[:-1] + b"!")
             peer._keeper._send("n1", b"q" + reference + bytes(8))
             await until(lambda: reference not in shared() or path.read_bytes() == content)
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_a_survey_prefers_a_decided_order_and_names_an_undecided_one(tmp_path):
+    def drop_commits(replica):
+        deliver, decode = replica._deliver, replica._member._codec.decode
+        replica._deliver = lambda sender, frame: isinstance(decode(frame), Commit) or deliver(sender, frame)
+
+    async def main():
+        async with deployed(tmp_path, "epaxos", size=2) as cluster:
+            await cluster.client.submit(b"1")
+            await cluster.level(1)
+            for replica in cluster.replicas.values():
+                drop_commits(replica)
+            await cluster.client.submit(b"2")
+            behind, ahead = sorted(cluster.replicas, key=lambda name: cluster.replicas[name].machine.total)
+            await cluster.stop()
+
+            alone = await survey(cluster.file, Counter, [tmp_path / behind])
+            assert "May change: the order, and so the effect, of the last 1 commands" in str(alone)
+            assert "after a gap in its log" in str(alone)
+            both = await survey(cluster.file, Counter, [tmp_path / behind, tmp_path / ahead])
+            assert (both.chosen.name, both.state) == (ahead, b"3") and "May change" not in str(both)
 
     run(main)
 
