@@ -32,7 +32,6 @@ from . import zones
 from .effects import Effects
 from .history import History, Operation, read_history
 from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
-from .ordering import is_grouped
 from .pruning import is_prunable, merge_unseen_writes, unseen_writes
 from .search import Call, Outcome, Search
 from .shrinking import Decider, minimal_part
@@ -94,6 +93,8 @@ class HistoryResult:
     """True if `states` has a single possible state, and others were not looked for."""
     search_reason: str | None = field(default=None, kw_only=True)
     """Why a key whose search has reached the limit needed one, although the object is built in."""
+    refuted_line: int | None = field(default=None, kw_only=True)
+    """The return that no order of the calls explains, if that is so only in a doubtful order of the lines."""
 
     @property
     def exit_code(self) -> int:
@@ -177,12 +178,20 @@ class HistoryChecker:
             seconds=0.0,
         )
         with prepared_interpreter():
-            result = self._search(history, result)
-            if result:
+            result = self._search_in_own_order(history, result)
+            if result and result.refuted_line is None:
                 doubts = (*self._unanswered_reads(history), *self._refuted_rivals(history, result))
                 result = replace(result, warnings=(*result.warnings, *doubts))
         result = self._decided(result)
         return replace(result, seconds=round(time.perf_counter() - started, 6))
+
+    def _search_in_own_order(self, history: History, result: HistoryResult) -> HistoryResult:
+        """Search, but report no violation in a doubtful order. Accepting that doubt shows it, and gives no pass."""
+        searched = self._search(history, result)
+        doubt = history.order_doubt
+        if searched.operation is None or doubt is None or doubt.label in self.accepted:
+            return searched
+        return replace(result, steps=searched.steps, refuted_line=searched.operation["end_line"])
 
     def _unanswered_reads(self, history: History) -> Iterator[Notice]:
         """Yield a doubt if the mapping checks outputs, but none of them depends on a write.
@@ -375,8 +384,6 @@ class HistoryChecker:
         earlier = [(operation, call) for operation, call in pairs if operation.called < (stuck.returned or 0)]
         unknown = [(operation, call.effect) for operation, call in earlier if call.returned is None]
         hints = [*effects.inputs_outside_constants(stuck), *effects.outputs_outside_constants(unknown, outcome.states)]
-        if is_grouped(history.entries):
-            hints.append("the entries list one client after another; if you have joined their files, log a `time`")
         if history.is_sorted:
             hints.append("the entries were sorted by their times; if the clients' clocks differ, leave the times out")
 
@@ -457,7 +464,10 @@ def _report(result: HistoryResult) -> Iterator[str]:
     if result.decision.verdict is not None:
         yield f"{result.history}: {result.decision.summary}"
         yield from (f"  {line}" for line in result.explanation)
-        yield f"  An order of the calls explains what was checked ({counts})."
+        if result.refuted_line is None:
+            yield f"  An order of the calls explains what was checked ({counts})."
+        else:
+            yield f"  If the lines are in order, the return in line {result.refuted_line} is a violation ({counts})."
         return
     if result.operation is None:
         limit = f" after {result.steps:,} steps; raise --max-steps" if result.verdict == INCONCLUSIVE else ""

@@ -16,7 +16,7 @@ from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.logs.files import Recording, cut_line, read_recording
 from .faults import Fault, faults_text, read_faults
 from .formats import TYPES, Entry, is_nemesis, line_place, read_entries
-from .ordering import Rival, index_gaps, orders_by_time
+from .ordering import Rival, index_gaps, orders_by_time, states_order
 from .recorder import NEMESIS
 from .values import canonical
 from .wording import name_text
@@ -61,6 +61,8 @@ class History:
     """The other orders that the entries suggest, each with the same calls in that order."""
     is_sorted: bool = False
     """True if the times have changed the order of the lines."""
+    order_doubt: Notice | None = None
+    """Why the order of the lines, which the operations have, may not be the real one."""
 
     @property
     def has_success(self) -> bool:
@@ -118,7 +120,8 @@ def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
     history.warnings += orders.doubts
     rivals = tuple((rival, _reordered(history, rival.order)) for rival in orders.rivals)
     if orders.order is None:
-        return replace(history, rivals=rivals)
+        doubt = orders.doubts[0] if orders.doubts and not states_order(entries) else None
+        return replace(history, rivals=rivals, order_doubt=doubt)
     return replace(_reordered(history, orders.order), rivals=rivals, is_sorted=True)
 
 

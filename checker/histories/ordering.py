@@ -71,6 +71,9 @@ def index_gaps(source: Source, entries: list[Entry]) -> Iterator[Notice]:
 
 def orders_by_time(entries: list[Entry]) -> Orders:
     """Compare the lines with their times. The calls' entries must be valid."""
+    if _seems_joined_without_times(entries):
+        text = "the entries list one client after another, as joined files do, and no time tells when the calls ran"
+        return _doubt(text, "Give each entry a `time` from one clock, or an `index` if the lines are in order.")
     names = set[str]().union(*(entry.fields for entry in entries))
     logged = (name for name in TIME_FIELDS if name in names and any(_logged(one, name) is not None for one in entries))
     name = next(logged, None)
@@ -106,7 +109,7 @@ def orders_by_time(entries: list[Entry]) -> Orders:
             return _doubt(text, "Read all times from one monotonic clock, and give each client its own `process`.")
 
     overlapping, sequential = _sorted(entries, times)
-    if len(_indexes(entries)) >= len(calls):
+    if states_order(entries):
         cure = "Number the entries as they happen. If the clients' clocks differ, leave the times out."
         return Orders(None, (Rival(overlapping, f"in the order of `{name}` instead of `index`", cure),))
     instants = {(times[position], entries[position].fields["process"]) for position in calls}
@@ -124,13 +127,20 @@ def orders_by_time(entries: list[Entry]) -> Orders:
     return Orders(overlapping, tuple(rivals))
 
 
-def is_grouped(entries: list[Entry]) -> bool:
-    """Test whether entries without times list one client after another, and two of these have several calls."""
-    if any(_logged(entries[0], name) is not None for name in (*TIME_FIELDS, "index")):
-        return False
-    clients = [entry.fields["process"] for entry in entries if not is_nemesis(entry)]
+def states_order(entries: list[Entry]) -> bool:
+    """Test whether each call has an `index`."""
+    return len(_indexes(entries)) >= sum(not is_nemesis(entry) for entry in entries)
+
+
+def _seems_joined_without_times(entries: list[Entry]) -> bool:
+    """Test whether the entries list one client after another, two of these have several calls, and no time passes."""
+    calls = [entry for entry in entries if not is_nemesis(entry)]
+    clients = [entry.fields["process"] for entry in calls]
     sizes = [len(list(block)) for _, block in groupby(clients)]
-    return len(sizes) == len(set(clients)) and sum(size > 2 for size in sizes) > 1
+    if len(sizes) > len(set(clients)) or sum(size > 2 for size in sizes) < 2 or states_order(entries):
+        return False
+    times = (([_logged(entry, name) for name in TIME_FIELDS], seeming_times(entry.fields)) for entry in calls)
+    return all(earlier == later for earlier, later in pairwise(times))
 
 
 def _order_of_shared_files(entries: list[Entry], times: dict[int, float]) -> list[int] | None:

@@ -129,6 +129,7 @@ HISTORIES = {
         "order time",
         {"run": history(f"p invoke write 1 5; p ok write 1 6; {STALE_READ}; p invoke read null 7; p ok read 1 8")},
     ),
+    "joined files without times": Case("order time", {"run": history(f"{WRITE}; {WRITE}; {READ}; {READ}", "size")}),
     "an unknown name of the time": Case("order time", {"run": history(f"{STALE_READ}; {WRITE}; {LATE_READ}", "ts")}),
     "cut last line": Case("recording last line", {"run": history(f"{WRITE}; {READ}") + '{"pro'}, is_advice=True),
     "missing entries": Case("left_out entries", {"run": history(f"{WRITE}; {READ}", index=[0, 1, 4, 5])}),
@@ -315,9 +316,27 @@ def test_a_refused_history_that_was_sorted_is_named_as_such():
     assert "sorted by their times" in comitia.linearize("run", "register").warnings[0]
 
 
-def test_a_refused_history_that_lists_one_client_after_another_is_named_as_such():
-    Path("run").write_text(history(f"{READ}; {READ}; {WRITE}; {WRITE}", "size"))
-    assert "one client after another" in comitia.linearize("run", "register").warnings[0]
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("script", "clock"),
+    [
+        (f"{READ}; {READ}; {WRITE}; {WRITE}", "size"),
+        (f"{READ}; {WRITE}", "ts"),
+        (f"{READ}; {WRITE}".replace("q", "p"), "time"),
+    ],
+    ids=["no times", "another name", "one process for all clients"],
+)
+def test_a_violation_in_a_doubtful_order_is_inconclusive_and_never_passes(script, clock):
+    Path("run").write_text(history(script, clock))
+    result = comitia.linearize("run", "register")
+    assert (result.verdict, result.doubts) == ("inconclusive", ("order time",))
+    assert "the return in line 2 is a violation" in result.report
+    for options, code in [((), 3), (("--strict",), 1), (("--accept", "order time"), 1)]:
+        assert invoke("linearize", "run", "--spec", "register", *options).exit_code == code
+    assert comitia.linearize("run", "register", accept=["order time"]).verdict == "not linearizable"
+
+    Path("run").write_text(history(script, clock, index=range(8)))
+    assert comitia.linearize("run", "register").verdict == "not linearizable"
 
 
 def test_the_page_of_a_job_that_misses_a_requirement_is_not_green():

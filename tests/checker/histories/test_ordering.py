@@ -7,7 +7,7 @@ from comitia.checker.conformance.logs.docker import DOCKER
 from comitia.checker.histories.checking import HistoryChecker
 from comitia.checker.histories.formats import Entry
 from comitia.checker.histories.history import read_history
-from comitia.checker.histories.ordering import index_gaps, is_grouped, orders_by_time
+from comitia.checker.histories.ordering import index_gaps, orders_by_time
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
@@ -105,13 +105,20 @@ def test_an_index_must_rise(indexes):
     ("script", "columns", "expected"),
     [
         ("p( p) p( p) q( q) q( q)", {}, True),
+        ("p( p) p( p) q( q) q( q)", {"time": [0] * 8}, True),
+        ("p( p) p( p) q( q) q( q)", {"time": [None] * 8}, True),
+        ("p( p) p( p) q( q) q( q)", {"time": ["2027-01-08"] * 8}, True),
+        ("p( p) p( p) q( q) q( q)", {"ts": [EPOCH] * 8}, True),
+        ("p( p) p( p) q( q) q( q)", {"time": range(8)}, False),
+        ("p( p) p( p) q( q) q( q)", {"ts": range(8)}, False),
         ("p( p) p( p) q( q) q( q)", {"index": range(8)}, False),
         ("p( p) p( p) q( q)", {}, False),
         ("p( p) p( q( q) q( q) p)", {}, False),
     ],
 )
-def test_a_history_is_grouped_if_two_busy_clients_never_alternate(script, columns, expected):
-    assert is_grouped(entries(script, **columns)) is expected
+def test_the_order_is_in_doubt_if_two_busy_clients_never_alternate_and_no_time_passes(script, columns, expected):
+    doubts = orders_by_time(entries(script, **columns)).doubts
+    assert [doubt.label for doubt in doubts] == ["order time"] * expected
 
 
 CALL = '{"process": 0, "type": "invoke", "f": "read", "value": null}'

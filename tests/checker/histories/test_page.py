@@ -65,7 +65,8 @@ def test_the_optional_fields_may_hold_anything(odd, stale):
     fields = dict.fromkeys(("node", "nodes", "seconds", "error"), odd)
     entries = [{"process": "nemesis", "f": odd, "value": odd}, *map(json.loads, stale.read_text().splitlines())]
     stale.write_text(json.dumps([entry | fields for entry in entries]))
-    result, (shown,) = write_page(stale.with_suffix(".html"), "linearize", stale, "--spec", "register")
+    options = "--spec", "register", "--accept", "order time"
+    result, (shown,) = write_page(stale.with_suffix(".html"), "linearize", stale, *options)
     assert result.exit_code == 1 and "\x1b" not in shown["report"]
     assert [call["mark"] for call in shown["calls"] if call["mark"]] == ["conflict", "unexplained"]
 
@@ -83,3 +84,13 @@ def test_a_page_that_cannot_hold_everything_keeps_the_contradiction(stale, monke
 def test_the_page_replaces_no_history(stale):
     command = ["linearize", str(stale.with_name("absent")), "--spec", "register", "--html", str(stale)]
     assert "will not overwrite" in CliRunner().invoke(main, command).stderr
+
+
+@pytest.mark.pinned
+def test_a_fault_test_finds_a_stale_read_while_virtual_time_stands_still(tmp_path):
+    path = tmp_path / "history.jsonl"
+    with path.open("wb") as file:
+        recorder = Recorder(file, lambda: 0)
+        for client, function, value in [("p", "write", 1), ("p", "write", 2), ("q", "read", 1), ("q", "read", 1)]:
+            recorder.complete(recorder.invoke(client, "a", function, value), "ok", value)
+    assert history_finding(path, "register").rule == "not linearizable"
