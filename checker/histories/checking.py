@@ -93,8 +93,8 @@ class HistoryResult:
     """True if `states` has a single possible state, and others were not looked for."""
     search_reason: str | None = field(default=None, kw_only=True)
     """Why a key whose search has reached the limit needed one, although the object is built in."""
-    refuted_line: int | None = field(default=None, kw_only=True)
-    """The return that no order of the calls explains, if that is so only in a doubtful order of the lines."""
+    is_refuted_as_listed: bool = field(default=False, kw_only=True)
+    """True if the history is not linearizable in the order of its lines, and that order is in doubt."""
 
     @property
     def exit_code(self) -> int:
@@ -179,7 +179,7 @@ class HistoryChecker:
         )
         with prepared_interpreter():
             result = self._search_in_own_order(history, result)
-            if result and result.refuted_line is None:
+            if result and not result.is_refuted_as_listed:
                 doubts = (*self._unanswered_reads(history), *self._refuted_rivals(history, result))
                 result = replace(result, warnings=(*result.warnings, *doubts))
         result = self._decided(result)
@@ -191,7 +191,9 @@ class HistoryChecker:
         doubt = history.order_doubt
         if searched.operation is None or doubt is None or doubt.label in self.accepted:
             return searched
-        return replace(result, steps=searched.steps, refuted_line=searched.operation["end_line"])
+        text = f"in the order of its lines, the history is {searched.verdict} (line {searched.operation['end_line']})"
+        warnings = (*result.warnings, Notice(WarningKind.ORDER, text, "time"))
+        return replace(result, warnings=warnings, steps=searched.steps, is_refuted_as_listed=True)
 
     def _unanswered_reads(self, history: History) -> Iterator[Notice]:
         """Yield a doubt if the mapping checks outputs, but none of them depends on a write.
@@ -464,10 +466,10 @@ def _report(result: HistoryResult) -> Iterator[str]:
     if result.decision.verdict is not None:
         yield f"{result.history}: {result.decision.summary}"
         yield from (f"  {line}" for line in result.explanation)
-        if result.refuted_line is None:
-            yield f"  An order of the calls explains what was checked ({counts})."
+        if result.is_refuted_as_listed:
+            yield f"  If the lines are in order, accept the doubt to see the violation ({counts})."
         else:
-            yield f"  If the lines are in order, the return in line {result.refuted_line} is a violation ({counts})."
+            yield f"  An order of the calls explains what was checked ({counts})."
         return
     if result.operation is None:
         limit = f" after {result.steps:,} steps; raise --max-steps" if result.verdict == INCONCLUSIVE else ""

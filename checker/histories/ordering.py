@@ -133,14 +133,24 @@ def states_order(entries: list[Entry]) -> bool:
 
 
 def _seems_joined_without_times(entries: list[Entry]) -> bool:
-    """Test whether the entries list one client after another, two of these have several calls, and no time passes."""
-    calls = [entry for entry in entries if not is_nemesis(entry)]
-    clients = [entry.fields["process"] for entry in calls]
-    sizes = [len(list(block)) for _, block in groupby(clients)]
-    if len(sizes) > len(set(clients)) or sum(size > 2 for size in sizes) < 2 or states_order(entries):
+    """Test whether the entries list one client after another, two have several calls, and none shows time pass.
+
+    The first client may return at the end, as one that prepares the data and checks it.
+    """
+    calls = (entry for entry in entries if not is_nemesis(entry))
+    blocks = [list(block) for _, block in groupby(calls, lambda entry: entry.fields["process"])]
+    clients = [block[0].fields["process"] for block in blocks]
+    if len(blocks) > 1 and clients[0] == clients[-1]:
+        del blocks[-1]
+    if len(blocks) > len(set(clients)) or sum(len(block) > 2 for block in blocks) < 2 or states_order(entries):
         return False
-    times = (([_logged(entry, name) for name in TIME_FIELDS], seeming_times(entry.fields)) for entry in calls)
-    return all(earlier == later for earlier, later in pairwise(times))
+    return not any(map(_shows_time_pass, blocks))
+
+
+def _shows_time_pass(entries: list[Entry]) -> bool:
+    times = [([_logged(entry, name) for name in TIME_FIELDS], seeming_times(entry.fields)) for entry in entries]
+    logged = [(named, seeming) for named, seeming in times if seeming or named != [None] * len(named)]
+    return any(earlier != later for earlier, later in pairwise(logged))
 
 
 def _order_of_shared_files(entries: list[Entry], times: dict[int, float]) -> list[int] | None:
@@ -224,7 +234,7 @@ def _logged(entry: Entry, name: str) -> object:
         value = value.get("_value", value)  # EDN's #inst
     if isinstance(value, str) and NUMERAL.fullmatch(value):
         value = int(value) if value.isdecimal() else float(value)
-    return None if isinstance(value, int | float) and value < 0 else value
+    return None if value == -1 else value
 
 
 def _read_times(entries: list[Entry], name: str) -> dict[int, float]:

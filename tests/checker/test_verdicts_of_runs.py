@@ -330,7 +330,7 @@ def test_a_violation_in_a_doubtful_order_is_inconclusive_and_never_passes(script
     Path("run").write_text(history(script, clock))
     result = comitia.linearize("run", "register")
     assert (result.verdict, result.doubts) == ("inconclusive", ("order time",))
-    assert "the return in line 2 is a violation" in result.report
+    assert "not linearizable (line 2)" in result.report and "not linearizable (line 2)" in str(result.data()["doubts"])
     for options, code in [((), 3), (("--strict",), 1), (("--accept", "order time"), 1)]:
         assert invoke("linearize", "run", "--spec", "register", *options).exit_code == code
     assert comitia.linearize("run", "register", accept=["order time"]).verdict == "not linearizable"
