@@ -406,13 +406,14 @@ class Node:
         line = [sys.executable, "-B", "-c", f"{prelude}; {MAIN}", *words]
         return subprocess.Popen(line, cwd=self.folder, stderr=subprocess.PIPE, text=True)
 
-    def serve(self, source, orders, prelude="pass"):
-        """Run the node for these orders, and return its numbers of orders and payments."""
+    def serve(self, source, orders, prelude="pass", awaited="*"):
+        """Run the node for these orders, until it has the `awaited` file. Return its counts of orders and payments."""
         with self.start(source, prelude) as process:
             try:
                 with connect(self.file, timeout=PATIENCE_SECONDS) as client:
                     for order in orders:
                         client.submit(order.encode())
+                    run(lambda: until(lambda: any((self.folder / "n1").glob(awaited)), PATIENCE_SECONDS))
                     return client.read(b"")
             finally:
                 process.terminate()
@@ -466,8 +467,8 @@ def test_what_save_has_omitted_comes_back_from_the_log(tmp_path, released):
 )
 def test_a_checkpoint_of_the_last_release_is_refused_until_the_cure(tmp_path, released, faulty):
     node = Node(tmp_path)
-    assert node.serve(PROGRAM + faulty, [letter * 200_000 for letter in "abcdefgh"], released) == b"8 8"
-    assert any((tmp_path / "n1").glob("checkpoint-*[0-9]"))
+    orders = [letter * 200_000 for letter in "abcdefgh"]
+    assert node.serve(PROGRAM + faulty, orders, released, awaited="checkpoint-*[0-9]") == b"8 8"
     for _ in range(2):
         assert "does not reproduce" in node.refusal(PROGRAM + faulty)
     assert node.serve(PROGRAM + SORTED, "i") == b"9 9"
