@@ -233,8 +233,7 @@ def test_a_member_that_has_lagged_through_an_edit_is_replaced(tmp_path, protocol
     async def main():
         async with deployed(tmp_path, protocol, machine=first) as cluster:
             await all_have(cluster, await pay(cluster, 10))
-            await cluster.stop()
-            await cluster.start("n1", "n2")
+            await cluster.stop("n3")
             await all_have(cluster, await pay(cluster, 100))
             await cluster.stop()
             await cluster.start(machine=edited)
