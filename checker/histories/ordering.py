@@ -140,7 +140,7 @@ def _seems_joined_without_times(entries: list[Entry]) -> bool:
     calls = (entry for entry in entries if not is_nemesis(entry))
     blocks = [list(block) for _, block in groupby(calls, lambda entry: entry.fields["process"])]
     clients = [block[0].fields["process"] for block in blocks]
-    if len(blocks) > 1 and clients[0] == clients[-1]:
+    if len(blocks) > 1 and clients[0] == clients[-1] and _is_invocation(blocks[-1][0]):
         del blocks[-1]
     if len(blocks) > len(set(clients)) or sum(len(block) > 2 for block in blocks) < 2 or states_order(entries):
         return False

@@ -117,6 +117,7 @@ def test_an_index_must_rise(indexes):
         ("p( p) p( p) q( q) q( q)", {"ts": range(8)}, False),
         ("p( p) p( p) q( q) q( q)", {"index": range(8)}, False),
         ("p( p) p( p) q( q)", {}, False),
+        ("p( p) p( q( q) q( q) p)", {}, False),
         ("p( p) p( q( p) q) q( q)", {}, False),
     ],
 )
