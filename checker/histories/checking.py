@@ -48,6 +48,8 @@ MERGED_STEPS = 50_000
 """After its first turn, an undecided key gets one search of this length with merged writes (`pruning.py`)."""
 EXPLAINING_STEPS = 5
 """If `zones.py` has refuted a key, the search gets this many steps for each call, to find all possible states."""
+ANY_ORDER_STEPS = 100_000
+"""If the order is in doubt, the searches for a violation that holds in any order get this many steps together."""
 MAX_STATES_SHOWN = 5
 
 LINEARIZABLE = "linearizable"
@@ -186,14 +188,46 @@ class HistoryChecker:
         return replace(result, seconds=round(time.perf_counter() - started, 6))
 
     def _search_in_own_order(self, history: History, result: HistoryResult) -> HistoryResult:
-        """Search, but report no violation in a doubtful order. Accepting that doubt shows it, and gives no pass."""
-        searched = self._search(history, result)
+        """Search, but report no violation that a doubtful order may cause. Accepting the doubt shows it."""
         doubt = history.order_doubt
-        if searched.operation is None or doubt is None or doubt.label in self.accepted:
+        if doubt is None:
+            return self._search(history, result)
+        certain = replace(result, warnings=tuple(warning for warning in result.warnings if warning is not doubt))
+        uses = {(self._object(operation), history.piece(operation)) for operation in history.operations}
+        if history.joints and len(uses) == len({key for key, _ in uses}):  # no two files share an object
+            return self._search(history, certain)
+
+        searched = self._search(history, result)
+        if searched.operation is None or doubt.label in self.accepted:
             return searched
+        if (refuted := self._refute_in_any_order(history, certain, searched.operation["position"])) is not None:
+            return refuted
         text = f"in the order of its lines, the history is {searched.verdict} (line {searched.operation['end_line']})"
         warnings = (*result.warnings, Notice(WarningKind.ORDER, text, "time"))
         return replace(result, warnings=warnings, steps=searched.steps, is_refuted_as_listed=True)
+
+    def _refute_in_any_order(self, history: History, result: HistoryResult, suspect: int) -> HistoryResult | None:
+        """Look for a piece that is not linearizable, even if each other call may take effect at any time, or never.
+
+        The search begins with the piece of the call at the position `suspect`, on the object of that call.
+        """
+        effects = Effects(self._module, self.rules, history, self._constants)
+        result = replace(result, warnings=(*result.warnings, *effects.warnings))
+        objects = self._calls_by_key(history, effects)
+        operations = [operation for pairs in objects.values() for operation, _ in pairs]
+        operations.sort(key=lambda operation: operation.called != suspect)
+        budget = min(self._max_steps, ANY_ORDER_STEPS)
+        for key, piece in dict.fromkeys((self._object(one), history.piece(one)) for one in operations):
+            pairs = [(one, call if history.piece(one) == piece else _floating(call)) for one, call in objects[key]]
+            pairs = self._pruned(pairs, effects)
+            limit = min(budget, TURN_STEPS + EXPLAINING_STEPS * len(pairs))
+            outcome = Search([call for _, call in pairs], effects.initial, effects.step, is_frugal=True).run(limit)
+            if outcome.is_linearizable is False:
+                return self._explain(replace(result, steps=outcome.steps), history, pairs, outcome, effects)
+            budget -= outcome.steps + len(objects[key])
+            if budget <= 0:
+                break
+        return None
 
     def _unanswered_reads(self, history: History) -> Iterator[Notice]:
         """Yield a doubt if the mapping checks outputs, but none of them depends on a write.
@@ -356,13 +390,16 @@ class HistoryChecker:
         objects: dict[str, ObjectCalls] = {}
         for operation, effect in zip(history.operations, effects.of_operations, strict=True):
             if effect is not None:
-                key = canonical(operation.key) if self.rules.is_independent else ""
-                objects.setdefault(key, []).append((operation, Call(effect, operation.called, operation.returned)))
-        if self._is_prunable:
-            for pairs in objects.values():
-                unseen = unseen_writes([call for _, call in pairs], effects)
-                pairs[:] = [(operation, call) for operation, call in pairs if call not in unseen]
-        return objects
+                call = Call(effect, operation.called, operation.returned)
+                objects.setdefault(self._object(operation), []).append((operation, call))
+        return {key: self._pruned(pairs, effects) for key, pairs in objects.items()}
+
+    def _object(self, operation: Operation) -> str:
+        return canonical(operation.key) if self.rules.is_independent else ""
+
+    def _pruned(self, pairs: ObjectCalls, effects: Effects) -> ObjectCalls:
+        unseen = unseen_writes([call for _, call in pairs], effects) if self._is_prunable else ()
+        return [(operation, call) for operation, call in pairs if call not in unseen]
 
     def _explain(
         self,
@@ -404,6 +441,10 @@ class HistoryChecker:
             given=len(part.given),
             is_minimal=part.is_minimal,
         )
+
+
+def _floating(call: Call) -> Call:
+    return Call(call.effect, called=-1, returned=None)
 
 
 def _without_repeated_forms(history: History, accepted: set[str]) -> list[Operation]:

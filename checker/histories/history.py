@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from bisect import bisect
 from collections import Counter
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -63,10 +64,16 @@ class History:
     """True if the times have changed the order of the lines."""
     order_doubt: Notice | None = None
     """Why the order of the lines, which the operations have, may not be the real one."""
+    joints: tuple[int, ...] = ()
+    """If that doubt is only about how joined files interleave: the position at which each file ends."""
 
     @property
     def has_success(self) -> bool:
         return any(operation.outcome == "ok" for operation in self.operations)
+
+    def piece(self, operation: Operation) -> int:
+        """Identify the calls whose order with `operation` is known despite `order_doubt`: its file, or itself."""
+        return bisect(self.joints, operation.called) if self.joints else operation.called
 
     def place(self, line: int) -> Span:
         return line_place(self.source, line)
@@ -121,7 +128,7 @@ def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
     rivals = tuple((rival, _reordered(history, rival.order)) for rival in orders.rivals)
     if orders.order is None:
         doubt = orders.doubts[0] if orders.doubts and not states_order(entries) else None
-        return replace(history, rivals=rivals, order_doubt=doubt)
+        return replace(history, rivals=rivals, order_doubt=doubt, joints=orders.joints)
     return replace(_reordered(history, orders.order), rivals=rivals, is_sorted=True)
 
 

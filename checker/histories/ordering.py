@@ -14,7 +14,7 @@ import heapq
 import math
 from collections import Counter
 from collections.abc import Iterator
-from itertools import accumulate, groupby, pairwise
+from itertools import pairwise
 from typing import NamedTuple
 
 from ...model.diagnostics import TraceError
@@ -30,7 +30,8 @@ from ..conformance.logs.unnamed_times import (
     seeming_times,
     setback,
 )
-from .formats import Entry, is_nemesis, line_place
+from .formats import Entry, entry_type, is_nemesis, line_place
+from .joints import find_joints, seeming_files
 
 TIME_FIELDS = ("time", "seconds")
 """Jepsen's field, and that of Comitia's recorder."""
@@ -53,6 +54,8 @@ class Orders(NamedTuple):
     order: list[int] | None = None
     rivals: tuple[Rival, ...] = ()
     doubts: tuple[Notice, ...] = ()
+    joints: tuple[int, ...] = ()
+    """If the doubt is only about how joined files interleave: the position at which each file ends."""
 
 
 def index_gaps(source: Source, entries: list[Entry]) -> Iterator[Notice]:
@@ -71,9 +74,12 @@ def index_gaps(source: Source, entries: list[Entry]) -> Iterator[Notice]:
 
 def orders_by_time(entries: list[Entry]) -> Orders:
     """Compare the lines with their times. The calls' entries must be valid."""
-    if _seems_joined_without_times(entries):
-        text = "the entries list one client after another, as joined files do, and no time tells when the calls ran"
-        return _doubt(text, "Give each entry a `time` from one clock, or an `index` if the lines are in order.")
+    files = None if states_order(entries) else seeming_files(entries)
+    if files is not None and not _shows_time_pass(files.busy):
+        line = entries[files.ends[0]].line
+        text = f"only new clients follow from line {line}, as in joined files, and no time tells when the calls ran"
+        cure = "Give each entry a `time` from one clock, or an `index` if the lines are in order."
+        return _doubt(text, cure)._replace(joints=files.ends)
     names = set[str]().union(*(entry.fields for entry in entries))
     logged = (name for name in TIME_FIELDS if name in names and any(_logged(one, name) is not None for one in entries))
     name = next(logged, None)
@@ -132,30 +138,25 @@ def states_order(entries: list[Entry]) -> bool:
     return len(_indexes(entries)) >= sum(not is_nemesis(entry) for entry in entries)
 
 
-def _seems_joined_without_times(entries: list[Entry]) -> bool:
-    """Test whether the entries list one client after another, two have several calls, and none shows time pass.
-
-    The first client may return at the end, as one that prepares the data and checks it.
-    """
-    calls = (entry for entry in entries if not is_nemesis(entry))
-    blocks = [list(block) for _, block in groupby(calls, lambda entry: entry.fields["process"])]
-    clients = [block[0].fields["process"] for block in blocks]
-    if len(blocks) > 1 and clients[0] == clients[-1] and _is_invocation(blocks[-1][0]):
-        del blocks[-1]
-    if len(blocks) > len(set(clients)) or sum(len(block) > 2 for block in blocks) < 2 or states_order(entries):
-        return False
-    return not any(map(_shows_time_pass, blocks))
+def _shows_time_pass(clients: list[list[Entry]]) -> bool:
+    """Test whether each client logs times, and those of one of them change."""
+    has_times = all(next(_logged_times(client), None) for client in clients)
+    return has_times and any(
+        earlier != later for client in clients for earlier, later in pairwise(_logged_times(client))
+    )
 
 
-def _shows_time_pass(entries: list[Entry]) -> bool:
-    times = [([_logged(entry, name) for name in TIME_FIELDS], seeming_times(entry.fields)) for entry in entries]
-    logged = [(named, seeming) for named, seeming in times if seeming or named != [None] * len(named)]
-    return any(earlier != later for earlier, later in pairwise(logged))
+def _logged_times(entries: list[Entry]) -> Iterator[object]:
+    """Yield the times of each entry that has any, under a usual name."""
+    for entry in entries:
+        named, seeming = [_logged(entry, name) for name in TIME_FIELDS], seeming_times(entry.fields)
+        if seeming or named != [None] * len(named):
+            yield named, seeming
 
 
 def _order_of_shared_files(entries: list[Entry], times: dict[int, float]) -> list[int] | None:
     """Merge the joined files by time, but keep the lines of each in order. Return None if that tells nothing new."""
-    joints = _joints(entries)
+    joints = find_joints(entries)
     calls = [position for position, entry in enumerate(entries) if not is_nemesis(entry)]
     clients = [entry.fields["process"] for entry in entries]
     setbacks = {(clients[a], clients[b]) for a, b in pairwise(calls) if times[b] < times[a] and b not in joints}
@@ -170,15 +171,7 @@ def _order_of_shared_files(entries: list[Entry], times: dict[int, float]) -> lis
 
 
 def _is_invocation(entry: Entry) -> bool:
-    return entry.fields["type"].removeprefix(":") == "invoke"
-
-
-def _joints(entries: list[Entry]) -> set[int]:
-    """Return the positions at which another file may begin, since no client has entries on both sides."""
-    calls = {position: entry.fields["process"] for position, entry in enumerate(entries) if not is_nemesis(entry)}
-    last = {client: position for position, client in calls.items()}
-    ends = accumulate((last[client] for client in calls.values()), max)
-    return {later for end, later in zip(ends, list(calls)[1:], strict=False) if end < later}
+    return entry_type(entry) == "invoke"
 
 
 def _unnamed_time(entries: list[Entry]) -> tuple[str, Entry] | None:
@@ -198,7 +191,9 @@ def _unnamed_clock(entries: list[Entry]) -> tuple[str, Entry] | None:
     if watch.largest_setback is None:
         return None
     back, position = watch.largest_setback
-    return (back.name, entries[position]) if back.seconds >= JITTER_SECONDS or position in _joints(entries) else None
+    return (
+        (back.name, entries[position]) if back.seconds >= JITTER_SECONDS or position in find_joints(entries) else None
+    )
 
 
 def _doubt(text: str, cure: str) -> Orders:

@@ -17,7 +17,8 @@ TYPES = {"(": "invoke", ")": "ok", "!": "info"}
 
 def entries(script, **columns):
     """Make entries from words such as `p(`, an invocation by p, and `p)`. Each column gives a further field."""
-    rows = ({"process": word[:-1], "type": TYPES[word[-1]]} for word in script.split())
+    words = ((int(word[:-1]) if word[0].isdigit() else word[:-1], word[-1]) for word in script.split())
+    rows = ({"process": process, "type": TYPES[mark]} for process, mark in words)
     return [
         Entry(number + 1, row | {name: values[number] for name, values in columns.items()})
         for number, row in enumerate(rows)
@@ -119,6 +120,14 @@ def test_an_index_must_rise(indexes):
         ("p( p) p( p) q( q)", {}, False),
         ("p( p) p( q( q) q( q) p)", {}, False),
         ("p( p) p( q( p) q) q( q)", {}, False),
+        ("p( q( p) q) p( p) r( s( r) s) r( r)", {}, True),
+        ("p( q( p) q) r( s( r) s)", {}, False),
+        ("p( p) p( p) q( q) q( q)", {"time": [1, 2, 3, 4] + [None] * 4}, True),
+        ("0( 0) 0( 0! 1( 1) 1( 1!", {}, True),
+        ("0( 1( 0) 0( 0! 1! 2( 3( 2) 2( 2! 3!", {}, True),
+        ("0( 1( 0) 0( 0! 1! 2( 3( 2) 2( 2! 4( 4) 3)", {}, False),
+        ("0( 1( 0) 0( 0! 1) 2( 3( 2) 2( 2! 4( 4) 3)", {}, True),
+        ("0( 0) 0( 2( 0! 3( 2) 3) 1( 1) 1( 1)", {}, True),
     ],
 )
 def test_the_order_is_in_doubt_if_two_busy_clients_never_alternate_and_no_time_passes(script, columns, expected):
