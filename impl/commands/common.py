@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from ...extras import extra_hint  # pyright: ignore[reportMissingImports]
+
 if TYPE_CHECKING:
     from ..runtime import Tls
 
@@ -52,6 +54,10 @@ def reporting_errors() -> Iterator[None]:
     codes = {NotLeader: NO_LEADER, OutcomeUnknown: OUTCOME_UNKNOWN}
     try:
         yield
+    except ModuleNotFoundError as error:
+        if error.name not in ("structlog", "prometheus_client"):  # The runtime imports these only when it uses them.
+            raise
+        raise click.UsageError(f"services need more packages: {extra_hint('service')}") from error
     except ServiceError as error:
         click.echo(f"Error: {error}", err=True)
         record(verdict="error", error={"kind": type(error).__name__, "message": str(error)})

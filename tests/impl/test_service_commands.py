@@ -177,6 +177,7 @@ def test_a_bad_cluster_file_is_told(tmp_path, text, message):
     ("package", "command", "code", "message"),
     [
         ("msgspec", ["client", "get", "a"], 2, "services need more packages"),
+        ("structlog", ["node", "n1"], 2, "services need more packages"),
         ("psutil", ["client", "lock", "a", "true"], 2, "`lock` needs psutil"),
         ("cryptography", ["cluster", "pbft"], 255, "signatures need more packages"),
     ],

@@ -71,17 +71,24 @@ class Survey:
     state: bytes = field(repr=False)
     replay: Replay = Replay.CHECKED
     saved_by: Saves = field(default=UNKNOWN_SAVES, repr=False)
+    unnamed: frozenset[str] = frozenset()
+    """The members whose folders are beside the file, but were not surveyed."""
 
     def __str__(self) -> str:
         name = self.chosen.name
         _, last = self.chosen.position or (0, 0)
         usable = {survivor.name for survivor in self.survivors if survivor.position is not None}
-        missing = self.cluster.nodes.keys() - usable
+        missing = self.cluster.nodes.keys() - usable - self.unnamed
         lines = [*map(str, self.survivors)]
         if self.replay is Replay.NONE:
             lines.append("This code does not reproduce the log, so the states of the last clean stop are used.")
         if missing:
             lines.append(f"No data of {listed(missing)}.")
+        if self.unnamed:
+            lines.append(
+                f"Left out: the folders of {listed(self.unnamed)} beside {self.file}, which may be more recent. To"
+                " survey them, name them too."
+            )
         if self.chosen.members != self.cluster.nodes.keys():
             lines.append(
                 f"The log of {name} has the members {listed(self.chosen.members)}, but {self.file} lists"
@@ -251,13 +258,14 @@ class _Surveyor:
             raise WrongCode(f"the saved state of {best.name} lacks the last {best.unchecked} calls of its log")
         # A class's replay is checked by its records of states, which a machine of bytes lacks.
         if self._replay is Replay.CHECKED and best.unchecked and not self._is_class:
-            exact = [survivor.name for survivor in self._survivors if survivor.position and not survivor.unchecked]
-            if exact:
-                raise ChangedPast(
-                    f"edited code would apply commands of {best.name} again that {listed(exact)} may have saved"
-                )
+            raise ChangedPast(f"edited code would apply the last {best.unchecked} commands of {best.name} again")
         survivors = tuple(self._survivors)
-        return Survey(self._file, self._cluster, survivors, best, self._best_state, self._replay, self._saved_by)
+        unnamed = {folder.name for folder in folders_beside(self._file, self._cluster)}
+        unnamed -= {survivor.name for survivor in survivors}
+        state = self._best_state
+        return Survey(
+            self._file, self._cluster, survivors, best, state, self._replay, self._saved_by, frozenset(unnamed)
+        )
 
 
 def _reason_for_stopping(folder: Path) -> str:

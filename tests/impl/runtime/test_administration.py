@@ -155,6 +155,8 @@ def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, 
             # Lose the quorum, but keep a copy from which a lost member can return.
             await cluster.stop()
             shutil.copytree(cluster.folder, tmp_path / "away", ignore=shutil.ignore_patterns("location"))
+            alone = str(await survey(cluster.file, Words, [cluster.folder / "n1"]))
+            assert "Left out: the folders of n2" in alone and "No data" not in alone
             for name in lost:
                 cluster.wipe(name)
             remains = await survey(cluster.file, Words)

@@ -129,7 +129,10 @@ def test_a_crashed_machine_of_bytes_takes_an_edit_only_after_a_clean_stop(tmp_pa
             await cluster.stop(keeps_log=True)
             with pytest.raises(WrongCode, match="the code has changed"):
                 await cluster.start(machine=ChargingPurse)
-            assert "the effect of the last 1 calls" in str(await survey(cluster.file, ChargingPurse))
+            with pytest.raises(WrongCode, match="--accept-changes"):
+                await survey(cluster.file, ChargingPurse)
+            plan = await survey(cluster.file, ChargingPurse, accept_changes=True)
+            assert "the effect of the last 1 calls" in str(plan)
 
             await cluster.start()
             await all_have(cluster, [100])
