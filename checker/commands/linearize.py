@@ -19,6 +19,7 @@ from ..control.interrupts import Stopped
 from ..control.notices import warn, warn_of
 from ..histories.checking import MAX_STEPS, HistoryChecker
 from ..histories.page import history_data, unchecked_data
+from ..histories.siblings import SiblingWatch
 from ..report.styled import echo
 from ..results.decision import INCONCLUSIVE, by_option
 from ..results.outcome import Outcome
@@ -111,11 +112,14 @@ def linearize(
     checker.acceptance = by_option
 
     checked: list[_Checked] = []
+    siblings = SiblingWatch() if len(histories) > 1 else None
     try:
         with shared.time_limit():
             for path in histories:
                 checked.append(
-                    _check_history(checker, path, draws=html_file is not None, is_quiet=not shared.prints_text)
+                    _check_history(
+                        checker, path, siblings, draws=html_file is not None, is_quiet=not shared.prints_text
+                    )
                 )
                 _drop_pages(checked)
     except Stopped as stop:
@@ -166,10 +170,14 @@ def _out_of_time(path: Path) -> _Checked:
     return _Checked(exit_codes.UNDECIDED, data, outcome, unchecked_data(str(path), INCONCLUSIVE, OUT_OF_TIME))
 
 
-def _check_history(checker: HistoryChecker, path: Path, *, draws: bool, is_quiet: bool) -> _Checked:
+def _check_history(
+    checker: HistoryChecker, path: Path, siblings: SiblingWatch | None, *, draws: bool, is_quiet: bool
+) -> _Checked:
     """Check one history, and print its report. An error affects only this history."""
     try:
         history = checker.read(path)
+        if siblings is not None:
+            history.warnings += siblings.doubts(history)
         result = checker.judge(history)
     except SpecError as error:
         return _report_error(path, error)

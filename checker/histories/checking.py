@@ -95,8 +95,8 @@ class HistoryResult:
     """True if `states` has a single possible state, and others were not looked for."""
     search_reason: str | None = field(default=None, kw_only=True)
     """Why a key whose search has reached the limit needed one, although the object is built in."""
-    is_refuted_as_listed: bool = field(default=False, kw_only=True)
-    """True if the history is not linearizable in the order of its lines, and that order is in doubt."""
+    withholds_violation: bool = field(default=False, kw_only=True)
+    """True if the history is not linearizable in an order that is in doubt."""
 
     @property
     def exit_code(self) -> int:
@@ -181,7 +181,7 @@ class HistoryChecker:
         )
         with prepared_interpreter():
             result = self._search_in_own_order(history, result)
-            if result and not result.is_refuted_as_listed:
+            if result and not result.withholds_violation:
                 doubts = (*self._unanswered_reads(history), *self._refuted_rivals(history, result))
                 result = replace(result, warnings=(*result.warnings, *doubts))
         result = self._decided(result)
@@ -191,7 +191,7 @@ class HistoryChecker:
         """Search, but report no violation that a doubtful order may cause. Accepting the doubt shows it."""
         doubt = history.order_doubt
         if doubt is None:
-            return self._search(history, result)
+            return self._search_with_rivals(history, result)
         certain = replace(result, warnings=tuple(warning for warning in result.warnings if warning is not doubt))
         uses = {(self._object(operation), history.piece(operation)) for operation in history.operations}
         if history.joints and len(uses) == len({key for key, _ in uses}):  # no two files share an object
@@ -204,7 +204,21 @@ class HistoryChecker:
             return refuted
         text = f"in the order of its lines, the history is {searched.verdict} (line {searched.operation['end_line']})"
         warnings = (*result.warnings, Notice(WarningKind.ORDER, text, "time"))
-        return replace(result, warnings=warnings, steps=searched.steps, is_refuted_as_listed=True)
+        return replace(result, warnings=warnings, steps=searched.steps, withholds_violation=True)
+
+    def _search_with_rivals(self, history: History, result: HistoryResult) -> HistoryResult:
+        """Search, but withhold a violation that another likely order may not have, unless that doubt is accepted."""
+        searched = self._search(history, result)
+        for rival, reordered in history.rivals:
+            if searched.operation is None or not rival.excuses:
+                continue
+            text = f"sorted by its times, the history is {searched.verdict} (line {searched.operation['end_line']})"
+            doubt = Notice(WarningKind.ORDER, text, "time", cure=rival.cure)
+            if doubt.label in self.accepted or (other := self._search(reordered, result)).operation is not None:
+                continue
+            doubt = doubt.reworded(f"{text}, but {rival.description}, it is {other.verdict}")
+            return replace(result, warnings=(*result.warnings, doubt), steps=searched.steps, withholds_violation=True)
+        return searched
 
     def _refute_in_any_order(self, history: History, result: HistoryResult, suspect: int) -> HistoryResult | None:
         """Look for a piece that is not linearizable, even if each other call may take effect at any time, or never.
@@ -507,8 +521,8 @@ def _report(result: HistoryResult) -> Iterator[str]:
     if result.decision.verdict is not None:
         yield f"{result.history}: {result.decision.summary}"
         yield from (f"  {line}" for line in result.explanation)
-        if result.is_refuted_as_listed:
-            yield f"  If the lines are in order, accept the doubt to see the violation ({counts})."
+        if result.withholds_violation:
+            yield f"  If that is the real order, accept the doubt to see the violation ({counts})."
         else:
             yield f"  An order of the calls explains what was checked ({counts})."
         return

@@ -24,6 +24,10 @@ def find_joints(entries: list[Entry]) -> set[int]:
     return set(_joints(_processes(entries)))
 
 
+def positions_by_process(entries: list[Entry]) -> dict[object, list[int]]:
+    return _positions(_processes(entries))
+
+
 def seeming_files(entries: list[Entry]) -> Joined | None:
     """Split the entries at their joints, if two of the files have a client with several calls.
 

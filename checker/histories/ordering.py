@@ -24,6 +24,7 @@ from ..conformance.logs.docker import DOCKER
 from ..conformance.logs.times import NUMERAL, Times
 from ..conformance.logs.unnamed_times import (
     EPOCH_SECONDS,
+    FUTURE_NAME,
     JITTER_SECONDS,
     TIME_NAME,
     ClockWatch,
@@ -31,7 +32,7 @@ from ..conformance.logs.unnamed_times import (
     setback,
 )
 from .formats import Entry, entry_type, is_nemesis, line_place
-from .joints import find_joints, seeming_files
+from .joints import find_joints, positions_by_process, seeming_files
 
 TIME_FIELDS = ("time", "seconds")
 """Jepsen's field, and that of Comitia's recorder."""
@@ -46,6 +47,8 @@ class Rival(NamedTuple):
     order: list[int]
     description: str
     cure: str
+    excuses: bool = False
+    """True if a violation that does not hold in it is in doubt too."""
 
 
 class Orders(NamedTuple):
@@ -63,7 +66,7 @@ def index_gaps(source: Source, entries: list[Entry]) -> Iterator[Notice]:
     gaps = []
     for (_, before), (line, index) in pairwise(_indexes(entries)):
         if index <= before:
-            expected = f"an index above {before}"
+            expected = f"an index above {before}; sort joined files by it"
             raise TraceError("the entries are out of order", line_place(source, line), expected=expected)
         if index > before + 1:
             gaps.append(line)
@@ -80,12 +83,12 @@ def orders_by_time(entries: list[Entry]) -> Orders:
         text = f"only new clients follow from line {line}, as in joined files, and no time tells when the calls ran"
         cure = "Give each entry a `time` from one clock, or an `index` if the lines are in order."
         return _doubt(text, cure)._replace(joints=files.ends)
-    names = set[str]().union(*(entry.fields for entry in entries))
-    logged = (name for name in TIME_FIELDS if name in names and any(_logged(one, name) is not None for one in entries))
-    name = next(logged, None)
+    name = _time_field(entries)
     if name is None:
+        names = set[str]().union(*(entry.fields for entry in entries))
         has_usual_name = DOCKER in names or any(map(TIME_NAME.fullmatch, names))
         found = (_unnamed_time(entries) if has_usual_name else None) or _unnamed_clock(entries)
+        found = found or _clock_of_whole_calls(entries)
         if found is None:
             return Orders()
         text = f"`{found[0]}` goes back in line {found[1].line}, but the entries were taken in the order of their lines"
@@ -100,16 +103,15 @@ def orders_by_time(entries: list[Entry]) -> Orders:
     if any(low <= lower and lower * UNIT_JUMP < higher for lower, higher in pairwise(sorted(times.values()))):
         return _doubt(f"the values of `{name}` seem to have different units", "Log all times in one unit.")
     early = _first_early([position for position in calls if position in times], times)
-    if early is None:
+    # One file may begin at the instant at which another ends. The lines then tell no more than if the time went back.
+    ties = (b for a, b in pairwise(calls) if files and b in files.ends and a in times and times[a] == times.get(b))
+    if (unclear := next(ties, None) if early is None else early) is None:
         return Orders()
-    back = f"`{name}` goes back in line {entries[early].line}"
+    back = f"`{name}` {'stands still' if early is None else 'goes back'} in line {entries[unclear].line}"
     if untimed := [position for position in calls if position not in times]:
         return _doubt(f"{back}, but line {entries[untimed[0]].line} has none to sort by", "Give each entry a time.")
 
-    by_process: dict[object, list[int]] = {}
-    for position in calls:
-        by_process.setdefault(entries[position].fields["process"], []).append(position)
-    for positions in by_process.values():
+    for positions in positions_by_process(entries).values():
         if (early := _first_early(positions, times)) is not None:
             text = f"`{name}` goes back within one process in line {entries[early].line}, so the lines were not sorted"
             return _doubt(text, "Read all times from one monotonic clock, and give each client its own `process`.")
@@ -129,8 +131,18 @@ def orders_by_time(entries: list[Entry]) -> Orders:
         rivals.append(Rival(sequential, description, "Log finer times."))
     if (by_lines := _order_of_shared_files(entries, times)) is not None:
         cure = "If the clients' clocks differ, leave the times out. If they share a clock, sort the entries by it."
-        rivals.append(Rival(by_lines, f"in the order of the lines instead of `{name}`", cure))
+        rivals.append(Rival(by_lines, f"in the order of the lines instead of `{name}`", cure, excuses=True))
     return Orders(overlapping, tuple(rivals))
+
+
+def time_range(entries: list[Entry]) -> tuple[float, float]:
+    """Return the lowest and the highest time. Without readable times, the calls may have run at any time."""
+    name = _time_field(entries)
+    try:
+        times = _read_times(entries, name).values() if name else ()
+    except ValueError:  # `orders_by_time` reports it
+        times = ()
+    return min(times, default=-math.inf), max(times, default=math.inf)
 
 
 def states_order(entries: list[Entry]) -> bool:
@@ -161,13 +173,18 @@ def _order_of_shared_files(entries: list[Entry], times: dict[int, float]) -> lis
     clients = [entry.fields["process"] for entry in entries]
     setbacks = {(clients[a], clients[b]) for a, b in pairwise(calls) if times[b] < times[a] and b not in joints}
     # A client may write both entries of a call at once. Unlike a skew, that takes the time back in both directions.
-    has_whole_calls = all(clients[a] == clients[b] for a, b in pairwise(calls) if _is_invocation(entries[a]))
-    if not setbacks or (has_whole_calls and any(pair[::-1] in setbacks for pair in setbacks)):
+    if not setbacks or (_has_whole_calls(entries) and any(pair[::-1] in setbacks for pair in setbacks)):
         return None
     files = [range(*bounds) for bounds in pairwise([0, *sorted(joints), len(entries)])]
     # As in `_sorted`, calls that touch at one instant overlap.
     keys = {position: (times[position], not _is_invocation(entries[position])) for position in calls}
     return list(heapq.merge(*files, key=lambda position: keys.get(position, (-math.inf, False))))
+
+
+def _has_whole_calls(entries: list[Entry]) -> bool:
+    """Test whether the end of each call follows its invocation at once."""
+    calls = (entry for entry in entries if not is_nemesis(entry))
+    return all(a.fields["process"] == b.fields["process"] for a, b in pairwise(calls) if _is_invocation(a))
 
 
 def _is_invocation(entry: Entry) -> bool:
@@ -194,6 +211,36 @@ def _unnamed_clock(entries: list[Entry]) -> tuple[str, Entry] | None:
     return (
         (back.name, entries[position]) if back.seconds >= JITTER_SECONDS or position in find_joints(entries) else None
     )
+
+
+def _clock_of_whole_calls(entries: list[Entry]) -> tuple[str, Entry] | None:
+    """Return a field that shows that calls overlap although their lines do not, and the entry in which it goes back.
+
+    Such a field is a number that never goes back within a client. Unlike a counter, it changes by more than 1, or by a
+    fraction, during a call.
+    """
+    calls = [entry for entry in entries if not is_nemesis(entry)]
+    if not calls or not _has_whole_calls(calls):
+        return None
+    for name in calls[0].fields:
+        if name in ("process", "key", "value", "index") or FUTURE_NAME.search(name):
+            continue
+        if not all(type(entry.fields.get(name)) in (int, float) for entry in calls):
+            continue
+        values = {position: entry.fields[name] for position, entry in enumerate(calls)}
+        durations = (b.fields[name] - a.fields[name] for a, b in pairwise(calls) if _is_invocation(a))
+        is_clock = all(_first_early(own, values) is None for own in positions_by_process(calls).values())
+        early = _first_early(list(values), values)
+        if is_clock and early is not None and any(duration not in (0, 1) for duration in durations):
+            return name, calls[early]
+    return None
+
+
+def _time_field(entries: list[Entry]) -> str | None:
+    names = (
+        name for name in TIME_FIELDS if any(name in one.fields and _logged(one, name) is not None for one in entries)
+    )
+    return next(names, None)
 
 
 def _doubt(text: str, cure: str) -> Orders:

@@ -1,10 +1,12 @@
-"""Tests histories that are, or only look like, files that were joined without times."""
+"""Tests histories that are, or only look like, the files of several clients."""
 
 import json
 from collections import Counter
 from random import Random
 
 import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
 from comitia.checker.histories.checking import HistoryChecker
 
 from .generated import history
@@ -78,3 +80,41 @@ def test_joining_never_reverses_a_verdict(check, is_correct):
         assert joined in (whole, DOUBT), seed
         verdicts[whole, joined] += 1
     assert verdicts[PASS, DOUBT] if is_correct else verdicts[VIOLATION, VIOLATION]
+
+
+def timed(script, *times):
+    return [entry | {"time": time} for entry, time in zip(calls(script), times, strict=True)]
+
+
+@pytest.mark.parametrize(("last", "verdict"), [(1, DOUBT), (9, VIOLATION)])
+def test_a_violation_by_the_times_must_hold_in_the_lines_of_a_shared_file_too(check, last, verdict):
+    assert check(timed(f"pwx1 qrx1 prx1 qrx{last}", 100, 102, 93, 95, 106, 108, 99, 101)).verdict == verdict
+
+
+@pytest.mark.parametrize(("second", "verdict"), [(1_780_000_000, DOUBT), (0, PASS)], ids=["seconds", "no unit"])
+def test_files_that_touch_at_one_instant_get_one_verdict_in_either_order(check, second, verdict):
+    first = timed("pwx1 prx2", second, second, second + 1, second + 1)
+    other = timed("qwx2 qrx2", *[second + 1] * 4)
+    assert check(first + other).verdict == check(other + first).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("other", "is_doubted"),
+    [
+        (timed("qwx2 qrx2", 3, 4, 5, 6), True),
+        (list(calls("qwx2 qrx2")), True),
+        (timed("qwx2 qrx2", 13, 14, 15, 16), False),
+        (timed("pwx2 qrx2", 3, 4, 5, 6), False),
+        (timed("qwy2 qry2", 3, 4, 5, 6), False),
+        (timed("qwx2 rrx2", 3, 4, 5, 6), True),
+        (list(calls("qwx2 rrx2")), False),
+        ([entry | {"index": index} for index, entry in enumerate(timed("qwx2 qrx2", 3, 4, 5, 6))], False),
+    ],
+    ids=["one run", "no times", "later", "same client", "other key", "two clients", "two without times", "index"],
+)
+def test_the_files_of_one_run_do_not_pass_as_separate_histories(tmp_path, other, is_doubted):
+    for name, entries in {"a": timed("pwx1 prx1", 1, 2, 7, 8), "b": other}.items():
+        (tmp_path / name).write_text("".join(json.dumps(entry) + "\n" for entry in entries))
+    command = ["linearize", str(tmp_path / "a"), str(tmp_path / "b"), "--spec", "register"]
+    assert CliRunner().invoke(main, command).exit_code == (3 if is_doubted else 0)
+    assert CliRunner().invoke(main, [*command, "--accept", "order files"]).exit_code == 0

@@ -61,6 +61,8 @@ def clock(*seconds):
         ("p( p) q( q)", {"expires": [EPOCH + second for second in (30, 31, 12, 13)]}, None, None),
         ("p( q( p) q)", {"wall": [EPOCH + second for second in (0.2, 0.1, 0.3, 0.4)]}, None, None),
         ("p( p) q( q)", {"time": [1, 2, 3000, 4000]}, None, None),
+        ("p( p) p( p) q( q)", {"call": [1, 1, 2, 2, 1, 1], "entry": [1, 2, 3, 4, 1, 2]}, None, None),
+        ("p( p) p( p) q( q)", {"latency": [0, 7, 0, 5, 0, 9]}, None, None),
         ("p( p) q( q)", {"ts": [1, 2, 2, 3], "size": [4, 3, 2, 1]}, None, None),
     ],
 )
@@ -82,6 +84,7 @@ def test_times_decide_the_order_only_where_they_contradict_the_lines(script, col
         ({DOCKER: [{"time": time} for time in clock(3, 4, 1, 2)]}, "goes back"),
         ({"wall": [EPOCH + second for second in (0.3, 0.4, 0.1, 0.2)]}, "`wall` goes back"),
         ({"timestamp": [3, 4, 1, 2]}, "`timestamp` goes back"),
+        ({"nanos": [30, 40, 10, 50]}, "`nanos` goes back"),
     ],
 )
 def test_times_that_cannot_be_trusted_cast_a_doubt(columns, cause):
