@@ -69,7 +69,7 @@ __all__ = [
 
 if TYPE_CHECKING:
     from .conformance.recorded import RecordedRun
-    from .histories.checking import HistoryResult
+    from .histories.result import HistoryResult
     from .interactive.model import Model
     from .mutation.results import MutationResult
     from .scenarios.source import Scenarios

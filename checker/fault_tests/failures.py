@@ -16,10 +16,11 @@ from ...model.warning_kinds import Notice
 from ..conformance.acceptance import explanation
 from ..conformance.mapping import Mapping
 from ..control.notices import warn
-from ..histories.checking import NOT_LINEARIZABLE, HistoryChecker, HistoryResult
+from ..histories.checking import HistoryChecker
 from ..histories.faults import faults_text
 from ..histories.history import History, read_history
 from ..histories.page import history_data
+from ..histories.result import NOT_LINEARIZABLE, HistoryResult
 from ..page.document import history_page
 from ..results.decision import INCONCLUSIVE, Decision, by_argument, decide, read_labels
 from ..results.exercised import TOO_LITTLE

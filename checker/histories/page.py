@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from .checking import INCONCLUSIVE, LINEARIZABLE, HistoryChecker, HistoryResult, operation_data
+from ..results.decision import INCONCLUSIVE
+from .checking import HistoryChecker, operation_data
 from .history import History, Operation
+from .result import LINEARIZABLE, HistoryResult
 from .values import canonical
 from .wording import call_text, name_text
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..histories.checking import HistoryResult
 from ..histories.history import History
+from ..histories.result import HistoryResult
 from ..histories.wording import value_text
 from .clients import CAS, READ, WRITE
 

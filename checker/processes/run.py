@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING
 from ...model.warning_kinds import Notice, WarningKind
 from ..fault_tests.failures import Finding
 from ..fault_tests.names import CRASH, HISTORY, PARTITION, PAUSE
-from ..histories.checking import INCONCLUSIVE
 from ..histories.recorder import Recorder
+from ..results.decision import INCONCLUSIVE
 from ..results.escaping import printable
 from ..results.exercised import TOO_LITTLE
 from .clients import READ, Clients

@@ -17,7 +17,7 @@ from ..conformance.judgement import Judgement
 from ..conformance.result import Verdict
 from ..fault_tests.failures import Finding, history_finding, moment_text
 from ..fault_tests.names import HISTORY, TRACE
-from ..histories.checking import NOT_LINEARIZABLE
+from ..histories.result import NOT_LINEARIZABLE
 from ..results.exercised import TOO_LITTLE, Exercised
 from .clients import READ, CallError
 from .contradictions import source_lines

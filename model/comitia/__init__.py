@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     )
     from .checker.cluster import Call, Cluster, NoProgress, Packet  # pyright: ignore[reportMissingImports]
     from .checker.conformance.protocols.watcher import RaftState, RaftWatcher  # pyright: ignore[reportMissingImports]
-    from .checker.histories.checking import HistoryResult  # pyright: ignore[reportMissingImports]
+    from .checker.histories.result import HistoryResult  # pyright: ignore[reportMissingImports]
     from .checker.hosts.api import Hosts, RunFailed  # pyright: ignore[reportMissingImports]
     from .checker.interactive.model import Model  # pyright: ignore[reportMissingImports]
     from .checker.mutation.results import MutationResult  # pyright: ignore[reportMissingImports]
@@ -99,7 +99,7 @@ _HOMES |= {
     "Model": ".checker.interactive.model",
     "Scenario": ".checker.scenarios.playing",
     "Scenarios": ".checker.scenarios.source",
-    "HistoryResult": ".checker.histories.checking",
+    "HistoryResult": ".checker.histories.result",
     "MutationResult": ".checker.mutation.results",
 }
 
