@@ -11,6 +11,7 @@ If the mapping is "opaque", the history's values become model values, so that th
 from __future__ import annotations
 
 import json
+from operator import attrgetter
 from typing import Any
 
 from ...model.diagnostics import TraceError, did_you_mean
@@ -36,6 +37,8 @@ class OperationEvents:
         """For each event of the mapping, the paths into an operation that it reads."""
         self.fields_read = {name: {path[0] for path in parts} for name, parts in self._parts.items()}
         """For each event of the mapping, the fields at which those paths start, such as `input` and `output`."""
+        self._data_of = attrgetter(*{"key", "input", "output"}.union(*self.fields_read.values()))
+        """Returns the fields of an operation that its effect, or an error about it, can depend on."""
         self._kept_types = self._concatenated_types() or {list}
 
         self.events: list[Event] = []
@@ -60,7 +63,7 @@ class OperationEvents:
     def effect_of(self, operation: Operation) -> int | None:
         """Return the number of an operation's effect, or None if it has none. Raises TraceError."""
         lacking = self._history.without_value
-        data = repr((operation.key, operation.input, operation.output))  # Unlike ==, this tells 1 from True and 1.0.
+        data = repr(self._data_of(operation))  # Unlike ==, this tells 1 from True and 1.0.
         key = operation.function, operation.outcome, data, operation.called in lacking, operation.returned in lacking
         if key not in self._effects:
             self._effects[key] = self._new_effect(operation)

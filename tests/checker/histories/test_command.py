@@ -133,6 +133,20 @@ def test_entries_that_contradict_their_lines_cast_a_doubt(history, warning):
     assert result.exit_code == 3 and warning in result.stdout
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("calls", "code"),
+    [
+        (["0 acquire ok", "0 release ok", "0 acquire ok", "1 release ok"], 1),
+        (["0 acquire ok", "0 release info", "1 acquire ok", "1 release ok"], 0),
+    ],
+    ids=["another's release", "a lost answer"],
+)
+def test_equal_calls_of_different_processes_have_different_effects_on_a_lock(calls, code):
+    lines = [f"{p} {kind} {function} nil" for p, function, end in map(str.split, calls) for kind in ("invoke", end)]
+    assert run(text(*lines), "--accept", "order time", spec="lock").exit_code == code
+
+
 def test_constants():
     zero = text("0 invoke read nil", "0 ok read 0")
     assert [run(zero, *more).exit_code for more in ([], ["--constant", "Initial=0"])] == [1, 0]

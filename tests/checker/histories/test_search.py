@@ -208,6 +208,7 @@ def random_object(random, name):
 def random_history(random, apply, initial, menu):
     """Run three clients on two keys of a faulty object, which sometimes goes back to an earlier state.
 
+    As a lock, it also lets anyone release.
     Return the entries, and the calls that may have taken effect.
     """
     past = {key: [initial] for key in "xy"}
@@ -218,7 +219,8 @@ def random_history(random, apply, initial, menu):
             called, entry = pending.pop(process)
             states = past[entry["key"]]
             state = random.choice(states if random.random() < 0.6 else states[-1:])
-            result = apply(state, process, entry["f"], entry["value"])
+            caller = state if apply is lock and state is not None else process
+            result = apply(state, caller, entry["f"], entry["value"])
             outcome = "fail" if result is None else "info" if random.random() < 0.2 else "ok"
             states += [result[0]] if outcome == "ok" or (result and random.random() < 0.5) else []
             output = result[1] if outcome == "ok" else entry["value"]
@@ -256,7 +258,8 @@ def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
             yield tuple({**dict(state), key: result[0]}.items())
 
     verdicts = set()
-    for seed in range(request.config.getoption("--histories")):
+    # Many calls on a lock fail, so each history shows less.
+    for seed in range(request.config.getoption("--histories") * (10 if name == "lock" else 1)):
         random = Random(seed)
         constants, initial, menu = random_object(random, name)
         apply = partial(key_value, initial=initial) if name == "kv" else OBJECTS[name][0]
@@ -265,6 +268,7 @@ def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
             (tmp_path / "history").write_text("".join(written(entry, seed % 4) + "\n" for entry in entries))
             expected = brute_force(calls, [(("x", initial), ("y", initial))], partial(step, apply))
             checker = HistoryChecker(name, constants=constants, has_key_pairs=True)
+            checker.accepted = ("order time",)  # So few calls may look like joined files by chance.
             result = checker.check(tmp_path / "history")
             assert (result.exit_code, result.doubts) in ([(0, ()), (3, ("empty reads",))] if expected else [(1, ())]), (
                 seed
