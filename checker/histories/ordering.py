@@ -32,7 +32,7 @@ from ..conformance.logs.unnamed_times import (
     setback,
 )
 from .formats import Entry, entry_type, is_nemesis, line_place
-from .joints import find_joints, positions_by_process, seeming_files
+from .joints import Joined, find_joints, positions_by_process, seeming_files
 
 TIME_FIELDS = ("time", "seconds")
 """Jepsen's field, and that of Comitia's recorder."""
@@ -77,22 +77,20 @@ def index_gaps(source: Source, entries: list[Entry]) -> Iterator[Notice]:
 
 def orders_by_time(entries: list[Entry]) -> Orders:
     """Compare the lines with their times. The calls' entries must be valid."""
-    files = None if states_order(entries) else seeming_files(entries)
-    if files is not None and not _shows_time_pass(files.busy):
-        line = entries[files.ends[0]].line
-        text = f"only new clients follow from line {line}, as in joined files, and no time tells when the calls ran"
-        cure = "Give each entry a `time` from one clock, or an `index` if the lines are in order."
-        return _doubt(text, cure)._replace(joints=files.ends)
     name = _time_field(entries)
     if name is None:
         names = set[str]().union(*(entry.fields for entry in entries))
         has_usual_name = DOCKER in names or any(map(TIME_NAME.fullmatch, names))
         found = (_unnamed_time(entries) if has_usual_name else None) or _unnamed_clock(entries)
-        found = found or _clock_of_whole_calls(entries)
-        if found is None:
-            return Orders()
-        text = f"`{found[0]}` goes back in line {found[1].line}, but the entries were taken in the order of their lines"
-        return _doubt(text, "If that is their time, call the field `time`.")
+        if found := found or _clock_of_whole_calls(entries):
+            clock, entry = found
+            text = f"`{clock}` goes back in line {entry.line}, but the entries were taken in the order of their lines"
+            return _doubt(text, "If that is their time, call the field `time`.")
+    files = None if states_order(entries) else seeming_files(entries)
+    if files is not None and not _shows_time_pass(files.busy):
+        return _joined(entries, files, "no time tells when the calls ran")
+    if name is None:
+        return Orders()
     try:
         times = _read_times(entries, name)
     except ValueError as problem:
@@ -103,11 +101,14 @@ def orders_by_time(entries: list[Entry]) -> Orders:
     if any(low <= lower and lower * UNIT_JUMP < higher for lower, higher in pairwise(sorted(times.values()))):
         return _doubt(f"the values of `{name}` seem to have different units", "Log all times in one unit.")
     early = _first_early([position for position in calls if position in times], times)
-    # One file may begin at the instant at which another ends. The lines then tell no more than if the time went back.
-    ties = (b for a, b in pairwise(calls) if files and b in files.ends and a in times and times[a] == times.get(b))
-    if (unclear := next(ties, None) if early is None else early) is None:
+    is_coarse = all(low <= time < high and time == int(time) for time in map(times.get, calls) if time is not None)
+    if early is None:
+        # One file may begin in the second in which another ends. The time then tells no more than the lines.
+        ends = set(files.ends if files and is_coarse else ())
+        if files and any(b in ends and times.get(a) == times.get(b) for a, b in pairwise(calls)):
+            return _joined(entries, files, f"the whole seconds of `{name}` do not tell which calls overlap")
         return Orders()
-    back = f"`{name}` {'stands still' if early is None else 'goes back'} in line {entries[unclear].line}"
+    back = f"`{name}` goes back in line {entries[early].line}"
     if untimed := [position for position in calls if position not in times]:
         return _doubt(f"{back}, but line {entries[untimed[0]].line} has none to sort by", "Give each entry a time.")
 
@@ -122,7 +123,7 @@ def orders_by_time(entries: list[Entry]) -> Orders:
         return Orders(None, (Rival(overlapping, f"in the order of `{name}` instead of `index`", cure),))
     instants = {(times[position], entries[position].fields["process"]) for position in calls}
     is_shared = len({time for time, _ in instants}) < len(instants)
-    if is_shared and all(low <= time < high and time == int(time) for time, _ in instants):
+    if is_shared and is_coarse:
         text = f"`{name}` has whole seconds, too coarse to order the calls of different clients"
         return _doubt(text, "Log milliseconds or finer.")._replace(order=overlapping)
     rivals = []
@@ -138,8 +139,9 @@ def orders_by_time(entries: list[Entry]) -> Orders:
 def time_range(entries: list[Entry]) -> tuple[float, float]:
     """Return the lowest and the highest time. Without readable times, the calls may have run at any time."""
     name = _time_field(entries)
+    seeming = (moment.value for entry in entries for moment in seeming_times(entry.fields).values())
     try:
-        times = _read_times(entries, name).values() if name else ()
+        times = _read_times(entries, name).values() if name else list(seeming)
     except ValueError:  # `orders_by_time` reports it
         times = ()
     return min(times, default=-math.inf), max(times, default=math.inf)
@@ -148,6 +150,12 @@ def time_range(entries: list[Entry]) -> tuple[float, float]:
 def states_order(entries: list[Entry]) -> bool:
     """Test whether each call has an `index`."""
     return len(_indexes(entries)) >= sum(not is_nemesis(entry) for entry in entries)
+
+
+def _joined(entries: list[Entry], files: Joined, reason: str) -> Orders:
+    text = f"only new clients follow from line {entries[files.ends[0]].line}, as in joined files, and {reason}"
+    cure = "Give each entry a `time` from one fine clock, or an `index` if the lines are in order."
+    return _doubt(text, cure)._replace(joints=files.ends)
 
 
 def _shows_time_pass(clients: list[list[Entry]]) -> bool:
@@ -216,8 +224,8 @@ def _unnamed_clock(entries: list[Entry]) -> tuple[str, Entry] | None:
 def _clock_of_whole_calls(entries: list[Entry]) -> tuple[str, Entry] | None:
     """Return a field that shows that calls overlap although their lines do not, and the entry in which it goes back.
 
-    Such a field is a number that never goes back within a client. Unlike a counter, it changes by more than 1, or by a
-    fraction, during a call.
+    Such a field is a number in each invocation that never goes back within a client. Unlike a client's counter, it has
+    other steps than 0 and 1.
     """
     calls = [entry for entry in entries if not is_nemesis(entry)]
     if not calls or not _has_whole_calls(calls):
@@ -225,14 +233,14 @@ def _clock_of_whole_calls(entries: list[Entry]) -> tuple[str, Entry] | None:
     for name in calls[0].fields:
         if name in ("process", "key", "value", "index") or FUTURE_NAME.search(name):
             continue
-        if not all(type(entry.fields.get(name)) in (int, float) for entry in calls):
+        timed = [entry for entry in calls if name in entry.fields or _is_invocation(entry)]
+        if not all(type(entry.fields.get(name)) in (int, float) for entry in timed):
             continue
-        values = {position: entry.fields[name] for position, entry in enumerate(calls)}
-        durations = (b.fields[name] - a.fields[name] for a, b in pairwise(calls) if _is_invocation(a))
-        is_clock = all(_first_early(own, values) is None for own in positions_by_process(calls).values())
+        values = {position: entry.fields[name] for position, entry in enumerate(timed)}
+        steps = {values[b] - values[a] for own in positions_by_process(timed).values() for a, b in pairwise(own)}
         early = _first_early(list(values), values)
-        if is_clock and early is not None and any(duration not in (0, 1) for duration in durations):
-            return name, calls[early]
+        if early is not None and steps - {0, 1} and min(steps) >= 0:
+            return name, timed[early]
     return None
 
 

@@ -18,25 +18,28 @@ class _Outline(NamedTuple):
     start: float
     end: float
 
+    def may_share_a_run(self, other: _Outline) -> bool:
+        overlaps = self.start <= other.end and other.start <= self.end
+        return overlaps and self.clients.isdisjoint(other.clients) and not self.keys.isdisjoint(other.keys)
+
 
 class SiblingWatch:
-    """Compares each history of a command with the previous one. Separate runs share clients, or differ in time."""
+    """Compares each history of a command with the earlier ones. Separate runs share clients, or differ in time."""
 
     def __init__(self) -> None:
-        self._previous: _Outline | None = None
+        self._earlier: list[_Outline] = []
 
     def doubts(self, history: History) -> list[Notice]:
         clients = {operation.process for operation in history.operations}
         keys = {canonical(operation.key) for operation in history.operations}
         this = _Outline(history.source.name, clients, keys, *time_range(history.entries))
         # Jepsen's history of each key has other clients too. It has an `index`, or else no times.
-        may_be_part = not states_order(history.entries) and (len(clients) == 1 or this.end < math.inf)
-        other, self._previous = self._previous, this if may_be_part else None
-        if not may_be_part or other is None or clients & other.clients or not keys & other.keys:
+        if states_order(history.entries) or (len(clients) > 1 and this.end == math.inf):
             return []
-        if this.end < other.start or other.end < this.start:
+        other = next(filter(this.may_share_a_run, self._earlier), None)
+        self._earlier.append(this)
+        if other is None:
             return []
         text = f"this history has other clients than {other.name}, so both may be parts of one run"
-        return [
-            Notice(WarningKind.ORDER, text, "files", cure="Join the files of one run, with a `time` in each entry.")
-        ]
+        cure = "If they are, join them, with a `time` in each entry. If they are separate runs, accept this."
+        return [Notice(WarningKind.ORDER, text, "files", cure=cure)]

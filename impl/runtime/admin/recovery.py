@@ -87,7 +87,7 @@ class Survey:
         if self.unnamed:
             lines.append(
                 f"Left out: the folders of {listed(self.unnamed)} beside {self.file}, which may be more recent. To"
-                " survey them, name them too."
+                " survey them, name them."
             )
         if self.chosen.members != self.cluster.nodes.keys():
             lines.append(
@@ -260,8 +260,8 @@ class _Surveyor:
         if self._replay is Replay.CHECKED and best.unchecked and not self._is_class:
             raise ChangedPast(f"edited code would apply the last {best.unchecked} commands of {best.name} again")
         survivors = tuple(self._survivors)
-        unnamed = {folder.name for folder in folders_beside(self._file, self._cluster)}
-        unnamed -= {survivor.name for survivor in survivors}
+        surveyed = {survivor.folder.resolve() for survivor in survivors}
+        unnamed = {one.name for one in folders_beside(self._file, self._cluster) if one.resolve() not in surveyed}
         state = self._best_state
         return Survey(
             self._file, self._cluster, survivors, best, state, self._replay, self._saved_by, frozenset(unnamed)

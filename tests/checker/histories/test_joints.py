@@ -91,11 +91,22 @@ def test_a_violation_by_the_times_must_hold_in_the_lines_of_a_shared_file_too(ch
     assert check(timed(f"pwx1 qrx1 prx1 qrx{last}", 100, 102, 93, 95, 106, 108, 99, 101)).verdict == verdict
 
 
-@pytest.mark.parametrize(("second", "verdict"), [(1_780_000_000, DOUBT), (0, PASS)], ids=["seconds", "no unit"])
-def test_files_that_touch_at_one_instant_get_one_verdict_in_either_order(check, second, verdict):
+def test_files_that_touch_in_one_whole_second_are_doubted_in_either_order(check):
+    second = 1_780_000_000
     first = timed("pwx1 prx2", second, second, second + 1, second + 1)
     other = timed("qwx2 qrx2", *[second + 1] * 4)
-    assert check(first + other).verdict == check(other + first).verdict == verdict
+    assert check(first + other).verdict == check(other + first).verdict == DOUBT
+
+
+@pytest.mark.parametrize(("last", "verdict"), [(3, PASS), (2, VIOLATION)])
+def test_a_shared_file_keeps_its_order_if_new_clients_begin_in_the_same_millisecond(check, last, verdict):
+    assert check(timed(f"pwx0 pwx1 qwx2 qwx3 rrx{last} qrx3", 1, 2, 3, 4, 4, 5, 5, 6, 6, 6, 7, 8)).verdict == verdict
+
+
+def test_the_lines_of_a_joined_file_are_not_trusted_against_its_clock(check):
+    times = 20, 30, 10, 40, 50, 60, 70, 80, 15, 25, 35, 45
+    entries = zip(calls("qrx1 pwx1 qrx1 prx1 rwy1 rry1"), times, strict=True)
+    assert check([entry | {"mono": time} for entry, time in entries]).verdict == DOUBT
 
 
 @pytest.mark.parametrize(
@@ -107,14 +118,16 @@ def test_files_that_touch_at_one_instant_get_one_verdict_in_either_order(check, 
         (timed("pwx2 qrx2", 3, 4, 5, 6), False),
         (timed("qwy2 qry2", 3, 4, 5, 6), False),
         (timed("qwx2 rrx2", 3, 4, 5, 6), True),
+        ([entry | {"ts": time} for time, entry in enumerate(calls("qwx2 rrx2"), 3)], True),
         (list(calls("qwx2 rrx2")), False),
         ([entry | {"index": index} for index, entry in enumerate(timed("qwx2 qrx2", 3, 4, 5, 6))], False),
     ],
-    ids=["one run", "no times", "later", "same client", "other key", "two clients", "two without times", "index"],
+    ids=["one run", "no times", "later", "same client", "other key", "two clients", "ts", "two without times", "index"],
 )
 def test_the_files_of_one_run_do_not_pass_as_separate_histories(tmp_path, other, is_doubted):
-    for name, entries in {"a": timed("pwx1 prx1", 1, 2, 7, 8), "b": other}.items():
+    files = {"a": timed("pwx1 prx1", 1, 2, 7, 8), "between": calls("swz1 srz1"), "b": other}
+    for name, entries in files.items():
         (tmp_path / name).write_text("".join(json.dumps(entry) + "\n" for entry in entries))
-    command = ["linearize", str(tmp_path / "a"), str(tmp_path / "b"), "--spec", "register"]
+    command = ["linearize", *(str(tmp_path / name) for name in files), "--spec", "register"]
     assert CliRunner().invoke(main, command).exit_code == (3 if is_doubted else 0)
     assert CliRunner().invoke(main, [*command, "--accept", "order files"]).exit_code == 0

@@ -92,6 +92,11 @@ def test_times_that_cannot_be_trusted_cast_a_doubt(columns, cause):
     assert doubt.label == "order time" and cause in doubt
 
 
+def test_the_start_of_a_call_that_is_written_whole_casts_a_doubt_if_it_goes_back():
+    (doubt,) = orders_by_time(entries("q( q) p( p) q( q)", start=[0.2, 0.2, 0.1, 0.1, 0.5, 0.5])).doubts
+    assert "`start` goes back in line 3" in doubt
+
+
 @pytest.mark.parametrize(
     ("indexes", "labels"),
     [([0, 1, 2], []), ([-1, -1, -1], []), ([0, 1, 3], ["left_out entries"]), ([0, 2, 3], ["left_out entries"])],

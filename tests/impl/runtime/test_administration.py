@@ -157,6 +157,7 @@ def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, 
             shutil.copytree(cluster.folder, tmp_path / "away", ignore=shutil.ignore_patterns("location"))
             alone = str(await survey(cluster.file, Words, [cluster.folder / "n1"]))
             assert "Left out: the folders of n2" in alone and "No data" not in alone
+            assert "the folders of n1, n2" in str(await survey(cluster.file, Words, [tmp_path / "away" / "n1"]))
             for name in lost:
                 cluster.wipe(name)
             remains = await survey(cluster.file, Words)
