@@ -21,7 +21,7 @@ from ...model.diagnostics import TraceError
 from ...model.source import Source
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.logs.docker import DOCKER
-from ..conformance.logs.times import NUMERAL, Times
+from ..conformance.logs.times import NUMERAL, SECOND, Times
 from ..conformance.logs.unnamed_times import (
     EPOCH_SECONDS,
     FUTURE_NAME,
@@ -101,7 +101,7 @@ def orders_by_time(entries: list[Entry]) -> Orders:
     if any(low <= lower and lower * UNIT_JUMP < higher for lower, higher in pairwise(sorted(times.values()))):
         return _doubt(f"the values of `{name}` seem to have different units", "Log all times in one unit.")
     early = _first_early([position for position in calls if position in times], times)
-    is_coarse = all(low <= time < high and time == int(time) for time in map(times.get, calls) if time is not None)
+    is_coarse = all(_is_whole_second(times[position]) for position in calls if position in times)
     if early is None:
         # One file may begin in the second in which another ends. The time then tells no more than the lines.
         ends = set(files.ends if files and is_coarse else ())
@@ -150,6 +150,12 @@ def time_range(entries: list[Entry]) -> tuple[float, float]:
 def states_order(entries: list[Entry]) -> bool:
     """Test whether each call has an `index`."""
     return len(_indexes(entries)) >= sum(not is_nemesis(entry) for entry in entries)
+
+
+def _is_whole_second(time: float) -> bool:
+    """Test a time that counts seconds from 1970, or nanoseconds, as a date does that was read from text."""
+    low, high = EPOCH_SECONDS
+    return any(low * unit <= time < high * unit and time % unit == 0 for unit in (1, SECOND))
 
 
 def _joined(entries: list[Entry], files: Joined, reason: str) -> Orders:

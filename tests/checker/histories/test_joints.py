@@ -91,10 +91,12 @@ def test_a_violation_by_the_times_must_hold_in_the_lines_of_a_shared_file_too(ch
     assert check(timed(f"pwx1 qrx1 prx1 qrx{last}", 100, 102, 93, 95, 106, 108, 99, 101)).verdict == verdict
 
 
-def test_files_that_touch_in_one_whole_second_are_doubted_in_either_order(check):
-    second = 1_780_000_000
-    first = timed("pwx1 prx2", second, second, second + 1, second + 1)
-    other = timed("qwx2 qrx2", *[second + 1] * 4)
+@pytest.mark.parametrize(
+    ("start", "end"), [(1_780_000_000, 1_780_000_001), ("2027-01-08T12:00:00Z", "2027-01-08T12:00:01Z")]
+)
+def test_files_that_touch_in_one_whole_second_are_doubted_in_either_order(check, start, end):
+    first = timed("pwx1 prx2", start, start, end, end)
+    other = timed("qwx2 qrx2", *[end] * 4)
     assert check(first + other).verdict == check(other + first).verdict == DOUBT
 
 
