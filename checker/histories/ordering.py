@@ -97,7 +97,7 @@ def orders_by_time(entries: list[Entry]) -> Orders:
         return _doubt(str(problem), "Log all times in one form.")
 
     calls = [position for position, entry in enumerate(entries) if not is_nemesis(entry)]
-    low, high = EPOCH_SECONDS
+    low, _ = EPOCH_SECONDS
     if any(low <= lower and lower * UNIT_JUMP < higher for lower, higher in pairwise(sorted(times.values()))):
         return _doubt(f"the values of `{name}` seem to have different units", "Log all times in one unit.")
     early = _first_early([position for position in calls if position in times], times)
