@@ -260,8 +260,8 @@ class _Surveyor:
         if self._replay is Replay.CHECKED and best.unchecked and not self._is_class:
             raise ChangedPast(f"edited code would apply the last {best.unchecked} commands of {best.name} again")
         survivors = tuple(self._survivors)
-        surveyed = {survivor.folder.resolve() for survivor in survivors}
-        unnamed = {one.name for one in folders_beside(self._file, self._cluster) if one.resolve() not in surveyed}
+        beside = folders_beside(self._file, self._cluster)
+        unnamed = {folder.name for folder in beside if not any(folder.samefile(one.folder) for one in survivors)}
         state = self._best_state
         return Survey(
             self._file, self._cluster, survivors, best, state, self._replay, self._saved_by, frozenset(unnamed)
