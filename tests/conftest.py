@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 import os
 import signal
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -213,3 +214,10 @@ def _numpy_before_pytester(request: pytest.FixtureRequest) -> None:
     """pytester forgets the modules that its test has imported, and NumPy cannot be imported a second time."""
     if "pytester" in request.fixturenames:
         importlib.import_module("numpy")
+
+
+@pytest.fixture(autouse=True)
+def _hide_hypothesis_from_pytester(request: pytest.FixtureRequest) -> None:
+    """A nested pytest warns that it cannot rewrite the assertions of Hypothesis, which is imported already."""
+    if "pytester" in request.fixturenames:
+        request.getfixturevalue("monkeypatch").delitem(sys.modules, "hypothesis")
