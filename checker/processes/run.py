@@ -441,7 +441,8 @@ class Run:
         """Count the nodes that answer side by side.
 
         Each must answer once more. Otherwise a deposed leader whose read is still pending would count beside its
-        successor, and a cluster in which only the leader answers would seem to have lost a node.
+        successor, and a cluster in which only the leader answers would seem to have lost a node. A slow answer
+        is awaited, since a node that is not counted could freeze unnoticed.
         """
         clients = self.clients
         candidates = set(clients.answering)
@@ -449,7 +450,7 @@ class Run:
             return
         since = time.monotonic()
         clients.prompt_readers(candidates)
-        self._wait(lambda: candidates & clients.answering <= clients.answering_since(since), self._settings.outage)
+        self._wait(lambda: candidates & clients.answering <= clients.answering_since(since), self._settings.patience)
         self._answering_count = max(self._answering_count, len(candidates & clients.answering_since(since)))
 
     def _await_answering(self, backoff_seconds: float) -> None:

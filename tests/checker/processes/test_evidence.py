@@ -4,6 +4,7 @@ import os
 import re
 import sys
 import threading
+import time
 from collections import Counter
 from contextlib import ExitStack
 from dataclasses import replace
@@ -151,14 +152,15 @@ def test_a_node_that_never_rejoins_fails(set_schedule, monkeypatch, short_waits)
 
 
 @pytest.mark.pinned
-@pytest.mark.parametrize("moment", ["_play_round", "_read_all_keys"])
-def test_a_node_that_freezes_without_a_fault_fails(moment, monkeypatch, short_waits):
+@pytest.mark.parametrize(("moment", "delay"), [("_play_round", 0), ("_read_all_keys", 0), ("_play_round", 0.3)])
+def test_a_node_that_freezes_without_a_fault_fails(moment, delay, monkeypatch, short_waits):
     def freeze(run, *arguments):
         run._count_answering()
         frozen.append(run)
         original(run, *arguments)
 
     def time_out(node, *request):
+        time.sleep(delay * node.index)  # On a busy machine, an answer may take longer than `outage`.
         if node.index and frozen:
             raise TimeoutError
         return call(node, *request)
