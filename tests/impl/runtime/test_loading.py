@@ -406,14 +406,16 @@ class Node:
         line = [sys.executable, "-B", "-c", f"{prelude}; {MAIN}", *words]
         return subprocess.Popen(line, cwd=self.folder, stderr=subprocess.PIPE, text=True)
 
-    def serve(self, source, orders, prelude="pass", awaited="*"):
-        """Run the node for these orders, until it has the `awaited` file. Return its counts of orders and payments."""
+    def serve(self, source, orders, prelude="pass", awaited="*", later=()):
+        """Submit the orders, then the `later` ones once the `awaited` file exists. Count the orders and payments."""
         with self.start(source, prelude) as process:
             try:
                 with connect(self.file, timeout=PATIENCE_SECONDS) as client:
                     for order in orders:
                         client.submit(order.encode())
                     run(lambda: until(lambda: any((self.folder / "n1").glob(awaited)), PATIENCE_SECONDS))
+                    for order in later:
+                        client.submit(order.encode())
                     return client.read(b"")
             finally:
                 process.terminate()
@@ -511,7 +513,9 @@ def test_an_edit_of_apply_does_not_lift_a_refusal_that_rests_on_the_log(tmp_path
     node = Node(tmp_path)
     counting = PROGRAM.replace("self.paid.add(order.decode())", "self.paid.add(len(order))")
     as_text = SORTED.replace("sorted(self.paid)", "sorted(map(str, self.paid))")
-    assert node.serve(counting + as_text, [letter * 200_000 for letter in "abcdefgh"]) == b"8 1"
+    # Only a command after the checkpoint shows the fault. On a busy machine, a checkpoint may cover all earlier ones.
+    *orders, last = (letter * 200_000 for letter in "abcdefgh")
+    assert node.serve(counting + as_text, orders, awaited="checkpoint-*[0-9]", later=[last]) == b"8 1"
     assert "applied the later commands" in node.refusal(counting + as_text)
     assert "undo any edit" in node.refusal(counting.replace('b"ok"', 'b"done"') + as_text)
     assert node.serve(counting + as_text.replace("set(paid)", "set(map(int, paid))"), ["i" * 200_000]) == b"9 1"
