@@ -107,7 +107,7 @@ class ValidationResults:
         if not count:
             click.echo(f"no trace has a verdict: {html_file} shows none", err=True)
             return
-        failing_first = sorted(self._judgements, key=lambda judgement: not judgement.exit_code)
+        failing_first = sorted(self._judgements, key=lambda judgement: judgement.page_rank)
         pages = [judgement.page for judgement in failing_first if judgement.page][:MAX_PAGE_TRACES]
         remark = f"the page shows {len(pages)} of {count} traces, failing ones first" if len(pages) < count else ""
         total_scope = str(self._summary.exercised) if count > 1 else ""

@@ -114,8 +114,8 @@ class Judge:
     """A run → further names by which a waiver's `runs` can match it, such as that of its test."""
     reuses_bundled: bool = field(default=False, kw_only=True)
     """True to share the validators of bundled specifications with other judges; see `bundled_validators.py`."""
-    _pages: Counter[bool] = field(default_factory=Counter)
-    """The number of pages made so far, for failing traces (True) and for the others."""
+    _pages: Counter[int] = field(default_factory=Counter)
+    """The number of pages made so far, for each `Judgement.page_rank`."""
     _last_search: tuple[Result, Search] | None = None
     """The result and the search of the latest run, until its HTML page is built."""
     unfinished: list[Judgement] = field(default_factory=list, kw_only=True)
@@ -166,10 +166,9 @@ class Judge:
         searched = self._last_search
         self._last_search = None
 
-        is_failing = judgement.exit_code != 0
-        if self.diagram is None or self._pages[is_failing] >= MAX_PAGE_TRACES:
+        if self.diagram is None or self._pages[judgement.page_rank] >= MAX_PAGE_TRACES:
             return judgement
-        self._pages[is_failing] += 1
+        self._pages[judgement.page_rank] += 1
         return replace(judgement, page=_page_data(judgement, searched, self.diagram))
 
     def follow(self, path: Path) -> Judgement:

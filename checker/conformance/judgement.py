@@ -52,6 +52,15 @@ class Judgement:
         return not self.exit_code or self.decision.verdict is not None
 
     @property
+    def page_rank(self) -> int:
+        """Return the run's place on the HTML page: a violation, then an error, an inconclusive run, and a pass."""
+        if not self.exit_code:
+            return 3
+        if self.verdict is Verdict.INCONCLUSIVE:
+            return 2
+        return 0 if self.verdict is Verdict.DOES_NOT_CONFORM else 1
+
+    @property
     def brief_text(self) -> str:
         return self.brief or self.text
 

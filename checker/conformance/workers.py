@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections import deque
 from collections.abc import Callable, Generator, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import replace
 from functools import partial
 from os.path import isdir, isfile
@@ -124,22 +124,29 @@ def _is_large(run: Path) -> bool:
 def _validate_in_pool(
     judge: Validate, paths: Sequence[Path], workers: int, memory_bytes: int, unfinished: list[Judgement]
 ) -> Generator[Judgement]:
-    """Validate traces in workers. A trace whose worker has died gets a second attempt at the end, with all memory."""
-    from ..control.forks import Pool  # Most jobs need no pool, and its imports are slow.
+    """Validate traces in workers. A trace whose worker has died gets a second attempt at the end, with all memory.
+
+    If no worker can start, this process validates the remaining traces.
+    """
+    from ..control.forks import NoProcess, Pool  # Most jobs need no pool, and its imports are slow.
 
     checks = {number: partial(_answer, judge, path, unfinished) for number, path in enumerate(paths)}
     replies: dict[int, _Reply] = {}
     turn = 0
     pool = Pool[_Reply](checks, workers, reuses=True, memory_bytes=memory_bytes)
     try:
-        for number, finished in pool.results():
-            replies[number] = finished.result
-            while isinstance(replies.get(turn), _Answer):
-                yield _judgement_of(replies.pop(turn), paths[turn])
-                turn += 1
+        with suppress(NoProcess):
+            for number, finished in pool.results():
+                replies[number] = finished.result
+                while isinstance(replies.get(turn), _Answer):
+                    yield _judgement_of(replies.pop(turn), paths[turn])
+                    turn += 1
         pool.close()
 
-        for number in sorted(replies):
+        for number in range(turn, len(paths)):
+            if number not in replies:
+                yield judge(paths[number])
+                continue
             reply = replies.pop(number)
             if not isinstance(reply, _Answer) and _can_reread(paths[number]):
                 pool = Pool[_Reply]({number: checks[number]}, 1)

@@ -37,6 +37,10 @@ GRACE_SECONDS = 10
 MEMORY_POLL_SECONDS = 0.1
 
 
+class NoProcess(OSError):
+    """The system refuses even one child, as at a container's limit of processes. No check is running."""
+
+
 class Finished(NamedTuple, Generic[T]):
     """The end of a check. `result` is None if it has exceeded a limit of time, of memory or of the engine."""
 
@@ -108,13 +112,21 @@ class Pool(Generic[T]):
 
         Meanwhile, call `report` regularly. `choose` selects the next check among the keys of those that wait. While
         others run, it may return None, and is asked again after each report.
+
+        If the system refuses a child, the pool goes on with those that it has. Raises NoProcess if it has none.
         """
         waiting = list(self._checks)
         running = self._running
         while waiting or running:
             while waiting and len(running) < self._workers and (key := choose(waiting)) is not None:
-                waiting.remove(key)
-                self._begin(key)
+                try:
+                    self._begin(key)
+                except OSError as error:
+                    if not running:
+                        raise NoProcess(error.errno, f"cannot start a process: {error.strerror}") from error
+                    self._workers = len(running)
+                else:
+                    waiting.remove(key)
 
             timeout = None
             if wall_seconds is not None:

@@ -16,6 +16,7 @@ from __future__ import annotations
 import mmap
 import pickle
 from collections.abc import Callable, Hashable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from math import ceil
 from typing import Generic, TypeVar
@@ -24,7 +25,7 @@ from ...model.diagnostics import SpecError
 from ...model.structs import Struct, replace
 from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ...model.warning_kinds import Notice, WarningKind
-from ..control.forks import run_each
+from ..control.forks import NoProcess, run_each
 from ..control.interface import Observer, SamplingObserver
 from ..control.notices import listening
 from ..interpreted.runtime import EVALUATION_FAILURES
@@ -122,9 +123,10 @@ class HuntsAhead(Generic[T]):
     def result(self, number: int) -> T | None:
         """Wait for a hunt. Return None if the caller must run it, and then stop all children."""
         self._awaited = number
-        while number not in self._results and (child := next(self._finished, None)):
-            ended, finished = child
-            self._results[ended] = finished.result
+        with suppress(NoProcess):
+            while number not in self._results and (child := next(self._finished, None)):
+                ended, finished = child
+                self._results[ended] = finished.result
         result = self._results.get(number)
         if result is None or isinstance(result, Finding):
             self.close()  # a finding usually ends the check, and its repetition needs the processors

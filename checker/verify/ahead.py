@@ -11,12 +11,12 @@ import io
 import mmap
 import sys
 from collections.abc import Callable, Mapping
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import redirect_stderr, redirect_stdout, suppress
 from enum import Enum, auto
 from functools import partial
 from typing import Generic, TypeVar
 
-from ..control.forks import Pool
+from ..control.forks import NoProcess, Pool
 from ..control.notices import diverted
 from ..control.workers import memory_shares
 from ..results.check_result import Stats
@@ -69,9 +69,10 @@ class StagesAhead(Generic[T]):
         if self._is_closed:
             return Repeat.OTHER
         self._awaited = number
-        while number not in self._results and (child := next(self._finished, None)):
-            ended, finished = child
-            self._results[ended] = Repeat.OTHER if finished.result is None else finished.result
+        with suppress(NoProcess):
+            while number not in self._results and (child := next(self._finished, None)):
+                ended, finished = child
+                self._results[ended] = Repeat.OTHER if finished.result is None else finished.result
         result = self._results.get(number, Repeat.OTHER)
         if isinstance(result, Repeat):
             self.close()

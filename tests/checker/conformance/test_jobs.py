@@ -1,5 +1,6 @@
 """A job of `validate` has the same reports however it is divided among processes, and whatever happens to them."""
 
+import errno
 import json
 import os
 import re
@@ -115,6 +116,28 @@ def test_new_interpreters_give_the_same_reports(monkeypatch):
     write_runs(*RUNS)
     monkeypatch.setattr(forks, "IS_POSIX", False)
     assert reports("--workers 2") == reports("--workers 1")
+
+
+@pytest.mark.parametrize("allowed", [0, 1])
+def test_a_job_goes_on_with_the_processes_that_it_gets(allowed, monkeypatch):
+    def fork():
+        if not forks_left:
+            raise OSError(errno.EAGAIN, os.strerror(errno.EAGAIN))
+        return forks_left.pop()()
+
+    write_runs(*RUNS)
+    expected = reports("--workers 1")
+    forks_left = [os.fork] * allowed
+    monkeypatch.setattr(os, "fork", fork)
+    assert reports("--workers 3") == expected and not forks_left
+
+
+def test_the_page_opens_on_a_violation_however_many_runs_precede_it():
+    Path("Counter.trace.toml").unlink()  # Each run that matches is now inconclusive.
+    write_runs(*["Up"] * 11, "Down")
+    Path("runs/11.ndjson").rename("runs/last.ndjson")
+    assert reports("--workers 1 --html page.html")[0] == 1
+    assert re.findall(r'"outcome":"(\w+)"', Path("page.html").read_text()) == ["fail", *["open"] * 9]
 
 
 def test_a_trace_whose_worker_was_killed_is_validated_again(monkeypatch):
