@@ -228,7 +228,7 @@ def _with_short_paths(result: CheckResult) -> CheckResult:
     def short(warnings: tuple[Notice, ...]) -> tuple[Notice, ...]:
         # A warning that was printed already keeps its text, by which it is recognised and not printed again.
         return tuple(
-            warning if is_delivered(warning) else warning.reworded(short_path(warning)) for warning in warnings
+            warning if is_delivered(warning) else warning.reworded(short_path(warning.text)) for warning in warnings
         )
 
     return replace(

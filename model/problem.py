@@ -161,7 +161,8 @@ class Problem(Struct, frozen=False):
     def add_doubts(self, doubts: Iterable[Notice]) -> None:
         """Add doubts to the warnings. Each replaces any advice with the same text."""
         added = list(doubts)
-        self.warnings = [*(warning for warning in self.warnings if warning not in added), *added]
+        texts = set(map(str, added))
+        self.warnings = [*(warning for warning in self.warnings if warning.text not in texts), *added]
 
     def resolve(self, target: object) -> object:
         """Follow the configuration's assignments and overrides from `target` to the final definition or value."""

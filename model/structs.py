@@ -7,19 +7,11 @@ check a small model, mostly to generate methods that are never called. Structs s
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from functools import cache
 from operator import attrgetter
 from types import CodeType, FunctionType
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, dataclass_transform
-
-if TYPE_CHECKING:
-
-    class _Labelled(Protocol):
-        """A `warning_kinds.Notice`, which lies in a higher layer."""
-
-        label: str
-
+from typing import Any, TypeVar, dataclass_transform
 
 T = TypeVar("T")
 
@@ -144,13 +136,8 @@ def fields_getter(kind: Any) -> Callable[[Struct], tuple[Any, ...]]:
     return lambda struct: tuple(values_of(struct).values())
 
 
-def replace(struct: T, *, warnings: Sequence[_Labelled] | None = None, **changes: Any) -> T:
-    """Return a copy of a struct or a dataclass with the given fields changed.
-
-    `warnings` is named so that the type checker refuses a plain text there, which would have no kind.
-    """
-    if warnings is not None:
-        changes["warnings"] = warnings
+def replace(struct: T, **changes: Any) -> T:
+    """Return a copy of a struct or a dataclass with the given fields changed."""
     if not isinstance(struct, Struct):
         import dataclasses
 

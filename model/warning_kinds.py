@@ -9,6 +9,7 @@ from enum import Enum, StrEnum, unique
 from typing import NamedTuple
 
 from .source import Span
+from .structs import Struct
 
 
 class Doubt(StrEnum):
@@ -123,53 +124,47 @@ class Place(NamedTuple):
     message: str
 
 
-class Notice(str):
-    """The text of a warning, with its kind and its subject, such as the name of a definition.
+class Notice(Struct, eq=True):
+    """A warning: its kind, its text, and its subject, such as the name of a definition. `str` gives the text.
 
     A doubt needs a subject, by which the user accepts it, and a `cure` unless its text already gives one.
     """
 
     kind: WarningKind
+    text: str
     subject: str
-    doubt: Doubt | None
     cure: str
+    doubt: Doubt | None
     label: str
     """The name and the subject by which the user accepts this warning, such as `untested Served`."""
     place: Place | None
     """The place with which the text begins, if `located` has added one."""
 
-    def __new__(cls, kind: WarningKind, text: str, subject: str = "", *, cure: str = "") -> Notice:
-        notice = super().__new__(cls, text)
-        notice.kind = kind
-        notice.subject = subject
-        notice.doubt = kind.doubt
-        notice.cure = cure
-        notice.label = " ".join([kind.doubt or kind.key, *subject.split()])
-        notice.place = None
-        return notice
+    def __init__(self, kind: WarningKind, text: str, subject: str = "", *, cure: str = "") -> None:
+        label = " ".join([kind.doubt or kind.key, *subject.split()])
+        vars(self).update(kind=kind, text=text, subject=subject, cure=cure, doubt=kind.doubt, label=label, place=None)
 
-    def __reduce__(self) -> tuple[type[Notice], tuple[WarningKind, str], dict[str, object]]:
-        return Notice, (self.kind, str(self)), vars(self)
+    def __str__(self) -> str:
+        return self.text
+
+    def changed(self, **fields: object) -> Notice:
+        """Return a copy with other values of these fields."""
+        notice = Notice(self.kind, self.text)
+        vars(notice).update(vars(self), **fields)
+        return notice
 
     def reworded(self, text: str) -> Notice:
         """Return the same warning with another text."""
-        notice = Notice(self.kind, text)
-        vars(notice).update(vars(self))
-        return notice
+        return self.changed(text=text)
 
     def located(self, span: Span, *, shows_range: bool = False) -> Notice:
         """Return this warning with its place, which also begins its text."""
-        notice = self.reworded(f"{span if shows_range else span.place}: {self}")
-        notice.place = Place(span.source.name, span.line, span.column, str(self))
-        return notice
+        place = Place(span.source.name, span.line, span.column, self.text)
+        return self.changed(text=f"{span if shows_range else span.place}: {self}", place=place)
 
     def as_doubt(self, doubt: Doubt, cure: str = "", subject: str = "") -> Notice:
         """Return this warning as a doubt, whose label has its own subject unless another is given.
 
         It keeps its kind, so a suite that has recorded the advice accepts the doubt.
         """
-        notice = self.reworded(self)
-        notice.doubt = doubt
-        notice.cure = cure
-        notice.label = " ".join([doubt, *(subject or self.subject).split()])
-        return notice
+        return self.changed(doubt=doubt, cure=cure, label=" ".join([doubt, *(subject or self.subject).split()]))

@@ -16,3 +16,8 @@ def needs(*modules: str) -> pytest.MarkDecorator:
 def run(*arguments: str) -> Result:
     """Run `comitia` with these arguments in this process."""
     return CliRunner().invoke(main, list(arguments), catch_exceptions=False)
+
+
+def worded(warnings):
+    """Return the texts of a tuple or list of warnings."""
+    return type(warnings)(map(str, warnings))

@@ -4,7 +4,6 @@ The type checker requires a `Notice` wherever a warning can reach a decision. Th
 """
 
 import ast
-import re
 from pathlib import Path
 
 import pytest
@@ -50,15 +49,3 @@ def test_only_one_function_prints_a_warning(calls):
         if called_name(node) == "echo" and node.args and "warning: " in ast.unparse(node.args[0])
     }
     assert printing == {"checker/commands/cli.py"}
-
-
-def test_replace_hides_no_warning_from_the_type_checker(calls):
-    """Of the two functions `replace`, only that of `model/structs.py` has a typed parameter `warnings`."""
-    replacing = {
-        (file, ast.unparse(node.func))
-        for file, node in calls
-        if called_name(node) == "replace" and any(keyword.arg == "warnings" for keyword in node.keywords)
-    }
-    for file, function in replacing:
-        text = (ROOT / file).read_text(encoding="utf-8")
-        assert function == "replace" and re.search(r"structs import .*\breplace\b", text), file

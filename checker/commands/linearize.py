@@ -189,7 +189,8 @@ def _check_history(
 
     place = (str(path), result.operation["end_line"] if result.operation else 1)
     status = "passed" if result else "failure"
-    outcome = Outcome(str(path), status, result.verdict, str(result), place, result.seconds, decision.advice)
+    advice = tuple(map(str, decision.advice))
+    outcome = Outcome(str(path), status, result.verdict, str(result), place, result.seconds, advice)
     page = history_data(checker, history, result) if draws else {}
     code = exit_codes.SUCCESS if decision.verdict else decision.exit_code
     return _Checked(code, result.data(), outcome, page, (*result.warnings, *decision.accepted))

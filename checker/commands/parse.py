@@ -71,11 +71,11 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
         all_warnings += warnings
         for warning in warnings:
             # Two files may reach a shared module by different paths.
-            key = re.sub(r"^.+?(?=:\d+:\d+: )", lambda path: os.path.realpath(path[0]), warning)
+            key = re.sub(r"^.+?(?=:\d+:\d+: )", lambda path: os.path.realpath(path[0]), warning.text)
             if key not in printed:
                 printed.add(key)
                 warn(warning)
         click.echo(f"{file}: module {module.name} is well formed")
-        results.append({"file": str(file), "module": module.name, "error": None, "warnings": warnings})
+        results.append({"file": str(file), "module": module.name, "error": None, "warnings": list(map(str, warnings))})
     # Nothing is checked here, so there is no pass that a doubt could withhold.
     ctx.exit(decide(code, all_warnings, is_strict=strict, has_finding=True).exit_code)

@@ -133,7 +133,7 @@ def _outcome(judgement: Judgement) -> Outcome:
         text=judgement.text,
         place=judgement.place,
         seconds=judgement.seconds,
-        warnings=judgement.decision.advice,
+        warnings=tuple(map(str, judgement.decision.advice)),
         scope=str(judgement.exercised),
         remarks=judgement.remarks,
     )

@@ -169,8 +169,8 @@ class Summary(Struct, frozen=False):
         self.exercised += judgement.exercised
         if "mutations" in judgement.data:
             self._scores.append(judgement.data["mutations"])
-        for text in judgement.decision.advice:
-            self._warnings.setdefault(NUMBER.sub("#", text), []).append((judgement.name, text))
+        for warning in judgement.decision.advice:
+            self._warnings.setdefault(NUMBER.sub("#", warning.text), []).append((judgement.name, warning))
 
     def _report_failure(self, judgement: Judgement) -> None:
         self._failures += 1

@@ -136,4 +136,4 @@ def _outcomes(report: Report, target: str, *, has_passed: bool) -> Iterator[Outc
     report.print(text)
     file = target.rpartition(":")[0] or target
     outcome = single_outcome(report.name, str(report.result.verdict), text.getvalue(), has_passed=has_passed, file=file)
-    yield replace(outcome, warnings=tuple(report.result.warnings))
+    yield replace(outcome, warnings=tuple(map(str, report.result.warnings)))

@@ -113,6 +113,6 @@ class Account:
 
     def add_damage(self, warnings: list[Notice]) -> None:
         """Enter the parts of a file that cannot be read. No mapping can exclude them."""
-        for text in warnings:
-            place = text.rpartition(": ")[0] or text
-            self.expect("lines", f"({place})", text)
+        for warning in warnings:
+            place = warning.text.rpartition(": ")[0] or warning.text
+            self.expect("lines", f"({place})", warning)

@@ -9,11 +9,14 @@ import os
 import sys
 import traceback
 from collections.abc import Generator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from ..control.notices import BYSTANDERS
+
+if TYPE_CHECKING:
+    from ...model.warning_kinds import Notice
 
 WARNED = "comitia_warnings"
 """The report attribute that carries the warnings, also from a worker of pytest-xdist."""
@@ -37,8 +40,9 @@ class WarningList:
         """Record a warning that names its own place."""
         self._pending.append(warning)
 
-    def _add(self, warning: str) -> None:
+    def _add(self, notice: Notice) -> None:
         """Record a warning with the place of the call in the user's code."""
+        warning = notice.text
         for frame, line in traceback.walk_stack(sys._getframe()):
             if not frame.f_globals.get("__name__", "").startswith("comitia."):
                 warning = f"{frame.f_code.co_filename.removeprefix(self._root)}:{line}: {warning}"

@@ -77,7 +77,7 @@ def _with_violation(judgement: Judgement, violation: str) -> Judgement:
 
 def _without_path(data: Any, path: str) -> Any:
     if isinstance(data, Notice):
-        return data.reworded(data.replace(path, NAME))
+        return data.reworded(data.text.replace(path, NAME))
     if isinstance(data, str):
         return data.replace(path, NAME)
     if isinstance(data, dict):

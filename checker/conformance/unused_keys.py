@@ -55,7 +55,7 @@ def _emptied_lists(mapping: Mapping) -> Iterator[Notice]:
     for key in mapping.emptied_lists:
         cure = "excuse runs with `runs` under [waivers]" if key == "at_end" else "edit a copy of the bundled mapping"
         notice = _notice(mapping, key, f"a list only adds to that of `extends`; {cure}", key)
-        yield Notice(WarningKind.EMPTIED_LIST, notice, key)
+        yield Notice(WarningKind.EMPTIED_LIST, notice.text, key)
 
 
 def _warn(mapping: Mapping, path: str, reason: str) -> Iterator[Notice]:

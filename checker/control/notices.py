@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from ...model.warning_kinds import Notice
 
 Listener = Callable[["Notice"], None]
-_LISTENERS: ContextVar[tuple[tuple[Listener, set[str]], ...]] = ContextVar("listeners", default=())
+_LISTENERS: ContextVar[tuple[tuple[Listener, set[Notice]], ...]] = ContextVar("listeners", default=())
 """The active listeners, outermost first, each with the warnings that it has received."""
 BYSTANDERS: list[Listener] = []
 """These get the warnings of all threads that have no listener, such as those of a finished call of the Python API."""
@@ -62,8 +62,8 @@ def warn_of(name: str, warnings: Iterable[Notice]) -> None:
         warn(warning.reworded(f"{name}: {warning}"))
 
 
-def is_delivered(text: str) -> bool:
-    return any(text in received for _, received in _LISTENERS.get())
+def is_delivered(warning: Notice) -> bool:
+    return any(warning in received for _, received in _LISTENERS.get())
 
 
 def advice_for_python(name: str, advice: Iterable[Notice]) -> str:

@@ -175,6 +175,6 @@ def _warnings(source: Source, warnings: Iterable[Notice]) -> Iterator[Finding]:
     for warning in warnings:
         place = warning.place
         if place is None:
-            yield Finding("Warning", _word_at(source, 1, 1), warning)
+            yield Finding("Warning", _word_at(source, 1, 1), warning.text)
         elif _is_in(source, place.file):
             yield Finding("Warning", _word_at(source, place.line, place.column), place.message)

@@ -68,7 +68,8 @@ class HistoryResult:
     def data(self) -> dict[str, Any]:
         """Return the result as JSON data."""
         names = [one.name for one in fields(self) if not one.kw_only]
-        return {name: getattr(self, name) for name in names} | self.decision.data()
+        data = {name: getattr(self, name) for name in names}
+        return data | {"warnings": tuple(map(str, self.warnings))} | self.decision.data()
 
     @property
     def report(self) -> str:

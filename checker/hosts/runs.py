@@ -101,7 +101,8 @@ class Runner:
         if self.judge is not None and record.times:
             with isolated():
                 judgement = self.judge(self.folder / TRACE)
-            warnings = tuple(text.reworded(text.replace(f"{self.folder}{os.sep}", "")) for text in judgement.warnings)
+            prefix = f"{self.folder}{os.sep}"
+            warnings = tuple(warning.reworded(warning.text.replace(prefix, "")) for warning in judgement.warnings)
             exercised = judgement.exercised
             for waiver in exercised.waivers.values():
                 if waiver.first is not None:  # The temporary file will be gone.

@@ -98,6 +98,5 @@ def _strings_of_constants(problem: Problem) -> set[str]:
 
 
 def _format_findings(findings: Iterable[Finding]) -> list[Notice]:
-    located = {warning.located(span): span for span, warning in findings}
-    ordered = sorted((span.source.name, span.line, span.column, warning) for warning, span in located.items())
-    return [warning for *_, warning in ordered]
+    located = {warning.located(span) for span, warning in findings}
+    return sorted(located, key=lambda warning: (warning.place, warning.text))

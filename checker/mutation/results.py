@@ -73,9 +73,13 @@ class MutationResult:
     seed: int
     models: tuple[str, ...]
     mutants: tuple[MutantResult, ...]
-    warnings: tuple[Notice, ...]
+    notices: tuple[Notice, ...]
     accepted: tuple[str, ...] = ()
     """The labels of the doubts that the user has accepted."""
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        return tuple(map(str, self.notices))
 
     @property
     def survivors(self) -> tuple[MutantResult, ...]:
@@ -89,7 +93,7 @@ class MutationResult:
     def decision(self, *, is_strict: bool = False) -> Decision:
         has_survivor = any(mutant.reason is None for mutant in self.survivors)
         code = exit_codes.REFUTED if has_survivor else exit_codes.SUCCESS
-        return decide(code, self.warnings, self.accepted, is_strict=is_strict)
+        return decide(code, self.notices, self.accepted, is_strict=is_strict)
 
     @property
     def exit_code(self) -> int:
@@ -101,8 +105,8 @@ class MutationResult:
     @property
     def data(self) -> dict[str, Any]:
         """The object that `--json` writes."""
-        fields = {name: value for name, value in asdict(self).items() if name != "accepted"}
-        return {**fields, "counts": self.counts, **self.decision().data()}
+        fields = {name: value for name, value in asdict(self).items() if name not in ("notices", "accepted")}
+        return {**fields, "warnings": self.warnings, "counts": self.counts, **self.decision().data()}
 
     @property
     def report(self) -> str:

@@ -9,6 +9,7 @@ from typing import Literal
 from ...model.problem import Problem
 from ...model.source import Span
 from ...model.values import Value
+from ...model.warning_kinds import Notice
 from ..explain.answer import Answer
 from .messages import Message
 
@@ -88,7 +89,7 @@ class ShownRun:
     statistics: str = ""
     explanation: str = ""
     marks: Sequence[Mark] = ()
-    warnings: Sequence[str] = ()
+    warnings: Sequence[Notice] = ()
     drawing: Drawing | None = None
     """The diagram, if the caller knows the messages. Otherwise they are inferred."""
     scope: str = ""

@@ -45,7 +45,7 @@ class WarnedRuns:
             folder = create_workspace(self._stack)[0] / "run"
             save_run(run, folder)
             (folder / REPORT).write_text(
-                "\n".join([f"seed {run.seed} has these warnings:", *warnings, ""]), encoding="utf-8"
+                "\n".join([f"seed {run.seed} has these warnings:", *map(str, warnings), ""]), encoding="utf-8"
             )
             self._folders[f"warned-seed-{run.seed}"] = folder
         except OSError as error:

@@ -102,7 +102,7 @@ def _judge_log(settings: Processes, run: Run, judge: Judge, result: RunResult) -
         judgement = judge(log)
     result.exercised = judgement.exercised
     for warning in judgement.warnings:
-        text = warning.replace(f"{run.folder}{os.sep}", "")
+        text = warning.text.replace(f"{run.folder}{os.sep}", "")
         result.warnings += (warning.reworded(f"seed {run.seed}: {text}"),)
     result.remark = judgement.remark.replace(f"{run.folder}{os.sep}", f"seed {run.seed}, ")
     for waiver in result.exercised.waivers.values():

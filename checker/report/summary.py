@@ -52,7 +52,9 @@ class Summary(NamedTuple):
             status = "error" if self.verdict is Verdict.ERROR else "failure"
         report = "\n\n".join(filter(None, (self.error_text, text)))
         place = self.place or (target, 1)
-        return Outcome(name, status, str(self.verdict), report, place, self.stats.seconds, self.warnings)
+        return Outcome(
+            name, status, str(self.verdict), report, place, self.stats.seconds, tuple(map(str, self.warnings))
+        )
 
     @property
     def data(self) -> dict[str, object]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
 from ...model.structs import Struct, replace
 from .decision import Acceptance, Decision
@@ -49,7 +49,7 @@ class Outcome(Struct, eq=True):
         if decision.verdict is None:
             return outcome
         text = "\n".join([decision.summary, *decision.explanation(acceptance)])
-        warnings: Any = (*decision.reasons, *self.warnings)  # They have been weighed, so their texts suffice.
+        warnings = (*map(str, decision.reasons), *self.warnings)
         return replace(outcome, status="failure", verdict=decision.verdict, text=text, warnings=warnings)
 
     @property

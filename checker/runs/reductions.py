@@ -54,7 +54,7 @@ def settled(run: Run, passed: CheckResult, search: Search) -> CheckResult:
         keyword: name for keyword, name in reductions.items() if doubts[keyword].label not in problem.accepted
     }
     accepted = [_doubt(keyword, doubts[keyword].subject, "it is not tested") for keyword in doubts.keys() - reductions]
-    passed = replace(passed, warnings=(*passed.warnings, *sorted(accepted)))
+    passed = replace(passed, warnings=(*passed.warnings, *sorted(accepted, key=str)))
     if not reductions:
         return passed
 

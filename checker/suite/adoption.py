@@ -273,7 +273,7 @@ def _with_pass(draft: Draft, finding: Finding) -> Draft:
     topics = "; ".join(f"{kind} {', '.join(names)}" for kind, names in warnings.items())
     is_accepted = False
     if doubts := decide(SUCCESS, finding.warnings, finding.accepted).reasons:
-        result += f", but inconclusive: {'; '.join(doubts)}"
+        result += f", but inconclusive: {'; '.join(map(str, doubts))}"
         offer = {"accept": list(dict.fromkeys(doubt.label for doubt in doubts))}
         return Draft(draft.name, draft.pairing, _one_line(result), False, finding.measured, offer)
     if finding.untested:

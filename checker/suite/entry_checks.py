@@ -93,7 +93,7 @@ def check_model(model: CatalogModel, request: Request, *, records: bool) -> Find
 
     # The expected verdict is not enough: a test must not pass because it has checked less than it claims.
     if result.unchecked:
-        return Finding(verdict, "\n".join(result.unchecked))
+        return Finding(verdict, "\n".join(map(str, result.unchecked)))
     if model.verdict is Verdict.INCOMPLETE and model.simulate:
         verdict = f"no violation in {stats.behaviours or 0:,} behaviours"
         if (stats.behaviours or 0) < model.simulate["num"]:
@@ -244,10 +244,10 @@ def check_code(entry: CatalogSearch, *, records: bool) -> Finding:
     verification.print(report)
     result = verification.result
 
-    recorded = tuple(warning for warning in result.warnings if warning in entry.warnings)
+    recorded = tuple(warning for warning in result.warnings if warning.text in entry.warnings)
     doubts = tuple(warning for warning in result.warnings if warning.doubt and warning not in recorded)
-    gone = [_gone(text) for text in entry.warnings if text not in result.warnings]
-    recordable = [warning for warning in result.warnings if warning not in doubts]
+    gone = [_gone(text) for text in entry.warnings if text not in map(str, result.warnings)]
+    recordable = [warning.text for warning in result.warnings if warning not in doubts]
     measured = {"distinct": result.stats.distinct, "warnings": recordable}
     verdict = _describe_verdict(result)
     failure = _describe_difference(entry, result, report)

@@ -131,7 +131,8 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
         is_strict=options.is_strict,
         has_finding=finding.has_finding,
     )
-    outcome = Outcome(case.label, "passed", finding.verdict, "", finding.place or case.place, seconds, decision.advice)
+    advice = tuple(map(str, decision.advice))
+    outcome = Outcome(case.label, "passed", finding.verdict, "", finding.place or case.place, seconds, advice)
     outcome = replace(outcome, untested=finding.untested, remarks=finding.remarks)
     if finding.exercised.traces:
         outcome = replace(outcome, scope=str(finding.exercised), exercised=finding.exercised.data())

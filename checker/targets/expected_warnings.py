@@ -45,7 +45,7 @@ Topic = tuple[str, str]
 
 
 def _text_of(warning: Notice) -> str:
-    return " ".join(PLACE.sub("", warning).split())
+    return " ".join(PLACE.sub("", warning.text).split())
 
 
 def _topic_of(warning: Notice, expected: Counter[Topic]) -> Topic:

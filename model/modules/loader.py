@@ -45,9 +45,8 @@ def _settled(stale: Notice) -> Notice:
     """Return the advice that replaces the doubt about an outdated translation, at the same place."""
     assert stale.place is not None
     text = "the translation is outdated, so the PlusCal algorithm is checked instead; `comitia translate` updates it"
-    advice = Notice(WarningKind.LINT, stale.replace(stale.place.message, text), stale.subject)
-    advice.place = stale.place._replace(message=text)
-    return advice
+    advice = Notice(WarningKind.LINT, stale.text.replace(stale.place.message, text), stale.subject)
+    return advice.changed(place=stale.place._replace(message=text))
 
 
 def _load(path: Path, library: Sequence[Path], prefers_algorithm: bool, extends: Sequence[str]) -> ResolvedModule:

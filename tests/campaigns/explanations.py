@@ -32,6 +32,7 @@ from comitia.model.source import Span
 from comitia.model.values import FALSE, TRUE, Value, show
 
 from ..differential.generator.specs import generate
+from ..support import worded
 from ..tools.runner import log_of, parser_of, seeds_of
 
 FOCUSES = ("invariant", "action", "liveness", "counts")
@@ -212,7 +213,7 @@ def audit(target: str, tally: Counter[str], simulation: Simulation | None = None
         if result.verdict is Verdict.ERROR or not result.violations:
             return []
         tally[str(result.verdict)] += 1
-        failures = [warning for warning in result.warnings if "could not be explained" in warning]
+        failures = [warning for warning in worded(result.warnings) if "could not be explained" in warning]
         return failures + Audit(session, result.violations[0], tally).run()
 
 

@@ -313,7 +313,7 @@ def test_times_that_cannot_order_joined_histories_cast_a_doubt(clock, times, dou
 
 def test_a_refused_history_that_was_sorted_is_named_as_such():
     Path("run").write_text(history(f"{STALE_READ}; {WRITE}"))
-    assert "sorted by their times" in comitia.linearize("run", "register").warnings[0]
+    assert "sorted by their times" in str(comitia.linearize("run", "register").warnings[0])
 
 
 @pytest.mark.pinned

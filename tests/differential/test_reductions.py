@@ -13,6 +13,7 @@ from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..checker.interpreted.models import behaviour, check, problem
+from ..support import worded
 from .generator.reductions import CONFIG, FAMILIES, HEAD
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -27,7 +28,7 @@ def summary(result: CheckResult) -> tuple[object, ...]:
     if result.error is not None:
         return result.error.message, str(result.error.span and result.error.span.place), behaviour(result)
     stats = result.stats
-    return result.verdict, stats.generated, stats.distinct, stats.depth, stats.actions, sorted(result.warnings)
+    return result.verdict, stats.generated, stats.distinct, stats.depth, stats.actions, sorted(worded(result.warnings))
 
 
 def compare(folder: Path, switch: str, seed: int, engine) -> CheckResult:
@@ -84,7 +85,7 @@ def test_all_graphs_on_seven_nodes_across_a_checkpoint(tmp_path: Path, fingerpri
         options = Options(fingerprint=fingerprint, checkpointing=Checkpointing(tmp_path, resume=resume))
         result = CompiledEngine(2).check(model, limits, None, options)
     assert result.stats.distinct == 1044
-    assert not any("starts again" in warning for warning in result.warnings)
+    assert not any("starts again" in warning for warning in worded(result.warnings))
 
 
 def test_a_counterexample_with_too_many_permutations_to_list(tmp_path: Path) -> None:
@@ -100,7 +101,7 @@ def test_a_checkpoint_keeps_its_fingerprints_of_all_permutations(tmp_path: Path)
     assert read_header(tmp_path / FILE)["canonical"] is False
     result = CompiledEngine(2).check(model, Limits(), None, options)
     assert result.stats.distinct == 34
-    assert not any("starts again" in warning for warning in (*first.warnings, *result.warnings))
+    assert not any("starts again" in warning for warning in (*worded(first.warnings), *worded(result.warnings)))
 
 
 HUGE = r"""VARIABLES f, s, r

@@ -12,6 +12,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
+from ..support import worded
 from .support import comparable_fields
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -158,7 +159,7 @@ def test_a_symmetry(name: str, generated: int, tmp_path: Path) -> None:
     config = f"CONSTANTS a = a b = b INIT Init NEXT Next CHECK_DEADLOCK FALSE SYMMETRY {name}"
     result = checked(tmp_path, SEEN, config)
     assert (result.exit_code, result.stats.generated) == (0, generated)
-    assert any("SYMMETRY" in warning for warning in result.warnings) is (name in ("Swap", "Both", "Mapped"))
+    assert any("SYMMETRY" in warning for warning in worded(result.warnings)) is (name in ("Swap", "Both", "Mapped"))
 
 
 SPEC = "INIT Init NEXT Next "
@@ -217,7 +218,7 @@ MESSAGES = {
 def test_errors_and_warnings(body: str, config: str, exit_code: int, text: str, tmp_path: Path) -> None:
     result = checked(tmp_path, body, config)
     assert result.exit_code == exit_code
-    told = [*result.warnings, *([] if result.error is None else [str(result.error)])]
+    told = [*worded(result.warnings), *([] if result.error is None else [str(result.error)])]
     assert [text in one for one in told] == ([True] if text else [])
 
 

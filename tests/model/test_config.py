@@ -10,6 +10,8 @@ from comitia.model.config import Expression, ModelConfig, holds_config, read_con
 from comitia.model.diagnostics import ConfigError, SpecError
 from comitia.model.source import Source
 
+from ..support import worded
+
 
 def read(text: str) -> ModelConfig:
     return read_config(Source("M.cfg", text))
@@ -293,15 +295,15 @@ def test_an_operator_defined_as_a_table() -> None:
 def test_unsupported_statements_are_ignored_with_a_warning(keyword: str) -> None:
     config = read(f"INIT Init {keyword} P NEXT Next")
     assert config.next is not None and config.next.name == "Next"
-    (warning,) = config.warnings
+    (warning,) = worded(config.warnings)
     assert warning.startswith(f"M.cfg:1:11: {keyword} P is ignored")
 
 
 @pytest.mark.parametrize("text", ['"a\\\\b"', '{"a\\\\b"}', '<<"a\\\\b">>'])
 def test_a_backslash_is_an_ordinary_character(text: str) -> None:
-    (warning,) = read(f"CONSTANT C = {text}").warnings
+    (warning,) = worded(read(f"CONSTANT C = {text}").warnings)
     assert warning.endswith("this string has 4 characters")
-    assert not read('CONSTANT C = [a |-> "a\\\\b"]').warnings, "an expression is read as in a module"
+    assert not worded(read('CONSTANT C = [a |-> "a\\\\b"]').warnings), "an expression is read as in a module"
 
 
 WITH_MODULES = """---- MODULE M ----

@@ -14,6 +14,7 @@ from comitia.model.semantics.ir import Level
 from comitia.model.source import Source
 from comitia.model.values import model_value
 
+from ..support import worded
 from .semantics.shapes import resolved, shape
 
 SPEC = """EXTENDS Naturals
@@ -134,7 +135,7 @@ def test_levels_take_replacements_into_account() -> None:
 
 def test_an_unknown_constant_is_a_warning() -> None:
     found = problem("INIT Init NEXT Next CONSTANT NN = 1")
-    assert "no constant `NN`; did you mean `N`?" in found.warnings[0]
+    assert "no constant `NN`; did you mean `N`?" in worded(found.warnings)[0]
 
 
 def test_strings_of_the_configuration_come_first() -> None:
@@ -207,7 +208,7 @@ def test_a_specification_is_split_into_its_parts(formula: str, expected: tuple[s
 
 def test_a_subscript_that_lacks_a_variable_is_a_warning() -> None:
     found = problem("SPECIFICATION Test", "Test == Init /\\ [][Next]_x")
-    assert "the subscript of the next-state action lacks y" in found.warnings[0]
+    assert "the subscript of the next-state action lacks y" in worded(found.warnings)[0]
 
 
 def test_assumptions_alone() -> None:
@@ -349,7 +350,9 @@ def test_an_undefined_alias_is_only_a_warning() -> None:
     assert problem("SPECIFICATION Spec ALIAS TRUE").alias is None
     found = problem("SPECIFICATION Spec ALIAS varz")
     assert found.alias is None
-    assert any("ALIAS is ignored, because `varz` is not defined" in one and "`vars`" in one for one in found.warnings)
+    assert any(
+        "ALIAS is ignored, because `varz` is not defined" in one and "`vars`" in one for one in worded(found.warnings)
+    )
 
 
 def test_a_name_that_is_replaced_means_its_replacement() -> None:
@@ -366,7 +369,7 @@ def test_a_name_with_the_value_true_is_accepted(keyword: str, text: str) -> None
     found = problem(f"SPECIFICATION Spec {keyword} {text.format('TRUE')}", "CONSTANT C")
     assert (found.constraints, found.action_constraints) == ([], [])
     assert len(found.invariants + found.initial_properties) == ("CONSTRAINT" not in keyword)
-    assert any("depends on no variable" in warning for warning in found.warnings) == (keyword == "PROPERTY")
+    assert any("depends on no variable" in warning for warning in worded(found.warnings)) == (keyword == "PROPERTY")
     assert keyword in str(refused(f"SPECIFICATION Spec {keyword} {text.format('FALSE')}", "CONSTANT C"))
 
 
@@ -390,7 +393,7 @@ def test_a_constant_that_is_replaced_means_its_replacement() -> None:
     ],
 )
 def test_warnings(config: str, constants: str, warning: str) -> None:
-    found = problem(f"SPECIFICATION Spec {config}", constants=constants).warnings
+    found = worded(problem(f"SPECIFICATION Spec {config}", constants=constants).warnings)
     assert len(found) == 1 and warning in found[0]
 
 
@@ -427,7 +430,7 @@ def test_invalid_tables_and_possible_statements(config: str, message: str) -> No
 )
 def test_ineffective_properties_give_a_warning(config: str, warning: str | None) -> None:
     more = "Live == <>(x = 1)\nAlways == []Small\nBoth == Live /\\ Always\nFair == Spec /\\ Live"
-    found = problem(f"SPECIFICATION Fair {config}", more).warnings
+    found = worded(problem(f"SPECIFICATION Fair {config}", more).warnings)
     assert [warning in one for one in found] == [True] if warning else found == []
 
 
@@ -461,4 +464,4 @@ def test_a_replacement_is_not_read_with_the_substitutions_of_an_instance_in_a_le
 def test_a_subscript_may_be_composed(subscript: str, missing: str | None) -> None:
     text = f"EXTENDS Sequences\nVARIABLES x, y\nv == {subscript}\nSpec == x = y /\\ [][UNCHANGED <<x, y>>]_v"
     found = build_problem(resolved(text), read_config(Source("Root.cfg", "SPECIFICATION Spec")))
-    assert [warning.partition(" lacks ")[2] for warning in found.warnings] == ([missing] if missing else [])
+    assert [warning.partition(" lacks ")[2] for warning in worded(found.warnings)] == ([missing] if missing else [])

@@ -21,6 +21,7 @@ from comitia.impl.simulator.entry import RANDOM, Simulator
 from comitia.impl.simulator.registry import SIMULATORS
 from comitia.model.diagnostics import TraceError
 
+from ..support import worded
 from .support import SPECS, replay
 
 OBSERVED_BY = {"nextIndex": "SendAppendEntries", "matchIndex": "SendAppendEntries", "history": "TakeCheckpoint"}
@@ -60,7 +61,7 @@ def unexpected_warnings(actions: Counter[str], result: Result) -> tuple[str, ...
     Some variables are observed only by the actions in `OBSERVED_BY`.
     """
     expected = [f"no event observes `{name}`" for name, action in OBSERVED_BY.items() if not actions[action]]
-    return tuple(warning for warning in result.warnings if not warning.startswith(tuple(expected)))
+    return tuple(warning for warning in worded(result.warnings) if not warning.startswith(tuple(expected)))
 
 
 def run_seed(

@@ -22,6 +22,7 @@ from comitia.model.modules.loader import load_module
 from ..impl.raft.seeded import SEEDED_BUGS, SeededBug
 from ..impl.raft.seeded_service import SERVICE_BUGS
 from ..sampling import sample_size
+from ..support import worded
 from .runs import assert_all_pass, run_seeds
 from .support import RAFT, extended_raft_validator, raft_validator, replay
 
@@ -176,7 +177,7 @@ def test_only_a_trace_of_an_earlier_release_may_answer_a_heartbeat_of_an_earlier
     validator = extended_raft_validator()
     old = replay(validator, TraceRecorder(replace(header, observed=LEGACY_VARIABLES), events).lines(), "old")
     assert old.verdict is Verdict.CONFORMS
-    assert any("[legacy] switch sets DroppedRules" in warning for warning in old.warnings)
+    assert any("[legacy] switch sets DroppedRules" in warning for warning in worded(old.warnings))
     new = replay(validator, TraceRecorder(header, events).lines(), "new")
     assert new.verdict is not Verdict.CONFORMS
     assert "HandleHeartbeatRequest" in text_report(new).splitlines()[0]
@@ -200,6 +201,8 @@ def test_only_a_trace_that_knows_servers_by_name_may_take_an_unproved_step(actio
         result = replay(validator, TraceRecorder(replace(header, observed=observed), events).lines(), "run")
         is_old = observed in (LEGACY_VARIABLES, BY_NAME_VARIABLES)
         assert (
-            (result.verdict is Verdict.CONFORMS) == is_old == any("[legacy]" in warning for warning in result.warnings)
+            (result.verdict is Verdict.CONFORMS)
+            == is_old
+            == any("[legacy]" in warning for warning in worded(result.warnings))
         )
         assert is_old or actions[-1] in text_report(result).splitlines()[0]

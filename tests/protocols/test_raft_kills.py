@@ -5,6 +5,7 @@ from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.result import Verdict
 
 from ..checker.conformance.support import SHORT_RUNS
+from ..support import worded
 from .node_files import splitting_judge
 from .raft_states import COMMITTED, ELECTED, RESTART, TWO, X, Y, record_states
 
@@ -112,7 +113,7 @@ def test_a_file_for_each_node_gives_the_same_verdicts(skew, tmp_path):
     def check(verdict, run, node, disk):
         result = judge_parts(record_states([*run, (node, KILLED | disk)], tmp_path / "all.ndjson"))
         assert result.verdict is verdict, result.text
-        assert not [warning for warning in result.warnings if "nothing" in warning]
+        assert not [warning for warning in worded(result.warnings) if "nothing" in warning]
 
     steps_down = (ELECTED, COPY, {"commit": 1, "term": 2, "vote": None, "restarted": False})
     for run, copy, disk in (*NEEDS_MAJORITY.values(), steps_down):

@@ -86,7 +86,7 @@ class Check:
         self._spec = with_default_suffix(spec)
         self._jvm = jvm
         self._preparation = Preparation(flags, self._spec, jvm, self.output, self.interruption)
-        self._early_warnings: tuple[str, ...] = ()
+        self._early_warnings: tuple[Notice, ...] = ()
         """The warnings that have been printed already."""
         self._behaviour_numbers = itertools.count()
         self._problem: Problem | None = None
@@ -125,9 +125,9 @@ class Check:
         for warning in dict.fromkeys(result.warnings):
             # A property that was left unchecked fails the run (`_conclude_incomplete`), so it is printed as an error.
             if warning in result.unchecked and result.verdict is Verdict.INCOMPLETE:
-                self.output.error(Code.GENERAL, warning)
+                self.output.error(Code.GENERAL, warning.text)
             elif warning not in printed:
-                self.output.warning(warning)
+                self.output.warning(warning.text)
 
     def _conclude_incomplete(self, problem: Problem, result: CheckResult) -> int:
         """Say what a stopped search has left open. As in TLC, the exit code is 0, unless a property went unchecked."""
@@ -149,9 +149,9 @@ class Check:
             self.output.warning("the search was stopped before its end")
         return code
 
-    def _warn(self, text: str) -> None:
-        self._early_warnings += (text,)
-        self.output.warning(text)
+    def _warn(self, warning: Notice) -> None:
+        self._early_warnings += (warning,)
+        self.output.warning(warning.text)
 
     def _result(self) -> CheckResult:
         """Run the check. Errors and interrupts become results."""

@@ -59,7 +59,7 @@ def find_rule(subject: Subject, event: Event, index: int, name: str) -> Rule:
 def _why_no_action(subject: Subject, name: str) -> str:
     if name in subject.module.definitions:
         unused = f"`{name}` is defined in {subject.module.name}, but its next-state action never calls it"
-        return subject.unfollowed(name) or unused
+        return str(subject.unfollowed(name) or unused)
     return f"module {subject.module.name} has no action `{name}`"
 
 

@@ -42,7 +42,7 @@ def enter_variables(account: Account, subject: Subject, observed: set[str], decl
     provided = {mapping.variables.get(word, word) for word in words}
     for name in subject.variables:
         reason = unobserved(name)
-        account.expect("variables", name, advice(reason.subject, reason) if name in provided else reason)
+        account.expect("variables", name, advice(reason.subject, reason.text) if name in provided else reason)
         if name in observed:
             account.use("variables", name)
         elif name in subject.mapping.unobserved:

@@ -21,6 +21,7 @@ from ...differential.runner.comparison import TLC, disagreement
 from ...differential.runner.outcome import TIMEOUT
 from ...model.pluscal.generator import CONFIG, generate
 from ...model.pluscal.official import AGREEMENT, Official, compare
+from ...support import worded
 from ...tools.runner import log_of, parser_of, seeds_of
 from .tally import Tally
 
@@ -69,7 +70,7 @@ def compare_edit(official, translated, seed):
     source = Source("Main.tla", edited(translated.text, seed))
     again = official.translate(source)
     is_changed = isinstance(again, str) or definitions(again) != definitions(translated)
-    is_noticed = any("PlusCal algorithm" in text for _, text in parse_with_algorithm(source).warnings)
+    is_noticed = any("PlusCal algorithm" in text for _, text in worded(parse_with_algorithm(source).warnings))
     return {(True, True): "edit noticed", (False, False): "edit without effect"}.get(
         (is_changed, is_noticed), "edit missed" if is_changed else "false alarm"
     )

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import comitia
 
+from ...support import worded
 from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, run_cases, timed_parser, verdict_of
 
 COMMAND = re.compile(r"^\$ [^\n]*?apalache-mc check ([^\n|]*)[^\n]*\n(.*?)(?=^\$ |^```)", re.DOTALL | re.MULTILINE)
@@ -83,9 +84,9 @@ def outcome(folder: Path, command: str, expected: str | None) -> Outcome:
     if result.error is not None or verdict_of(result) == "assumption":
         return AGREES if expected == REJECTION else REFUSED, result.error or headline
     # A model without an initial state is a deadlock for Apalache. Like TLC, Comitia passes it, with a warning.
-    is_empty = any("nothing was checked" in warning for warning in result.warnings)
+    is_empty = any("nothing was checked" in warning for warning in worded(result.warnings))
     found = NO_ERROR if verdict_of(result) in ("pass", "incomplete") and not is_empty else VIOLATION
-    if any("gave up" in warning for warning in result.warnings):
+    if any("gave up" in warning for warning in worded(result.warnings)):
         return UNDECIDED, headline
     if expected in (None, REJECTION):
         return "unstated" if expected is None else "answered", headline

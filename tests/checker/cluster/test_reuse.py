@@ -13,6 +13,8 @@ from comitia.checker.conformance import batch, bundled_validators, validation
 from comitia.checker.conformance.mapping import Mapping
 from comitia.checker.conformance.spec_lookup import SPECS
 
+from ...support import worded
+
 
 @pytest.fixture
 def generated(monkeypatch):
@@ -31,7 +33,12 @@ def _cluster(protocol, command):
 
 
 def _without_times(result):
-    return result.verdict, re.sub(r"; [\d.]+ s.*", "", result.report), result.warnings, result.details["exercised"]
+    return (
+        result.verdict,
+        re.sub(r"; [\d.]+ s.*", "", result.report),
+        worded(result.warnings),
+        result.details["exercised"],
+    )
 
 
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])

@@ -14,6 +14,7 @@ from comitia.checker.runs import constants
 from comitia.checker.runs.compiled import AutoEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 
+from ...support import worded
 from ..interpreted.models import problem
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -70,7 +71,7 @@ Next == x' \in Table[3]
     model = problem(tmp_path, "INIT Init NEXT Next", module)
     result, expected = AutoEngine(patience_seconds=60).check(model), InterpretedEngine().check(model)
     assert (result.stats.generated, result.warnings) == (expected.stats.generated, expected.warnings)
-    assert "EXCEPT had no effect" in result.warnings[0]
+    assert "EXCEPT had no effect" in worded(result.warnings)[0]
     assert len(values) == programs and None not in values
 
 

@@ -19,6 +19,7 @@ from comitia.checker.runs.compiled import AutoEngine, CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 
+from ...support import worded
 from ..interpreted.models import behaviour, problem
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -76,8 +77,8 @@ def test_an_unsupported_model_stays_in_the_interpreter_with_a_warning(tmp_path: 
     result = check(tmp_path, "INVARIANT Small")
     assert (result.engine, str(result.verdict)) == ("interpreted", "pass")
     assert len(result.warnings) == 1
-    assert "61 bits" in result.warnings[0]
-    assert "Clock.tla:7" in result.warnings[0]
+    assert "61 bits" in worded(result.warnings)[0]
+    assert "Clock.tla:7" in worded(result.warnings)[0]
 
 
 def test_a_property_that_overflows_in_the_compiled_engine_is_interpreted(
@@ -86,7 +87,7 @@ def test_a_property_that_overflows_in_the_compiled_engine_is_interpreted(
     monkeypatch.setattr(Run, "first_early_check", 100)
     result = check(tmp_path, "PROPERTY Later")
     assert (result.engine, str(result.verdict), result.error) == ("interpreted", "pass", None)
-    assert result.warnings[0].startswith("interpreted, since an integer has more than 61 bits")
+    assert worded(result.warnings)[0].startswith("interpreted, since an integer has more than 61 bits")
 
 
 @pytest.mark.parametrize("early", [100, 10_000])
@@ -108,7 +109,7 @@ def test_without_a_compiler_a_warning_says_what_to_install(tmp_path: Path, monke
     monkeypatch.setattr(compilers, "find_compiler", missing)
     result = check(tmp_path)
     assert result.engine == "interpreted"
-    assert "install one" in result.warnings[0]
+    assert "install one" in worded(result.warnings)[0]
 
 
 def test_a_compiler_failure_falls_back_to_the_interpreter(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -118,7 +119,7 @@ def test_a_compiler_failure_falls_back_to_the_interpreter(tmp_path: Path, monkey
     monkeypatch.setattr(build, "build", fail)
     result = check(tmp_path)
     assert (result.engine, str(result.verdict)) == ("interpreted", "pass")
-    assert result.warnings == ("interpreted, since the C++ compiler failed: the disk is full",)
+    assert worded(result.warnings) == ("interpreted, since the C++ compiler failed: the disk is full",)
 
 
 BROKEN = "#!/bin/sh\necho 'cannot open shared object file' >&2\nexit 127\n"
@@ -137,7 +138,9 @@ def test_a_program_that_cannot_run_falls_back_to_the_interpreter(
     monkeypatch.setattr(build, "build", lambda *_: _broken_program(tmp_path))
     result = check(tmp_path)
     assert (result.engine, str(result.verdict), result.stats.distinct) == ("interpreted", "pass", 1000)
-    assert result.warnings == ("interpreted, since the compiled program does not run here: it ended with status 127",)
+    assert worded(result.warnings) == (
+        "interpreted, since the compiled program does not run here: it ended with status 127",
+    )
     model = problem(tmp_path, CONFIG, CLOCK)
     assert AutoEngine(1, 0.0).simulate(model, Simulation(60, 850, 5)).engine == "interpreted"
     alone = CompiledEngine().check(model)

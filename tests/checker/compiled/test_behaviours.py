@@ -14,6 +14,7 @@ from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 
+from ...support import worded
 from ..interpreted.models import behaviour, problem
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -91,7 +92,7 @@ def test_a_search_that_stopped_early_says_what_was_checked(tmp_path: Path) -> No
     model = problem(tmp_path, CONFIG + "SPECIFICATION Weak PROPERTY Rests", RING)
     result = compared(model, Limits(max_states=5))
     assert result.verdict is Verdict.INCOMPLETE
-    assert result.warnings == ("Rests: checked only on the states found before the search was stopped",)
+    assert worded(result.warnings) == ("Rests: checked only on the states found before the search was stopped",)
 
 
 def test_a_counterexample_that_the_interpreter_rejects_is_not_a_verdict(

@@ -15,6 +15,7 @@ from comitia.model import values
 from comitia.model.problem import Problem
 from comitia.model.values.base import Value
 
+from ...support import worded
 from ..interpreted.models import problem
 from .support import assert_engines_agree, make_model, simulation_summary, verdict_trace_and_counts
 
@@ -260,7 +261,7 @@ def test_prefilters_do_not_distort_vacuity_warnings(tmp_path: Path) -> None:
     """
     model = problem(tmp_path, "INIT Init\nNEXT Next\nINVARIANT Never Ever\n", IMPLIED)
     expected = InterpretedEngine().check(model)
-    assert "Never" in str(expected.warnings) and "Ever" not in str(expected.warnings)
+    assert "Never" in str(worded(expected.warnings)) and "Ever" not in str(worded(expected.warnings))
     assert CompiledEngine().check(model).warnings == expected.warnings
 
 

@@ -21,6 +21,7 @@ from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 
+from ...support import worded
 from ..interpreted.models import behaviour, problem, shown
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -318,7 +319,7 @@ def test_a_search_that_writes_files_and_checkpoints_is_not_handed_over(tmp_path:
     result = AutoEngine(patience_seconds=0).check(model, Limits(), None, options)
     assert (result.engine, result.stats.distinct) == ("interpreted", expected.stats.distinct)
     assert _written(tmp_path) == written
-    assert any("would repeat `CSVWrite`" in warning for warning in result.warnings)
+    assert any("would repeat `CSVWrite`" in warning for warning in worded(result.warnings))
 
 
 def test_other_specifications_get_no_callback_code(tmp_path: Path) -> None:

@@ -24,6 +24,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 
+from ...support import worded
 from ..interpreted.models import WALK, WALK_CONFIG, problem, summarise, walk, write_model
 from .limits import limit_searches
 
@@ -231,7 +232,7 @@ def test_register_values_that_cannot_be_saved(tmp_path: Path, value: str, why: s
         assert stopped.error is not None and reason in stopped.error.message
         result = engine.check(model, Limits(), None, options)
         assert result.verdict is Verdict.PASS
-        assert any(reason in warning for warning in result.warnings)
+        assert any(reason in warning for warning in worded(result.warnings))
         assert not folder.exists()
 
 
@@ -369,7 +370,7 @@ def test_a_full_disk_is_a_warning_during_the_search(tmp_path: Path, monkeypatch:
     options = replace(PLAIN, checkpointing=Checkpointing(folder, minutes=0, resume=folder))
     result = check(model, options)
     assert result.verdict is Verdict.PASS
-    assert result.warnings[0] == f"no checkpoint can be written to {folder}: File too large"
+    assert worded(result.warnings)[0] == f"no checkpoint can be written to {folder}: File too large"
     ended = check(model, options, Limits(max_states=200))
     assert ended.error is not None and "no checkpoint can be written" in ended.error.message
     assert [file.name for file in folder.iterdir()] == [FILE]
@@ -499,7 +500,7 @@ def test_auto_resumes_a_checkpoint_written_during_compilation(
         model, Limits(max_states=70), None, replace(options, checkpointing=Checkpointing(folder))
     )
     assert (stopped.verdict, read_header(folder / FILE)["engine"]) == (Verdict.INCOMPLETE, "interpreted")
-    assert any("ends late" in warning for warning in stopped.warnings)
+    assert any("ends late" in warning for warning in worded(stopped.warnings))
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     found = AutoEngine(1, 3600).check(model, Limits(), None, resuming)
     assert summarise(found) == summarise(InterpretedEngine().check(model, Limits(), None, options))
@@ -515,5 +516,5 @@ def test_auto_restarts_if_only_the_interpreter_can_continue(tmp_path: Path) -> N
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     found = AutoEngine(1, 0.0).check(model, Limits(), None, resuming)
     assert (found.engine, found.verdict, found.stats.distinct) == ("interpreted", Verdict.PASS, 65)
-    assert "61 bits" in found.warnings[0]
+    assert "61 bits" in worded(found.warnings)[0]
     assert found.coverage == InterpretedEngine().check(model, options=Options(coverage=True)).coverage

@@ -17,6 +17,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.values import steps
 
 from ...differential.generator.effects import CONFIG, LOG, effects_module
+from ...support import worded
 from ..interpreted.models import behaviour, problem
 from .support import hand_over_after
 
@@ -82,7 +83,7 @@ def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, 
         hand_over_after(monkeypatch, seed % (2 if may_end_early else 4))
     result, found = observed(AutoEngine(3), model, simulation)
     assert result.error is None
-    assert result.engine == "compiled" or "61 bits" in result.warnings[0]
+    assert result.engine == "compiled" or "61 bits" in worded(result.warnings)[0]
     for key in {**expected, **found}:
         assert found[key] == expected[key], key
 

@@ -34,6 +34,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ...benchmarks.scale import MODELS, command, measure
 from ...campaigns.disk_search import facts, on_disk
+from ...support import worded
 from ..interpreted.models import problem, write_model
 from .support import PLAIN, VIOLATED, check_on_disk, fail_writing, mail_model
 
@@ -110,7 +111,7 @@ def test_a_checkpoint_is_verified(tmp_path: Path) -> None:
         assert f"{path.name} is damaged" in str(check_on_disk(model, checkpointing=resuming).error)
         path.write_bytes(data)
     result = check_on_disk(model, checkpointing=resuming)
-    assert any("the search starts again" in warning for warning in result.warnings)
+    assert any("the search starts again" in warning for warning in worded(result.warnings))
     assert result.stats.distinct == InterpretedEngine().check(model).stats.distinct
 
 
@@ -367,7 +368,7 @@ def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(t
     with on_disk(12):
         result = CompiledEngine().check(model, Limits(), observer, Options(checkpointing=Checkpointing(tmp_path, 0)))
     assert "cannot be written" in observer.progress.call_args.args[0].hint
-    assert sum("checkpoint" in warning for warning in result.warnings) == 1
+    assert sum("checkpoint" in warning for warning in worded(result.warnings)) == 1
 
 
 @pytest.mark.pinned("INVARIANT Short")

@@ -19,6 +19,7 @@ from comitia.checker.runs.compiled import CompiledEngine
 
 from ...benchmarks.scale import command, measure
 from ...campaigns.disk_search import facts, in_files
+from ...support import worded
 from ..interpreted.models import problem
 from .limits import limit_searches
 from .pieces import LARGE_ARRAYS, output_of
@@ -232,4 +233,4 @@ def test_a_folder_in_memory_is_not_used(tmp_path, monkeypatch):
     monkeypatch.setattr(spilling, "SPILL_SHARE", 0)
     options = Options(spill=Path("/dev/shm"), queue_megabytes=0)
     result = CompiledEngine(1).check(problem(tmp_path, CONFIG, MODULE), options=options)
-    assert result.stats.usage.disk_bytes == 0 and "--queue-megabytes has no effect" in str(result.warnings)
+    assert result.stats.usage.disk_bytes == 0 and "--queue-megabytes has no effect" in str(worded(result.warnings))

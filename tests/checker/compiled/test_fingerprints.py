@@ -17,6 +17,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
+from ...support import worded
 from ..interpreted.models import problem
 from .support import check_on_disk, make_model, verdict_trace_and_counts
 
@@ -125,7 +126,7 @@ def test_a_symmetric_search_resumes(is_released, tmp_path):
     result = CompiledEngine(2).check(model, Limits(max_depth=6), None, resuming)
     expected = InterpretedEngine().check(model, Limits(max_depth=6))
     assert verdict_trace_and_counts(result) == verdict_trace_and_counts(expected)
-    assert not any("starts again" in warning for warning in result.warnings)
+    assert not any("starts again" in warning for warning in worded(result.warnings))
     header = read_header(tmp_path / FILE)
     assert header["version"].endswith("format 10") and bool(header["variables"]) != is_released
 

@@ -28,6 +28,7 @@ from comitia.checker.targets.catalog import specs_folder
 from comitia.model import cache_limit
 from comitia.model.diagnostics import InputError
 
+from ...support import worded
 from ..interpreted.models import behaviour, problem, write_model
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -262,7 +263,7 @@ def test_an_unfinished_search_reports_the_violation(tmp_path, walks_first, endin
     except Interrupted as interrupt:
         result = interrupt.result
     assert (result.exit_code, result.violated, result.warnings[-1]) == (12, "Early", NOT_SHORTEST)
-    assert str(ending) in result.warnings[0]
+    assert str(ending) in worded(result.warnings)[0]
 
 
 def end_shortening(monkeypatch, ending):
@@ -390,7 +391,7 @@ def test_a_search_that_reaches_its_limit_completes_its_walks(tmp_path, monkeypat
 def test_a_violation_that_a_view_hides_is_reported(tmp_path, walks_first, more):
     result = CompiledEngine().check(problem(tmp_path, BUGGY + " VIEW Noise" + more, MODULE), options=ASSISTED)
     assert (result.exit_code, result.violated) == (12, "Early")
-    assert result.warnings[-1].startswith("VIEW Noise hides")
+    assert worded(result.warnings)[-1].startswith("VIEW Noise hides")
 
 
 @pytest.mark.pinned

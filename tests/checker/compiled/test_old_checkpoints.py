@@ -19,6 +19,7 @@ from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
+from ...support import worded
 from .limits import STRESS_FLAGS
 
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
@@ -38,7 +39,7 @@ def resumed(engine: str, folder: Path, line: bytes, data: bytes) -> list[str]:
     stats = result.stats
     assert result.error is None
     assert (str(result.verdict), stats.generated, stats.distinct, stats.depth) == WHOLE
-    return list(result.warnings)
+    return list(worded(result.warnings))
 
 
 def stored(engine: str) -> tuple[bytes, bytes]:
@@ -87,7 +88,7 @@ def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path
     options = Options(checkpointing=Checkpointing(tmp_path, resume=tmp_path))
     for limits in (Limits(max_states=70), Limits()):
         result = CompiledEngine(2).check(problem, limits, None, options)
-        assert not any("starts again" in warning for warning in result.warnings)
+        assert not any("starts again" in warning for warning in worded(result.warnings))
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 937, 104)
 
 
@@ -97,7 +98,7 @@ def test_a_search_resumes_with_the_hashed_values_of_a_view(tmp_path: Path) -> No
     options = Options(checkpointing=Checkpointing(tmp_path, resume=tmp_path))
     for limits in (Limits(max_states=70), Limits()):
         result = CompiledEngine(2).check(problem, limits, None, options)
-        assert not any("starts again" in warning for warning in result.warnings)
+        assert not any("starts again" in warning for warning in worded(result.warnings))
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 1 + 9 * 512, 512)
 
 

@@ -19,6 +19,7 @@ from comitia.checker.targets.catalog import Settings, find_target
 from comitia.model.diagnostics import InputError
 from comitia.model.structs import replace
 
+from ...support import worded
 from ..interpreted.models import problem
 from .support import hand_over_after
 
@@ -46,7 +47,7 @@ Next == Never \/ (UNCHANGED banned /\ x' = (x + 1) % Top)
 def report(result):
     """Return the JSON report, without what describes the engine."""
     own = ("interpreted, since", "the search starts again")
-    warnings = tuple(one for one in result.warnings if not one.startswith(own))
+    warnings = tuple(one for one in worded(result.warnings) if not one.startswith(own))
     stats = replace(result.stats, seconds=0.0, usage=None, fingerprints=None)
     return report_object(replace(result, engine="", stats=stats, warnings=warnings), "M")
 
@@ -60,7 +61,7 @@ def report(result):
 def test_a_failed_attempt_leaves_nothing_behind(failure, resumes, coverage, tmp_path, monkeypatch):
     model, options = problem(tmp_path, "INIT Init NEXT Next", WARNS), Options(coverage=coverage)
     expected = InterpretedEngine().check(model, options=options)
-    assert "Gen" in expected.warnings[0] and "Never" in expected.warnings[1]
+    assert "Gen" in worded(expected.warnings)[0] and "Never" in worded(expected.warnings)[1]
     if resumes:
         saving = Checkpointing(tmp_path / "saved")
         CompiledEngine().check(model, Limits(3), options=replace(options, checkpointing=saving))

@@ -24,6 +24,7 @@ from comitia.checker.targets.loading import load_problem
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 
+from ...support import worded
 from ..interpreted.models import problem, summarise
 
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
@@ -54,7 +55,7 @@ def resume(
     """
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     result = ENGINES[engine].check(model, Limits(), None, resuming)
-    assert any("starts again" in warning for warning in result.warnings) == restarts
+    assert any("starts again" in warning for warning in worded(result.warnings)) == restarts
     expected = InterpretedEngine().check(model, Limits(), None, options)
     assert result.error is None
     if surplus:
@@ -83,7 +84,7 @@ def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, o
     shutil.copy(FILES / f"format-3-{name}.checkpoint", tmp_path / FILE)
     migrating = replace(options, checkpointing=Checkpointing(tmp_path, resume=tmp_path))
     stopped = ENGINES[engine].check(locks(config), Limits(max_depth=7), None, migrating)
-    assert any("older version" in warning for warning in stopped.warnings)
+    assert any("older version" in warning for warning in worded(stopped.warnings))
     assert b"format 10" in (tmp_path / FILE).read_bytes()
     # The interpreter that wrote the file evaluated Alone twice in the state that violates Quiet.
     repeated = [(13, 1, 0), (13, 9, 0), (13, 0, 9), (13, 0, 9)]

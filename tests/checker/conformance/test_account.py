@@ -26,6 +26,7 @@ from comitia.checker.histories import edn
 from comitia.checker.histories.history import read_history
 from comitia.model.source import Source
 
+from ...support import worded
 from .support import mapping_of
 
 pytest_plugins = ["pytester"]
@@ -238,7 +239,7 @@ def test_each_marker_keeps_its_traces_and_settings(pytester: pytest.Pytester, ch
 def test_the_times_of_a_history_are_compared(tmp_path: Path, time: str, warning: str) -> None:
     entry = "{{:process 0 :type :{} :f :read :time {}}}\n".format
     (tmp_path / "h").write_text(entry("invoke", '#inst "2026-01-01T00:00:02Z"') + entry("ok", time))
-    assert [warning in text for text in read_history(tmp_path / "h").warnings] == [True] * bool(warning)
+    assert [warning in text for text in worded(read_history(tmp_path / "h").warnings)] == [True] * bool(warning)
 
 
 def test_hexadecimal_edn() -> None:

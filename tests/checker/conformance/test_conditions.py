@@ -7,6 +7,7 @@ from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.result import Verdict
 from comitia.model.diagnostics import TraceError
 
+from ...support import worded
 from .support import event, trace_of, validate
 
 MAPPING = """
@@ -21,7 +22,7 @@ def test_a_message_is_identified_by_one_field():
     trace = trace_of(*SENT, event("Delivered", {"stock[ann]": 2}, c="ann", weight=2), constants=ROOM)
     result = validate(trace, MAPPING)
     assert result.verdict is Verdict.CONFORMS
-    assert not [warning for warning in result.warnings if "`p`" in warning]
+    assert not [warning for warning in worded(result.warnings) if "`p`" in warning]
 
 
 @pytest.mark.parametrize(("stock", "weight"), [(1, 2), (5, 5)])

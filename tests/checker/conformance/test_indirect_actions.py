@@ -11,6 +11,8 @@ from comitia.checker.conformance.validation import load_validator
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
+from ...support import worded
+
 MODULE = r"""---- MODULE Adder ----
 EXTENDS Integers
 VARIABLE x
@@ -61,13 +63,13 @@ def test_an_argument_that_the_action_assigns(tmp_path):
 
 def test_a_replacement_of_the_configuration_is_reported(tmp_path):
     (tmp_path / "Adder.cfg").write_text("INIT Init NEXT Next CONSTANT Add <- Node")
-    assert validate_step(tmp_path, "Add(2)", 2, 2).warnings == (
+    assert worded(validate_step(tmp_path, "Add(2)", 2, 2).warnings) == (
         "Adder.cfg replaces Add; validation uses the module's own definitions",
     )
 
 
 def test_a_call_that_events_cannot_name_is_reported(tmp_path):
-    (warning,) = validate_step(tmp_path, r"Add(1) \/ \A k \in {2} : Add(k)", 2, 2).warnings
+    (warning,) = worded(validate_step(tmp_path, r"Add(1) \/ \A k \in {2} : Add(k)", 2, 2).warnings)
     assert warning.startswith("events cannot name the call of `Add` under `\\A`")
     with pytest.raises(TraceError, match="events cannot name the call of `Add`"):
         validate_step(tmp_path, r"\A k \in {2} : Add(k)", 2, 2)

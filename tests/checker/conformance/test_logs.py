@@ -25,6 +25,7 @@ from comitia.model.source import Source
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ...support import worded
 from .support import COURIER, UNOBSERVED, mapping_of
 
 MAPPING = """
@@ -128,7 +129,7 @@ def test_a_truncated_line_is_skipped_with_a_warning(tmp_path: Path) -> None:
     path = write_log(tmp_path, *lines)
     path.write_bytes(path.read_bytes()[:-20])
     trace = read(path)
-    assert (len(trace.events), trace.warnings) == (
+    assert (len(trace.events), worded(trace.warnings)) == (
         2,
         ("line 3 is truncated and was skipped: later events may be missing too",),
     )
@@ -352,12 +353,12 @@ def test_multi_field_event_names_and_default_observations(tmp_path: Path) -> Non
     )
     with path.open("a") as file:
         file.write('{"event": "ring", "data": {"kind": "ding"}, "who": "bob", "state"')
-    assert "truncated" in str(read_run(path, mapping_of(mapping), "Courier").warnings)
+    assert "truncated" in str(worded(read_run(path, mapping_of(mapping), "Courier").warnings))
 
 
 def test_a_misspelt_event_is_named_with_its_likeness(tmp_path: Path) -> None:
     path = write_log(tmp_path, entry("ringing", "ann"), entry("dispatchd", "ann"), entry("greeting", "ann"))
-    misspelt, other = read(path).warnings
+    misspelt, other = worded(read(path).warnings)
     assert misspelt.endswith(f"first at {path}:2); it looks like the event `dispatched`") and "looks like" not in other
     assert read(path).ignored_names == {"dispatchd": 1, "greeting": 1}
 

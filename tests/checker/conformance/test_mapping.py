@@ -15,6 +15,7 @@ from comitia.checker.conformance.unused_keys import unused_for_histories, unused
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
+from ...support import worded
 from .support import SHORT_RUNS, event, mapping_of, trace_of, validate
 
 EXTENDS = 'extends = "raft/RaftGeneral"\n'
@@ -178,7 +179,7 @@ def test_an_error_points_into_its_own_event(entry: str) -> None:
 )
 def test_a_key_without_effect_gets_a_warning_that_strict_allows(text: str, key: str) -> None:
     result = validate(trace_of(event("Open", c="ann")), text)
-    (warning,) = (warning for warning in result.warnings if "has no effect" in warning)
+    (warning,) = (warning for warning in worded(result.warnings) if "has no effect" in warning)
     assert f"`{key}` (Courier.trace.toml:{len(text.splitlines())}" in warning
     assert result.exit_code == 0 and warning not in result.gaps
 
@@ -198,7 +199,7 @@ def test_a_key_that_a_single_file_does_not_use_gets_a_warning(settings: str, key
     (tmp_path / "short.toml").write_text(f'extends = "pbft/PBFTGeneral"\n[log]\ntime = "ts"\n{settings}')
     result = Judge("pbft/PBFTGeneral", tmp_path / "short.toml", accepted=SHORT_RUNS)(tmp_path / "run.ndjson")
     assert result.exit_code == 0
-    assert [warning.subject for warning in result.warnings if "has no effect" in warning] == keys
+    assert [warning.subject for warning in result.warnings if "has no effect" in warning.text] == keys
 
 
 def test_bundled_mappings_use_all_their_keys() -> None:

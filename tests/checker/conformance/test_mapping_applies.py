@@ -13,6 +13,7 @@ from comitia.checker.conformance.result import Result, Verdict
 from comitia.checker.conformance.validation import BUDGETS_USED_UP, load_validator
 from comitia.model.diagnostics import InputError, TraceError
 
+from ...support import worded
 from .support import COURIER, event, mapping_of, trace_of, validate
 
 SPEC = r"""---- MODULE Votes ----
@@ -70,7 +71,7 @@ def test_node_is_constrains_an_argument_that_is_not_given(tmp_path, got, node):
 @pytest.mark.parametrize("more", [{}, {"m": {"src": "r1", "ok": True}}])
 def test_a_misspelt_field_in_node_is_is_a_gap(tmp_path, more):
     (gap,) = check(tmp_path, [VOTED, GOT | more], top='node_is = ["r", "m.source"]').gaps
-    assert "`m.source`" in gap
+    assert "`m.source`" in gap.text
 
 
 def test_a_list_of_actions_keeps_what_the_mapping_observes():
@@ -95,7 +96,7 @@ def test_common_observations_apply_to_an_event_that_the_mapping_does_not_list():
 def test_an_unread_rotated_file_is_a_gap(tmp_path, name, run):
     (tmp_path / name).touch()
     (gap,) = check(tmp_path, [VOTED], log=f'run = "{run}"\nfiles = "*.log"\nidle_nodes = ["r2"]').gaps
-    assert gap.startswith(f"{name} is an older part")
+    assert gap.text.startswith(f"{name} is an older part")
 
 
 def test_a_run_of_which_only_a_rotated_file_is_left_is_an_error(tmp_path):
@@ -129,12 +130,12 @@ def test_a_setting_under_a_table_is_an_error(table, setting):
 def test_a_value_may_have_the_name_of_a_setting():
     result = validate(trace_of(event("Open", c="ann")), '[values]\n"properties" = "x"\nspecification = "Spec"')
     assert result.verdict is Verdict.CONFORMS
-    assert any("stands under a table" in text for text in result.warnings)
+    assert any("stands under a table" in text for text in worded(result.warnings))
 
 
 def test_a_state_predicate_under_properties_is_a_gap(tmp_path):
     (gap,) = check(tmp_path, [VOTED, GOT], top='properties = ["Nobody"]').gaps
-    assert "only in the initial state" in gap
+    assert "only in the initial state" in gap.text
 
 
 @pytest.mark.parametrize("key", ['"k" \\o ToString(1)', '"k" \\o "1"'])

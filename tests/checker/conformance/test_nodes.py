@@ -13,6 +13,7 @@ from comitia.checker.conformance.validation import load_validator
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
+from ...support import worded
 from .support import event, parcel, trace_of, validate
 
 SPECS = Path(__file__).parents[3] / "specs"
@@ -76,14 +77,15 @@ def test_a_guess_that_holds_for_some_events_only_warns() -> None:
     result = validate(trace_of(by("ann", OPEN_ANN), by("ann", OPEN_BOB), by("bob", SHUT_ANN)))
     assert result.verdict is Verdict.CONFORMS
     assert any(
-        "a node that differs from the argument `c`, the first in run.ndjson:3" in text for text in result.warnings
+        "a node that differs from the argument `c`, the first in run.ndjson:3" in text
+        for text in worded(result.warnings)
     )
 
 
 def test_nodes_that_the_parameter_never_names_are_not_compared() -> None:
     result = validate(trace_of(by("office", OPEN_ANN), by("office", SHUT_ANN)))
     assert result.verdict is Verdict.CONFORMS
-    assert not any("a node that differs" in text for text in result.warnings)
+    assert not any("a node that differs" in text for text in worded(result.warnings))
 
 
 def test_a_parameter_that_no_action_has() -> None:

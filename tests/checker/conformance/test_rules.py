@@ -12,6 +12,7 @@ from comitia.checker.commands.validate import validate as command
 from comitia.checker.conformance.batch import Judge, Progress
 from comitia.checker.conformance.replay import search, sweep
 
+from ...support import worded
 from .bank import BANK, MAPPING, OVERDRAWN, WAIVER, judge_run, write_run
 from .support import short_segments
 
@@ -105,7 +106,7 @@ def test_continue_lists_every_rule_and_a_folder_is_grouped_by_rule():
 
 def test_a_run_that_ends_too_early_is_inconclusive():
     result = judge_run("ann open; ann close")
-    assert (result.exit_code, result.warnings) == (
+    assert (result.exit_code, worded(result.warnings)) == (
         3,
         ("the run ends before `InBusiness` holds (Somebody has an account)",),
     )

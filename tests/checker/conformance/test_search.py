@@ -16,6 +16,7 @@ from comitia.checker.conformance.result import Result, Verdict
 from comitia.checker.conformance.trace import Trace
 from comitia.model.diagnostics import TraceError
 
+from ...support import worded
 from .support import event, parcel, trace_of, validate
 
 SEND_ANN = event("Send", {"way": {"#set": [parcel("ann", 1)]}}, c="ann", w=1)
@@ -166,13 +167,13 @@ def test_missing_arguments_are_chosen_by_the_search() -> None:
     trace = trace_of(event("Send", c="ann"), event("Open", {"door[ann]": "open"}), event("Deliver", {"stock[ann]": 5}))
     result = validate(trace)
     assert conforms(result)
-    assert any("`w` of Send is not given (line 2)" in warning for warning in result.warnings)
+    assert any("`w` of Send is not given (line 2)" in warning for warning in worded(result.warnings))
     assert not conforms(validate(trace_of(event("Send", c="ann"), event("Deliver", {"stock[ann]": 5}))))
 
 
 def test_a_wildcard_parameter_gives_no_warning() -> None:
     mapping = '[events]\nSend = { action = "Send", args = { w = "*" } }'
-    assert not [w for w in validate(trace_of(event("Send", c="ann")), mapping).warnings if "is not given" in w]
+    assert not [w for w in worded(validate(trace_of(event("Send", c="ann")), mapping).warnings) if "is not given" in w]
 
 
 def test_arguments_must_be_ones_that_next_can_choose() -> None:
@@ -304,7 +305,7 @@ def test_warnings() -> None:
         trace_of(OPEN_ANN, event("Ping"), event("Shut", c="ann"), event("Send", c="ann"), observed=["door", "stock"]),
         mapping,
     )
-    assert list(result.warnings) == [
+    assert list(worded(result.warnings)) == [
         "no event observes `way`",
         "1 event checks nothing, the first in line 3",
         "`w` of Send is not given (line 5): any value that fits will do;"

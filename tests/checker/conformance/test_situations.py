@@ -12,6 +12,7 @@ from comitia.checker.commands.test import test as run_suite
 from comitia.checker.commands.validate import validate
 from comitia.checker.conformance.batch import Judge
 
+from ...support import worded
 from .bank import BANK, MAPPING, OVERDRAWN, WAIVER, judge_run, write_run
 from .support import short_segments
 
@@ -117,7 +118,7 @@ def test_a_guessed_step_does_not_count(event, situation, follows, monkeypatch):
 
 def test_a_silent_step_does_not_count():
     result = judge_run("ann pay 1", '[silent]\nOpen = 1\n[situations]\nOpened.action = "Open"')
-    assert result.exercised.never == ["Opened"] and "leaves that step open" in result.warnings[-1]
+    assert result.exercised.never == ["Opened"] and "leaves that step open" in worded(result.warnings)[-1]
 
 
 def test_a_run_of_unknown_order_cannot_show_what_needs_the_order():
@@ -131,7 +132,10 @@ def test_a_run_of_unknown_order_cannot_show_what_needs_the_order():
 def test_a_condition_without_a_truth_value_gives_a_warning(condition, reason):
     result = judge_run("ann open; ann pay 3", f'[situations]\nOdd = {{ action = "Pay", when = "{condition}" }}')
     assert (result.exit_code, result.exercised.never) == (0, ["Odd"])
-    assert "`Odd` cannot be evaluated at run.ndjson:2" in result.warnings[0] and reason in result.warnings[0]
+    assert (
+        "`Odd` cannot be evaluated at run.ndjson:2" in worded(result.warnings)[0]
+        and reason in worded(result.warnings)[0]
+    )
 
 
 @pytest.mark.parametrize(

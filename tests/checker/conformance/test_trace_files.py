@@ -20,6 +20,7 @@ from comitia.model.source import Source
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ...support import worded
 from .support import event, header, validate
 
 ACTIONS = ["Open", "Shut", "Open"]
@@ -54,7 +55,7 @@ def test_the_intact_events_are_validated(data: bytes, events: int, warning: str 
     trace = read(data, tmp_path)
     assert len(trace.events) == events
     assert validate(trace).verdict is Verdict.CONFORMS
-    found = [text for text in validate(trace).warnings if "is truncated" in text or "zero bytes" in text]
+    found = [text for text in worded(validate(trace).warnings) if "is truncated" in text or "zero bytes" in text]
     assert any(warning in text for text in found) if warning else not found
 
 

@@ -89,12 +89,12 @@ def test_times_decide_the_order_only_where_they_contradict_the_lines(script, col
 )
 def test_times_that_cannot_be_trusted_cast_a_doubt(columns, cause):
     (doubt,) = orders_by_time(entries("p( p) q( q)", **columns)).doubts
-    assert doubt.label == "order time" and cause in doubt
+    assert doubt.label == "order time" and cause in doubt.text
 
 
 def test_the_start_of_a_call_that_is_written_whole_casts_a_doubt_if_it_goes_back():
     (doubt,) = orders_by_time(entries("q( q) p( p) q( q)", start=[0.2, 0.2, 0.1, 0.1, 0.5, 0.5])).doubts
-    assert "`start` goes back in line 3" in doubt
+    assert "`start` goes back in line 3" in doubt.text
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,8 @@ from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.model.diagnostics import InputError
 from comitia.model.structs import replace
 
+from ...support import worded
+
 EDIT = Edit("M.tla", "Vote")
 PASSED = CheckResult(Verdict.PASS, Stats(), "python")
 TARGET = SimpleNamespace(with_constants=lambda _: None)
@@ -47,7 +49,11 @@ def test_only_the_expected_result_of_a_model_counts_as_progress(case, monkeypatc
     models = Progress(SimpleNamespace(models=()), None, None)
     is_liveness = entry is LIVENESS
     failure = models.check(ProgressModel(entry, Uses(anywhere=frozenset({EDIT})), is_liveness), PASSED, None, None)
-    outcomes = {"passed": models.using(EDIT, is_liveness=is_liveness), "doubt": models.warnings, "failure": failure}
+    outcomes = {
+        "passed": models.using(EDIT, is_liveness=is_liveness),
+        "doubt": worded(models.warnings),
+        "failure": failure,
+    }
     assert [name for name, has_happened in outcomes.items() if has_happened] == [expected]
     assert failure is None or failure[0].verdict is not Verdict.PASS
     assert not models.using(EDIT, is_liveness=not is_liveness)

@@ -25,6 +25,8 @@ from comitia.checker.targets import loading
 from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import MemoryExhausted
 
+from ...support import worded
+
 MODULE = r"""---- MODULE Vote ----
 EXTENDS Naturals, FiniteSets
 CONSTANTS Node, Margin
@@ -282,7 +284,7 @@ def test_an_interrupted_hunt_is_no_pass(compiler, workers):
     with pytest.raises(Interrupted) as interrupt:
         run_check(find_target("vote/wide"), Request(workers=workers), Impatient())
     assert interrupt.value.result.verdict == "incomplete"
-    assert "hunt 1 of 2 did not finish" in interrupt.value.result.warnings[-1]
+    assert "hunt 1 of 2 did not finish" in worded(interrupt.value.result.warnings)[-1]
 
 
 @pytest.fixture
@@ -353,7 +355,7 @@ def test_a_stop_names_a_later_hunt_that_has_failed(monkeypatch):
     monkeypatch.setattr(hunts_ahead, "run_each", stop_after_a_failure_of_the_second)
     with pytest.raises(Interrupted) as interrupt:
         run_check(find_target("vote/wide"), Request(workers=2))
-    assert interrupt.value.result.warnings[-1].startswith("hunt 2 may have found a violation")
+    assert worded(interrupt.value.result.warnings)[-1].startswith("hunt 2 may have found a violation")
 
 
 @pytest.mark.parametrize(

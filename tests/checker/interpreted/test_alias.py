@@ -9,6 +9,7 @@ from comitia.checker.control.interface import Options
 from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.model import values
 
+from ...support import worded
 from .models import COUNTER, COUNTER_CONFIG, check, problem, simulate
 
 
@@ -103,9 +104,9 @@ def test_a_non_boolean_postcondition_is_an_error(tmp_path: Path, postcondition: 
 def test_a_violation_takes_precedence_over_the_postcondition(tmp_path: Path) -> None:
     result = after(tmp_path, "Limit = 4", "INVARIANT Small")
     assert (result.verdict, result.violated) == (Verdict.INVARIANT, "Small")
-    assert result.warnings == ("the postcondition Post is FALSE",)
+    assert worded(result.warnings) == ("the postcondition Post is FALSE",)
     failed = after(tmp_path, "Limit", "INVARIANT Small")
-    assert failed.violated == "Small" and "not a boolean" in failed.warnings[0]
+    assert failed.violated == "Small" and "not a boolean" in worded(failed.warnings)[0]
 
 
 def test_the_postcondition_is_checked_after_a_simulation(tmp_path: Path) -> None:

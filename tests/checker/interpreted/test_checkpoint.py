@@ -13,6 +13,7 @@ from comitia.checker.runs.checkpoints.header import FILE, header_hash
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 
+from ...support import worded
 from .models import COUNTER_CONFIG, WALK, WALK_CONFIG, check, problem, summarise, walk
 
 
@@ -103,7 +104,7 @@ def test_an_unwritable_checkpoint_is_a_warning_during_the_search(tmp_path: Path)
     (tmp_path / "file").write_text("")
     folder = tmp_path / "file" / "checkpoint"
     result = check(walk(tmp_path), options=Options(vacuity=False, checkpointing=Checkpointing(folder, minutes=0)))
-    assert result.verdict is Verdict.PASS and "no checkpoint can be written" in result.warnings[0]
+    assert result.verdict is Verdict.PASS and "no checkpoint can be written" in worded(result.warnings)[0]
     ended = check(walk(tmp_path), Limits(max_states=5), Options(checkpointing=Checkpointing(folder)))
     assert ended.error is not None and "no checkpoint can be written" in ended.error.message
 

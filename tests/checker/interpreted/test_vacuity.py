@@ -14,6 +14,7 @@ from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
+from ...support import worded
 from .models import check, problem
 
 SPECS = Path(__file__).parents[2] / "testdata" / "specs"
@@ -50,7 +51,7 @@ def warnings(folder: Path, invariants: str = "", options: Options | None = None)
     model = problem(folder, CONFIG + invariants, MODULE)
     result = check(model, options=options or Options())
     assert result.verdict is Verdict.PASS
-    return [warning.replace(f"{folder}/", "") for warning in result.warnings]
+    return [warning.replace(f"{folder}/", "") for warning in worded(result.warnings)]
 
 
 def test_actions_and_their_conjuncts(tmp_path: Path) -> None:
@@ -70,7 +71,7 @@ def test_actions_and_their_conjuncts(tmp_path: Path) -> None:
 def test_a_constraint_that_excludes_every_first_step(tmp_path, engine, section, bound, is_named):
     model = problem(tmp_path, f"{CONFIG}{section} Bound", MODULE.replace("====", f"Bound == {bound}\n===="))
     expected = "only initial states were explored: no step reaches another state within Bound"
-    assert (engine.check(model, Limits(), Options()).warnings[0] == expected) is is_named
+    assert (worded(engine.check(model, Limits(), Options()).warnings)[0] == expected) is is_named
 
 
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()])
@@ -89,7 +90,7 @@ TypeOK == x \\in 0..9
 """
     model = problem(tmp_path, "INIT Init NEXT Next INVARIANT TypeOK", module)
     place = f"{tmp_path}/Changes.tla:6:1"
-    assert engine.check(model).warnings == (f"the action Vote ({place}) never changed a variable",)
+    assert worded(engine.check(model).warnings) == (f"the action Vote ({place}) never changed a variable",)
 
 
 @pytest.mark.pinned
@@ -109,7 +110,7 @@ CopyChanges == (n' = x \/ n' = n + 0) /\ UNCHANGED <<x, y>>
 Next == Count \/ Blocked \/ Copy \/ CopyByCall \/ Compute \/ CopyChanges
 ====
 """
-    found = engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings
+    found = worded(engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings)
     assert [warning.split()[2] for warning in found if "never changed" in warning] == ["Compute"]
 
 
@@ -180,7 +181,7 @@ Again == x \\in 0..Limit
 def test_invariants_that_follow_from_types(tmp_path: Path, limit: int, invariants: str, expected: list[str]) -> None:
     config = f"CONSTANT Limit = {limit}\nINIT Init NEXT Next INVARIANTS {invariants}"
     result = check(problem(tmp_path, config, TYPED))
-    found = [warning.replace(f"{tmp_path}/", "") for warning in result.warnings]
+    found = [warning.replace(f"{tmp_path}/", "") for warning in worded(result.warnings)]
     assert result.verdict is Verdict.PASS and len(found) == len(expected), found
     assert all(warning.startswith(start) for warning, start in zip(found, expected, strict=True)), found
 
@@ -190,7 +191,7 @@ def test_the_number_of_warnings_is_limited(tmp_path: Path) -> None:
     module = MODULE.replace("Next ==", "\n".join([*actions, "Next =="])).replace(
         "Inc \\/ Jump", " \\/ ".join(["Inc", *(f"A{i}" for i in range(30)), "Jump"])
     )
-    found = check(problem(tmp_path, CONFIG, module)).warnings
+    found = worded(check(problem(tmp_path, CONFIG, module)).warnings)
     assert len(found) == 21 and found[-1] == "14 more warnings of this kind; --coverage shows all"
 
 
@@ -201,7 +202,9 @@ def test_implications_in_large_definitions_are_found(tmp_path: Path) -> None:
         "TypeOK ==", f"Large(a) == a > 10 => {terms} > 0\nCalls == Large(x) /\\ Large(x + 1)\nTypeOK =="
     )
     result = check(problem(tmp_path, CONFIG + "INVARIANT Calls", module))
-    assert any("in Calls, the left side of `=>` was never TRUE: `a > 10`" in warning for warning in result.warnings)
+    assert any(
+        "in Calls, the left side of `=>` was never TRUE: `a > 10`" in warning for warning in worded(result.warnings)
+    )
 
 
 def test_the_warnings_can_be_turned_off(tmp_path: Path) -> None:
@@ -218,7 +221,7 @@ def test_an_incomplete_search_gives_no_warnings(tmp_path: Path) -> None:
 def test_enabled_does_not_count_as_a_step(tmp_path: Path) -> None:
     module = MODULE.replace("Tried ==", "Able == ENABLED Blocked \\/ x >= 0\nTried ==")
     result = check(problem(tmp_path, CONFIG + "INVARIANT Able", module))
-    assert any("Blocked" in warning for warning in result.warnings)
+    assert any("Blocked" in warning for warning in worded(result.warnings))
 
 
 def test_implications_under_enabled_are_ignored() -> None:
@@ -245,7 +248,7 @@ Next == Step
 ====
 """
     result = check(problem(tmp_path, "INIT Init NEXT Next", module))
-    (warning,) = result.warnings
+    (warning,) = worded(result.warnings)
     assert result.verdict is Verdict.PASS and "y is both assigned and UNCHANGED" in warning
 
 
@@ -264,7 +267,7 @@ Next == \\E p \\in {1, 2, 3} : Try(p)
 def test_an_except_that_finds_no_field_or_argument(tmp_path: Path, engine: Engine) -> None:
     model = problem(tmp_path, "INIT Init NEXT Next", MISSPELT)
     result = engine.check(model, Limits(), None, Options())
-    assert [warning.replace(f"{tmp_path}/", "") for warning in result.warnings] == [
+    assert [warning.replace(f"{tmp_path}/", "") for warning in worded(result.warnings)] == [
         "EXCEPT had no effect, because there is no such field or argument: `!.trys = @ + 1` (Misspelt.tla:5:30)",
         "EXCEPT had no effect, because there is no such field or argument: `![p] = TRUE` (Misspelt.tla:5:82)",
     ]
@@ -302,7 +305,7 @@ def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
     """
     model = problem(tmp_path, "CONSTANTS Dropped = {} Most = 0 INIT Init NEXT Next", GUARDS)
     result = engine.check(model, Limits(), None, Options())
-    assert [warning.replace(f"{tmp_path}/", "") for warning in result.warnings] == [
+    assert [warning.replace(f"{tmp_path}/", "") for warning in worded(result.warnings)] == [
         "the action Again (Guards.tla:10:1) was never enabled: `Below(x, Most)` (Guards.tla:10:25) was never TRUE",
         "the action Both (Guards.tla:11:1) was never enabled: the sets that it chooses from were always empty",
         "the action Late (Guards.tla:12:1) was never enabled: `i > 7` (Guards.tla:9:23) was never TRUE",
@@ -341,7 +344,7 @@ Next == x' = (x + 1) % 3 \\/ {disjuncts}
 ====
 """
     result = engine.check(problem(tmp_path, "INIT Init NEXT Next CONSTANT Zero = 0", module), Limits(), None, Options())
-    told = [re.sub(r" \([^ ]*:\d+:\d+\)", "", warning) for warning in result.warnings]
+    told = [re.sub(r" \([^ ]*:\d+:\d+\)", "", warning) for warning in worded(result.warnings)]
     assert "x is both assigned and UNCHANGED" in told.pop(0)
     assert [warning.partition("enabled: ")[2] for warning in told] == [
         f"{reason} {'were' if ', `' in reason else 'was'} never TRUE" for reason in REASONS.values()
@@ -357,5 +360,5 @@ def test_a_pruned_subset_of_the_wrong_size_satisfies_no_guard(tmp_path: Path, en
     )
     module = f"---- MODULE M ----\nEXTENDS Integers, FiniteSets\nVARIABLE x\nInit == x = {{}}\n{actions}"
     module += "Next == A0 \\/ A1 \\/ A2 \\/ A3 \\/ UNCHANGED x\n===="
-    found = engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings
+    found = worded(engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings)
     assert [re.findall("`(.*?)`", one) for one in found] == [*([one] for one in guards[:3]), [r"5 \in t", r"6 \in t"]]

@@ -12,6 +12,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 
 from ...campaigns.renamings import BUGS, compare
+from ...support import worded
 from ..compiled.support import make_model
 
 QUEUE = r"""
@@ -94,8 +95,8 @@ def test_a_formula_beyond_the_limits_drops_the_set(tmp_path, monkeypatch, limit,
     monkeypatch.setattr(orbits, limit, 2)
     result = check(tmp_path, InterpretedEngine(), "Served")
     assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 6)
-    assert "is not used for Node" in result.warnings[0]
-    assert f"more than {reason}" in result.warnings[0]
+    assert "is not used for Node" in worded(result.warnings)[0]
+    assert f"more than {reason}" in worded(result.warnings)[0]
 
 
 @pytest.mark.pinned

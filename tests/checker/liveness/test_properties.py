@@ -11,6 +11,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import EvaluationError
 
+from ...support import worded
 from ..interpreted import models
 from .cases import FAILS, HOLDS, OTHERS, lift
 
@@ -130,7 +131,7 @@ def test_the_lasso_of_a_liveness_property_without_fairness(tmp_path: Path) -> No
     found = result.counterexample
     assert found is not None
     assert (len(found.steps), found.loop, found.is_stuttering) == (1, 0, True)
-    assert result.warnings == (
+    assert worded(result.warnings) == (
         "Prop0: the specification has no fairness condition, so any behaviour may stutter for ever",
     )
 
@@ -165,7 +166,7 @@ def test_an_evaluation_error_in_a_property(formula: str, steps: int, tmp_path: P
 @pytest.mark.parametrize("formula", [r"\A n \in 1..0 : <>(floor = n)", "<>TRUE", "floor = 1 ~> TRUE"])
 def test_a_trivially_true_property_gets_a_warning(formula: str, tmp_path: Path) -> None:
     warning = "Prop0: nothing can violate it, whatever the states are; does it quantify over an empty set?"
-    assert check(tmp_path, "Weak", formula).warnings == (warning,)
+    assert worded(check(tmp_path, "Weak", formula).warnings) == (warning,)
     assert check(tmp_path, "Weak", "<>(floor = 1)").warnings == ()
 
 
@@ -173,7 +174,7 @@ def test_a_limited_search_checks_the_states_it_found(tmp_path: Path) -> None:
     problem = load_problem(lift(tmp_path, "Weak", ["[]<>(floor = 0)"]))
     result = InterpretedEngine().check(problem, Limits(max_states=2))
     assert result.verdict is Verdict.INCOMPLETE
-    assert "Prop0: checked only on the states found before the search was stopped" in result.warnings
+    assert "Prop0: checked only on the states found before the search was stopped" in worded(result.warnings)
     problem = load_problem(lift(tmp_path, "Bare", ["[](floor # 0 => []FALSE)"]))
     result = InterpretedEngine().check(problem, Limits(max_states=2))
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
@@ -184,7 +185,7 @@ def test_a_postcondition_is_reported_after_temporal_properties(tmp_path: Path) -
     assert check(tmp_path, "Weak", "[]<>(floor = 1)", statements=statements).violated == "Done"
     result = check(tmp_path, "Weak", "[]<>(floor = 0)", statements=statements)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
-    assert "the postcondition Done is FALSE" in result.warnings
+    assert "the postcondition Done is FALSE" in worded(result.warnings)
 
 
 def test_a_deadlock_is_reported_before_temporal_properties(tmp_path: Path) -> None:

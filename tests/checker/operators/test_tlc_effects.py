@@ -22,6 +22,8 @@ from comitia.checker.control.interface import Checkpointing, Limits, Options
 from comitia.checker.targets.catalog import find_target
 from comitia.model.structs import replace
 
+from ...support import worded
+
 HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
 DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
 ENGINES = ["interpreted", "compiled"]
@@ -306,7 +308,7 @@ def test_a_search_that_the_specification_stops_says_so(run):
     warning = 'TLCSet("exit", TRUE) stopped the search with 1 of its states unexplored'
     assert warning in run(CASES["budgeted"])[1]
     result = api.check("M.tla", engine="interpreted")
-    assert (result.passed, result.exit_code, result.warnings) == (False, 3, (warning,))
+    assert (result.passed, result.exit_code, worded(result.warnings)) == (False, 3, (warning,))
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -315,7 +317,7 @@ def test_a_postcondition_decides_a_search_that_the_specification_stops(tmp_path,
     body = f'{CASES["budgeted"].body}\nAccepted == TLCGet("stats").diameter >= {length}'
     Case(body, "CONSTRAINT Budget POSTCONDITION Accepted", code).write(tmp_path)
     result = api.check(tmp_path / "M.tla", engine=engine)
-    assert result.exit_code == code and "1 of its states unexplored" in result.warnings[0]
+    assert result.exit_code == code and "1 of its states unexplored" in worded(result.warnings)[0]
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -381,7 +383,7 @@ def test_a_check_that_continues_repeats_no_effect(tmp_path, capfd, engine, searc
     request = api.Request(engine, options=Options(keep_going=True, search=search))
     result = api.run_check(find_target(str(tmp_path / "M.tla")), request)
     assert tuples(capfd.readouterr().err) == "<<0>> <<6, 6>>"
-    assert any("Odd was not evaluated after" in one for one in result.warnings)
+    assert any("Odd was not evaluated after" in one for one in worded(result.warnings))
 
 
 @pytest.mark.parametrize(
@@ -482,7 +484,9 @@ def test_an_extension_that_differs_from_tlc_is_named(run, formula, code, message
     Path("M.tla").write_text(f"---- MODULE M ----\nEXTENDS Integers, Sequences, TLC, TLCExt\n{body}\n====")
     Path("M.cfg").write_text("")
     result = api.run_check(find_target("M.tla"), api.Request("interpreted"))
-    said = "".join(one for one in (str(result.error), *result.warnings) if re.search("TLCCache|AssertError", one))
+    said = "".join(
+        one for one in (str(result.error), *worded(result.warnings)) if re.search("TLCCache|AssertError", one)
+    )
     assert (result.exit_code, bool(said)) == (code, bool(message)) and message in said
 
 

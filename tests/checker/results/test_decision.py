@@ -1,5 +1,7 @@
 """Tests the decision on a result against a table of its rules."""
 
+from collections import Counter
+
 import pytest
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.results.decision import by_option, combined_code, decide, read_labels
@@ -7,7 +9,7 @@ from comitia.checker.results.exercised import Exercised
 from comitia.checker.results.outcome import Outcome
 from comitia.checker.results.signs import Signs, Transition
 from comitia.model.structs import replace
-from comitia.model.warning_kinds import Notice, WarningKind
+from comitia.model.warning_kinds import Doubt, Notice, WarningKind
 
 DOUBT = Notice(WarningKind.UNTESTED, "a doubt", "Served")
 OTHER = Notice(WarningKind.UNTESTED, "another doubt", "ServedTwice")
@@ -38,7 +40,7 @@ FALLBACK = Notice(WarningKind.FALLBACK, "interpreted")
 def test_only_open_warnings_withhold_a_pass(code, warnings, options, expected):
     decision = decide(code, warnings, **options)
     assert (decision.exit_code, decision.verdict, decision.reasons) == expected
-    assert sorted([*decision.reasons, *decision.advice, *decision.accepted]) == sorted(set(warnings))
+    assert Counter([*decision.reasons, *decision.advice, *decision.accepted]) == Counter(set(warnings))
 
     outcome = Outcome("test", "passed", "pass", "", None, 0.0).with_decision(decision, by_option)
     assert (outcome.has_failed, outcome.verdict) == (bool(decision.reasons), decision.verdict or "pass")
@@ -114,3 +116,8 @@ def test_no_sign_of_harm_is_lost_when_hunts_are_combined():
     for other in (Signs(met_probes={1: step}), Signs(Transition(("deeper",)), 5, met_probes={1: step})):
         expected = replace(harmful, met_probes={0: step, 1: step})
         assert harmful.combined_with(other) == other.combined_with(harmful) == expected
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_advice_with_the_same_text_does_not_hide_a_doubt(order):
+    assert decide(0, [ADVICE, ADVICE.as_doubt(Doubt.SLIP)][::order]).doubts == ("slip Send",)

@@ -10,7 +10,7 @@ import pytest
 from comitia.checker.report import terminal
 from comitia.checker.targets.expected_warnings import count_topics, topics_table
 
-from ...support import run
+from ...support import run, worded
 
 ENGINES = ["interpreted", "compiled"]
 PLAIN = "\\* ACCEPT empty formulas\nINIT Init NEXT Next CHECK_DEADLOCK FALSE "
@@ -195,7 +195,7 @@ Again == WF_vars(Next)""",
 
 def test_warnings_about_properties_come_first():
     write(r"Next == x = 5 /\ UNCHANGED vars", PLAIN)
-    first, second = check(invariants=["x = 5 => y = 1"]).warnings
+    first, second = worded(check(invariants=["x = 5 => y = 1"]).warnings)
     assert "left side" in first and "never enabled" in second
 
 
@@ -227,7 +227,7 @@ def test_declaring_a_model_value():
     write(
         COUNTER + "CONSTANT Cars\nInv == x < 3", PLAIN + "INVARIANT Inv CONSTANTS car1 = car1 car2 = car2 Cars = {car1}"
     )
-    (warning,) = check().warnings
+    (warning,) = worded(check().warnings)
     assert "has no constant `car2`" in warning
     recorded = [f"module M has no constant `{name}`" for name in ("car1", "car2")]
     Path("models.toml").write_text(f"{SUITE}warnings.other = {recorded}\n")

@@ -8,6 +8,8 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.finite import Encoder
 
+from ...support import worded
+
 COUNTER = r"""VARIABLE x
 Init == x = 0
 Add(d) == x' = x + d
@@ -58,7 +60,7 @@ def test_a_bounded_pass_is_incomplete(write):
 def test_a_model_whose_behaviours_all_end_passes(write):
     assert check(write(COUNTER, "CONSTRAINT Small"), 9).passed
     empty = check(write(COUNTER.replace("x = 0", "x \\in {}")))
-    assert empty.warnings == ("nothing was checked: no state satisfies the initial predicate",)
+    assert worded(empty.warnings) == ("nothing was checked: no state satisfies the initial predicate",)
 
 
 def test_invariants_are_checked_outside_the_constraints(write):

@@ -9,6 +9,7 @@ from comitia.model.diagnostics import UnsupportedError
 from comitia.model.problem import NamedExpr
 from comitia.model.values import show
 
+from ...support import worded
 from ..interpreted.support import problem_of
 
 PROVED, REFUTED, ERROR, UNDECIDED = Answer.PROVED, Answer.REFUTED, Answer.ERROR, Answer.UNDECIDED
@@ -120,7 +121,7 @@ Safe == x < y + 1
     assert len(result.obligations) == 3 + 3 * 3 + 1
     assert [(one.goal, one.lemma, one.action) for one in result.failures] == [(Goal.CONSECUTION, "Below", "Jump")]
     assert result.failures[0].counterexample.steps[1].action == "Jump"
-    assert result.warnings == ("Idle is not enabled in any state that satisfies the invariant",)
+    assert worded(result.warnings) == ("Idle is not enabled in any state that satisfies the invariant",)
 
 
 def test_a_counterexample_is_small(prove):

@@ -15,7 +15,7 @@ from comitia.checker.symbolic import audit, solver
 from comitia.checker.symbolic.anysize import schedule, search, terms
 from comitia.model.gc_pause import gc_paused
 
-from ...support import needs
+from ...support import needs, worded
 
 pytestmark = pytest.mark.usefixtures("without_cross_check")
 
@@ -84,7 +84,7 @@ def test_a_lemma_uses_only_the_premises_that_it_names(prove, statements, left):
 )
 def test_no_statement_proves_a_false_lemma(prove, statements, lemmas, warning):
     proof = prove(statements, rf"Types /\ {lemmas}")
-    assert ("Low", "Add") in open_in(proof) and warning in "".join(proof.warnings)
+    assert ("Low", "Add") in open_in(proof) and warning in "".join(worded(proof.warnings))
 
 
 def test_a_lemma_alone_does_not_prove_the_invariant(prove):
@@ -175,7 +175,7 @@ def test_a_recheck_needs_the_second_solver_to_agree(prove, monkeypatch, any_size
     real = audit.is_confirmed
     monkeypatch.setattr(audit, "is_confirmed", lambda _, options: real("(assert true)", options))
     proof = prove(any_size=any_size, recheck=True)
-    assert proof.exit_code == 3 and audit.UNCONFIRMED in proof.report + "".join(proof.warnings)
+    assert proof.exit_code == 3 and audit.UNCONFIRMED in proof.report + "".join(worded(proof.warnings))
 
 
 @pytest.mark.parametrize("any_size", [False, True])

@@ -4,6 +4,8 @@ import comitia
 import pytest
 from comitia.checker.symbolic.anysize import schedule
 
+from ...support import worded
+
 pytestmark = pytest.mark.usefixtures("without_cross_check")
 
 
@@ -66,7 +68,7 @@ def test_an_application_can_use_the_parameters_of_an_action(tmp_path, argument, 
 
 def test_a_lemma_cannot_be_applied_to_prove_itself(tmp_path):
     proof = prove(tmp_path, SUBSETS % ("{}", r"LEMMA \A k \in Node : Rest!(k) => Rest!(k)"), lemmas=["Rest"])
-    assert any("Rest must precede Rest" in warning for warning in proof.warnings)
+    assert any("Rest must precede Rest" in warning for warning in worded(proof.warnings))
 
 
 def test_an_open_consequence_is_reported_once(tmp_path):
@@ -114,7 +116,7 @@ def test_a_hidden_definition_is_an_unknown_function_of_its_arguments(tmp_path, g
 def test_a_hidden_definition_depends_on_the_variables_that_it_reads(tmp_path):
     proof = prove(tmp_path, LOGS % ("limit - 1", "TRUE", "HIDE DEF Small, Large, Smal\nLEMMA Types /\\ Next => All'"))
     assert open_goals(proof) == [("All", "Lower")]
-    assert any("`Smal`, which is no definition" in warning for warning in proof.warnings)
+    assert any("`Smal`, which is no definition" in warning for warning in worded(proof.warnings))
 
 
 PAIRS = r"""VARIABLE pairs

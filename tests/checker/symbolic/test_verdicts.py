@@ -6,6 +6,8 @@ from comitia.checker.symbolic.anysize import schedule, search
 from comitia.checker.symbolic.checks import cross_check, strategy
 from comitia.checker.symbolic.solver import SolverOptions
 
+from ...support import worded
+
 
 @pytest.fixture
 def prove(tmp_path):
@@ -100,7 +102,7 @@ FEW = "x = {}", r"\E n \in Node : x' = x \cup {n}", r"x \subseteq Node /\ \A i, 
 def test_a_failed_proof_is_refuted_at_another_size(prove):
     proof = prove(*FEW, any_size=True)
     assert (proof.verdict, len(proof.trace)) == ("refuted", 2)
-    assert proof.warnings == ("this was found with --constant 'Node = {a, b, b1, b2}'",)
+    assert worded(proof.warnings) == ("this was found with --constant 'Node = {a, b, b1, b2}'",)
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ import pytest
 from comitia.checker.symmetry import proof, refutation
 
 from ...campaigns.disk_search import on_disk
+from ...support import worded
 from ..interpreted.models import write_model
 
 MODULE = r"""---- MODULE Upgrade ----
@@ -76,7 +77,7 @@ def test_a_large_constant_that_orders_the_values_drops_their_set(tmp_path, monke
     monkeypatch.setattr(proof, "MAX_LARGE_ELEMENTS", elements)
     result = check(tmp_path, f"{ranking}[n] # 3")
     assert result.violated == "Stays"
-    assert ("may single out" if elements == 10 else "singles out") in result.warnings[0]
+    assert ("may single out" if elements == 10 else "singles out") in worded(result.warnings)[0]
 
 
 @pytest.mark.pinned
@@ -86,7 +87,7 @@ def test_a_large_constant_that_orders_the_values_drops_their_set(tmp_path, monke
 def test_a_constant_of_new_strings_or_of_infinite_size_drops_its_set(tmp_path, condition):
     result = check(tmp_path, condition)
     assert result.violated == "Stays"
-    assert "may single out" in result.warnings[0]
+    assert "may single out" in worded(result.warnings)[0]
 
 
 @pytest.mark.parametrize(
@@ -102,7 +103,7 @@ def test_a_harmless_choice_keeps_the_symmetry(tmp_path, monkeypatch, condition, 
     monkeypatch.setattr(proof, "MAX_LARGE_ELEMENTS", elements)
     result = check(tmp_path, condition)
     assert (result.verdict, result.distinct) == ("pass", 76)
-    assert not [warning for warning in result.warnings if "SYMMETRY" in warning]
+    assert not [warning for warning in worded(result.warnings) if "SYMMETRY" in warning]
 
 
 @pytest.mark.pinned
@@ -134,7 +135,7 @@ def test_a_large_constant_that_is_computed_drops_its_set(tmp_path, monkeypatch, 
     monkeypatch.setattr(proof, "MAX_STEPS", 100)
     monkeypatch.setattr(proof, "MAX_LARGE_STEPS", 100)
     result = check_votes(tmp_path, definition, invariant, nodes="a, b")
-    assert "may single out" in result.warnings[0]
+    assert "may single out" in worded(result.warnings)[0]
 
 
 @pytest.mark.pinned
@@ -168,7 +169,7 @@ def test_a_deep_violation_is_found(tmp_path, condition):
 @pytest.mark.pinned
 def test_a_violation_beside_the_path_has_its_actions(tmp_path):
     result = check(tmp_path, f"ready # {{}} \\/ {NTH}", "TRUE")
-    assert "hides this counterexample" in result.warnings[-1]
+    assert "hides this counterexample" in worded(result.warnings)[-1]
     assert [step.action for step in result.trace[1:7]] == [*["Ready"] * 5, "Advance"]
 
 
@@ -182,7 +183,7 @@ def test_a_violation_behind_a_deep_asymmetry_is_found(tmp_path):
 def test_an_error_in_a_permuted_state_is_left_to_the_unreduced_search(tmp_path):
     result = check(tmp_path, "TRUE", f"{LAST_IS_READY} /\\ <<>>[stage]")
     assert result.verdict == "error"
-    assert result.warnings[0].startswith("SYMMETRY All hides")
+    assert worded(result.warnings)[0].startswith("SYMMETRY All hides")
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from comitia.checker.runs.run import Run
 from comitia.checker.symmetry import refutation
 
 from ...campaigns.symmetry import WRONG, run_case
-from ...support import run
+from ...support import run, worded
 from ..interpreted.models import problem, write_model
 
 MODULE = r"""---- MODULE Counter ----
@@ -96,17 +96,20 @@ def test_a_harmless_choice_is_assumed_for_safety_and_dropped_for_liveness(tmp_pa
     safety = check(tmp_path, DECLARED, FIRST_OF_ITS_KIND)
     assert "proved for Data; assumed for Node: `CHOOSE m" in safety.report
     liveness = check(tmp_path, DECLARED + "PROPERTY Moves", FIRST_OF_ITS_KIND)
-    assert "is not used for Node: temporal properties need a proved symmetry" in liveness.warnings[0]
+    assert "is not used for Node: temporal properties need a proved symmetry" in worded(liveness.warnings)[0]
 
 
 def test_a_refuted_set_is_dropped_unless_it_is_trusted(tmp_path):
     dropped = check(tmp_path, DECLARED + "INVARIANT Bits", "x[a] = 0")
     assert dropped.distinct == 8
-    assert "is not used for Node: Flip tells the values {a, b} apart, through `a` (" in dropped.warnings[0]
+    assert "is not used for Node: Flip tells the values {a, b} apart, through `a` (" in worded(dropped.warnings)[0]
     trusted = check(tmp_path, DECLARED + "INVARIANT Bits", "x[a] = 0", symmetry="trust")
     assert trusted.distinct == 2
-    assert "up to 6 times as many states; `--symmetry trust` keeps it" in dropped.warnings[0]
-    assert "may give a wrong verdict for Node" in trusted.warnings[0] and "--symmetry" not in trusted.warnings[0]
+    assert "up to 6 times as many states; `--symmetry trust` keeps it" in worded(dropped.warnings)[0]
+    assert (
+        "may give a wrong verdict for Node" in worded(trusted.warnings)[0]
+        and "--symmetry" not in worded(trusted.warnings)[0]
+    )
 
 
 def test_a_quantified_property_gets_the_unreduced_verdict(tmp_path):
@@ -158,7 +161,7 @@ def test_what_only_the_sample_has_met_counts_for_no_vacuity_warning(tmp_path, co
 
 def test_a_set_of_mixed_types_is_dropped(tmp_path):
     result = check(tmp_path, DECLARED.replace("{d, e}", "{D_1, e}") + "INVARIANT Bits")
-    assert "is not used for Data: it exchanges model values of different types" in result.warnings[0]
+    assert "is not used for Data: it exchanges model values of different types" in worded(result.warnings)[0]
 
 
 def test_a_checkpoint_resumes_with_the_symmetry_that_it_was_made_with(tmp_path):

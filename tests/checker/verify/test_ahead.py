@@ -19,6 +19,8 @@ from comitia.impl.hotstuff import HotStuffCore
 from comitia.impl.raft import RaftCore
 from comitia.model.warning_kinds import Notice, WarningKind
 
+from ...support import worded
+
 pytestmark = pytest.mark.pinned
 
 
@@ -177,7 +179,7 @@ def test_a_message_that_only_a_child_has_seen_counts_as_sent(disturbed, monkeypa
     subclass.added = added
     disturbed(sent.add)
     report = stages.Stages(bundled_folder("hotstuff"), subclass, None, workers=2).run()
-    assert report.result.warnings == ("unsent 4",) and sent == {1}
+    assert worded(report.result.warnings) == ("unsent 4",) and sent == {1}
 
 
 def test_the_parent_learns_of_a_kind_of_message_that_a_child_meets_first(disturbed):

@@ -40,6 +40,8 @@ from comitia.model.problem import Problem
 from comitia.model.structs import replace
 from comitia.model.values.itf import to_itf
 
+from ...support import worded
+
 Fields = dict[str, Any]
 CPU_SECONDS = 20
 LIMITS = Limits(max_states=20_000)
@@ -84,7 +86,7 @@ def interpreted(folder: Path) -> Fields:
 
 
 def warnings_of(result: CheckResult) -> str:
-    return "\n".join(sorted(result.warnings))
+    return "\n".join(sorted(worded(result.warnings)))
 
 
 def hash_of(text: str) -> str:

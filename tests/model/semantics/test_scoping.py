@@ -6,6 +6,7 @@ import pytest
 from comitia.model.diagnostics import SemanticError
 from comitia.model.semantics import ir
 
+from ...support import worded
 from .shapes import definition, resolved
 
 REFUSED = {
@@ -116,7 +117,7 @@ def test_conflict_between_extended_modules() -> None:
         resolved("EXTENDS A, B", A="x == 1", B="VARIABLE x")
     module = resolved("EXTENDS A, B\ny == x", A="x == 1", B="x == 2")
     assert module.definitions["y"].body.target.module == "A"  # type: ignore[union-attr]
-    assert "comes from two extended modules" in module.warnings[0]
+    assert "comes from two extended modules" in worded(module.warnings)[0]
 
 
 @pytest.mark.parametrize(("own", "imported"), [("x == 1", "THEOREM x == TRUE"), ("THEOREM x == TRUE", "x == 1")])

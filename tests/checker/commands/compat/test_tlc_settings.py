@@ -44,7 +44,7 @@ def test_properties():
 
 @pytest.mark.parametrize("option", ["-Dtlc2.TLC.stopafter", f"-D{jvm.QUEUE}=tlc2.tool.queue.StateDeque"])
 def test_a_misspelt_property_gets_a_warning(option):
-    assert f"{option} has no effect" in next(jvm.split_jvm_options([option])[0].warnings())
+    assert f"{option} has no effect" in next(jvm.split_jvm_options([option])[0].warnings()).text
 
 
 def test_properties_of_the_environment(monkeypatch):

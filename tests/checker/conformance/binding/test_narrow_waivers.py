@@ -11,6 +11,7 @@ from comitia.checker.conformance.mapping import MappingError
 from comitia.checker.conformance.result import Verdict
 
 from ....protocols.pbft_events import SPEC, log, written
+from ....support import worded
 from ..small_specs import small_subject, small_trace, small_validator
 
 STEPS = r"""VARIABLE x
@@ -187,5 +188,5 @@ def test_an_empty_at_end_gets_a_warning_and_keeps_the_check(folder):
     Path("m.toml").write_text(f'extends = "{SPEC}"\nat_end = []')
     result = judge(DECIDED)
     assert result.exit_code == 0 and [warning.kind.key for warning in result.warnings] == ["emptied_list"]
-    assert "`at_end` (m.toml:2:1) has no effect" in result.warnings[0]
+    assert "`at_end` (m.toml:2:1) has no effect" in worded(result.warnings)[0]
     assert judge("pp a 0 x").exit_code == 3

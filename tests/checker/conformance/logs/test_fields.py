@@ -8,6 +8,7 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.conformance.batch import Judge
 
+from ....support import worded
 from ..support import SHORT_RUNS, TESTDATA
 
 LOCK = TESTDATA / "cases" / "lock" / "Lock.tla"
@@ -218,7 +219,7 @@ def test_a_root_needs_json():
 
 def test_the_hint_for_a_partial_match_gives_a_pattern_that_works():
     lines = ['{"msg": "starting on 80"}', GRANTED]
-    assert 'as with "*starting on *"' in lock('ignore = ["starting on *"]', *lines).warnings[0]
+    assert 'as with "*starting on *"' in worded(lock('ignore = ["starting on *"]', *lines).warnings)[0]
     assert lock('ignore = ["*starting on *"]', *lines).exit_code == 0
 
 

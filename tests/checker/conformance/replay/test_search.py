@@ -13,6 +13,7 @@ from comitia.checker.conformance.replay.precedence import Precedence
 from comitia.checker.conformance.result import Verdict
 from comitia.model.diagnostics import SpecError
 
+from ....support import worded
 from ..small_specs import small_trace, small_validator
 from ..support import short_segments
 from .dials import SPEC, Rules, batches, predecessors
@@ -220,7 +221,7 @@ def test_an_error_is_the_verdict_only_if_no_behaviour_matches(mapping, first, is
             result = validator.validate(batches(trace, True) if is_divided else trace, explained=False)
         assert result.verdict is verdict
         assert x or (result.refused.seq, result.error.span.source.path.name) == (1, "Small.tla")
-        assert any("cannot be evaluated" in warning for warning in result.warnings) == bool(x)
+        assert any("cannot be evaluated" in warning for warning in worded(result.warnings)) == bool(x)
 
 
 def test_an_error_is_no_refusal_unless_an_argument_of_the_event_causes_it(tmp_path, monkeypatch):
