@@ -13,7 +13,7 @@ import asyncio
 import math
 import os
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
@@ -50,6 +50,7 @@ from .members.operations import (
     Failures,
     signed_failures,
 )
+from .network.acquaintance import Acquaintance
 from .network.caller import Caller
 from .network.link import Link
 from .network.requests import Kind, Status
@@ -136,7 +137,7 @@ class _Replica(Caller):
     """A connection to one replica."""
 
     def __init__(self, client: ByzantineClient, dest: str) -> None:
-        super().__init__(client.identity, dest)
+        super().__init__(client.identity, dest, client.acquaintances[dest])
         self._client = client
 
     async def ask(self, kind: Kind, body: bytes, deadline: float) -> bytes:
@@ -179,6 +180,7 @@ class ByzantineClient:
         self.nodes = dict(nodes)
         self.timeout = timeout
         self.identity = client_identity(cluster, tls, first_revision)
+        self.acquaintances: dict[str, Acquaintance] = defaultdict(Acquaintance)
         self._title = title
         self._config = config
         self._asks_all = asks_all
@@ -580,7 +582,7 @@ class ByzantineClient:
         if self._count_connections() == len(self.nodes):
             self._other = None
             return False
-        refusals = [link.reason for link in self._links.values() if link.is_superseded]
+        refusals = [link.superseded for link in self._links.values() if link.superseded is not None]
         is_refused = len(refusals) >= self._config.witness
         # No call may fail for the lack of a file that has arrived since the last reading.
         would_fail = is_refused and any(not call.result.done() for call in (*self._sent_calls(), *self._bundler.queue))
@@ -595,8 +597,9 @@ class ByzantineClient:
         if other is not None and other.is_successor:
             self._fail_calls(other.error)
         elif is_refused:
-            keeps_leases = sum(link.keeps_leases for link in self._links.values()) >= self._config.witness
-            self._fail_calls(partial(ClusterReplaced, refusals[0], keeps_leases=keeps_leases))
+            keeps_leases = sum(refusal.keeps_leases for refusal in refusals) >= self._config.witness
+            is_final = sum(refusal.is_final for refusal in refusals) >= self._config.witness
+            self._fail_calls(partial(ClusterReplaced, str(refusals[0]), keeps_leases=keeps_leases, is_final=is_final))
         return False
 
     def _count_connections(self) -> int:
@@ -626,6 +629,7 @@ class ByzantineClient:
 
         self.nodes = dict(successor.nodes)
         self.identity = replace(self.identity, cluster=successor.name)
+        self.acquaintances.clear()
         self._other = None
         self._successor_keys = successor.public_keys
         self._use(self._credentials)

@@ -182,7 +182,8 @@ class Delivery:
             except Superseded as error:
                 self._routes.reread(is_urgent=True)
                 self._require_no_successor()
-                raise self._unless_taken(ClusterReplaced(str(error), keeps_leases=error.keeps_leases)) from None
+                replaced = ClusterReplaced(str(error), keeps_leases=error.keeps_leases, is_final=error.is_final)
+                raise self._unless_taken(replaced) from None
             except (OSError, ServiceError, ValueError) as error:
                 self._note_failure(name, error)
             else:

@@ -53,9 +53,10 @@ class ClusterReplaced(NotLeader):
 
     is_final = False
 
-    def __init__(self, answers: str, *, keeps_leases: bool = False) -> None:
+    def __init__(self, answers: str, *, keeps_leases: bool = False, is_final: bool = False) -> None:
         super().__init__(None, answers)
         self.keeps_leases = keeps_leases
+        self.is_final = is_final
         self.args = (answers,)
 
 

@@ -49,9 +49,7 @@ class OtherCluster:
         """Return the error for a call that the client's own cluster, which has this successor, has not applied."""
         if self.may_follow:
             return ClusterReplaced(f"its cluster has been replaced by {self.name!r} during the call")
-        error = ClusterReplaced(f"its cluster has been replaced: {self.advice}")
-        error.is_final = True
-        return error
+        return ClusterReplaced(f"its cluster has been replaced: {self.advice}", is_final=True)
 
 
 FindOther: TypeAlias = Callable[[str], OtherCluster | None]

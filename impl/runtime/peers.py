@@ -8,6 +8,7 @@ The parts of a report answer these questions:
   wire protocol    Does it speak the same one?
   lineage          Has its folder lost data? This history of its runs must include the point where it was last seen.
   sightings        Has the receiver's folder lost data? These are the points where the sender last saw the others.
+  marks            Which cluster is this, for its clients? See `network.acquaintance`.
   results          Do both compute the same? These are checksums.
 
 No message passes between members that differ in origin or code, or to or from a member whose folder has lost data. A
@@ -34,6 +35,7 @@ from .logs import Log
 from .machine import Saves
 from .members.member import Member
 from .members.results import Checksums, Mismatch
+from .network.acquaintance import Marks
 from .releases import WIRE_PROTOCOL
 from .reproduction import Reproduction
 from .seal import Seal
@@ -68,6 +70,7 @@ class _Report(msgspec.Struct, frozen=True):
     """Only in the first report of a connection, and after a change. See `reproduction`."""
     edition: Edition | None = None
     """Only in the first report of a connection, since it does not change."""
+    marks: Marks = frozenset()
 
 
 class _Signed(NamedTuple):
@@ -106,6 +109,7 @@ class Peers:
         self._reproduction = reproduction if member.faults.trusts_peers else None
         self._grace = grace
         self.mismatch: Mismatch | None = None
+        self.identity_changed: Callable[[Marks], None] = lambda _marks: None
         self._seal = seal
         self._rollout = rollout
         self._edits = edits
@@ -136,11 +140,13 @@ class Peers:
         self._reported_lineage: Lineage | None = None
         self._reported_offer: Offer | None = None
         self._reported_saves = self._saves
+        self._reported_marks = metadata.marks
 
     @property
     def must_report(self) -> bool:
-        """True if an offer or the description of a new state is due, and `next_report` has not been called since."""
-        return (self._rollout is not None and self._rollout.must_report) or self._has_new_saves
+        """True if an offer, a new state or a new identity is due, and `next_report` has not been called since."""
+        has_new_marks = self._metadata.marks != self._reported_marks
+        return (self._rollout is not None and self._rollout.must_report) or self._has_new_saves or has_new_marks
 
     @property
     def _saves(self) -> Saves | None:
@@ -219,6 +225,28 @@ class Peers:
         """Return True if the node list, the log or another member names `name` as a member."""
         return any(name in names for names in (self._nodes, self._member.members, *self._members_of.values()))
 
+    def settle_identity(self, reported: Marks = frozenset()) -> None:
+        """Take the identity that a peer has `reported`, or form one after meeting a majority. Raises StorageFailed."""
+        metadata = self._metadata
+        marks = reported if self._faults.trusts_peers else Marks()
+        if not (marks or metadata.marks):
+            marks = self._first_marks()
+        if not marks <= metadata.marks:
+            metadata.add_marks(marks)
+            self.identity_changed(metadata.marks)
+
+    def _first_marks(self) -> Marks:
+        """Return the marks of the voters that this member has met, unless they may be too few to be the cluster."""
+        lineage = self._metadata.lineage
+        if lineage is None or self.unmet_founders:
+            return Marks()
+        voters = self._member.voters
+        known = {name: seen.mark for name, seen in self._metadata.sightings.items()} | {self._name: lineage.mark}
+        met = voters & known.keys()
+        if not voters or len(met) < majority(len(voters)):
+            return Marks()
+        return Marks(known[name] for name in met) if self._faults.trusts_peers else Marks([lineage.mark])
+
     # Reports ---------------------------------------------------------------------------------------------------------
 
     def first_report(self) -> bytes:
@@ -243,6 +271,7 @@ class Peers:
 
         self._reported_lineage = lineage
         self._reported_offer = offer
+        self._reported_marks = self._metadata.marks
         self._reported_saves = saves or self._reported_saves
         if self._rollout is not None:
             self._rollout.must_report = False
@@ -304,6 +333,7 @@ class Peers:
             self._reproduction.hear(sender, report.saves)
         if self._faults.trusts_peers:
             self._members_of[sender] = report.members
+        self.settle_identity(report.marks)
         if self._rollout is not None and report.offer is not None:
             self._rollout.hear(sender, report.offer, self._liars)
         if self._edits is not None and report.edition is not None:
@@ -355,6 +385,7 @@ class Peers:
             locks=self._grace.record,
             saves=saves,
             edition=edition,
+            marks=metadata.marks,
         )
         report = _encode(content)
         return _encode(_Signed(report, self._faults.sign_report(report)))

@@ -455,6 +455,9 @@ class Replica(Receiver):
             admission.reproduction,
         )
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
+        self._peers.settle_identity()
+        self._transport.announce_identity(metadata.marks)
+        self._peers.identity_changed = self._transport.announce_identity
         member.address_in_use = self._transport.address_in_use
         self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop, self._save_again)
         self._checkpoints.resume(member, self._keeper, recovered)

@@ -11,7 +11,8 @@ from functools import partial
 from typing import TypeAlias
 
 from ..errors import reason_of
-from .handshake import Dialled, Identity
+from .acquaintance import Acquaintance
+from .handshake import REFOUNDED, Dialled, Identity
 from .requests import STATUSES, Answer, Kind, Status, pack_head, unpack
 
 MAX_ANSWER_BYTES = 2**28
@@ -121,10 +122,20 @@ class _Calls:
 class Caller(Dialled):
     """A connection to one member. Answers may arrive in any order."""
 
-    def __init__(self, identity: Identity, dest: str) -> None:
+    def __init__(self, identity: Identity, dest: str, acquaintance: Acquaintance) -> None:
         super().__init__(identity, dest, MAX_ANSWER_BYTES)
         self.calls = _Calls()
+        self._acquaintance = acquaintance
         self._tolerant_callers = 0
+
+    @property
+    def _introduction(self) -> str:
+        return self._acquaintance.question
+
+    def announcement_received(self, announcement: str) -> None:
+        # The client may have got to know its cluster only after this connection's greeting.
+        if not self._acquaintance.hear(announcement):
+            self._end_as_refused(REFOUNDED)
 
     def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
         """Send a request, and return a future for its answer.

@@ -1,9 +1,10 @@
 """The start of a connection, and the keepalives that follow.
 
-    Hello      "comitia", version, cluster, sender, dest, role, and the sender's address if it is a member
+    Hello      "comitia", version, cluster, sender, dest, role, and a member's address or a client's question
     Welcome    the reason for a refusal; empty if the connection is accepted
 
-Both are MessagePack arrays in one frame. Control frames begin with a byte that no message begins with.
+Both are MessagePack arrays in one frame. Control frames begin with a byte that no message begins with. `acquaintance`
+explains the question, which a control frame answers.
 
 Each side checks its connection once a second, which is called a beat. The accepting side sends a keepalive if it has
 received something and sent nothing. The dialling side sends one if the connection is idle. So whatever the dialling
@@ -46,11 +47,16 @@ Role = Literal["member", "client"]
 _CONTROL = b"\xc1"
 _KEEPALIVE = _CONTROL + b"k"
 REPORT = _CONTROL + b"r"
+ANNOUNCEMENT = _CONTROL + b"i"
 SNAPSHOT = _CONTROL + b"s"
 """The start of the frames of the package `snapshots`, which are passed on like messages."""
 _PROGRESS = struct.Struct(">Q?")
 """The body of a keepalive: the bytes received so far, and a flag that is set while a large frame is arriving."""
 REPLACED = "its cluster has been replaced"
+REFOUNDED = (
+    f"{REPLACED} by another of the same name, which began with empty folders and lacks its writes; put back the nodes'"
+    " folders, or connect again to use the new cluster"
+)
 
 
 class Hello(NamedTuple):
@@ -84,9 +90,12 @@ class Refused(ServiceError):
 
 
 class Superseded(Refused):
-    """The other side belongs to a cluster that has replaced this side's. It `keeps_leases` if no write was lost."""
+    """The other side belongs to a cluster that has replaced this side's. It `keeps_leases` if no write was lost.
 
-    keeps_leases = False
+    If it `is_final`, no cluster file can lead this side to the other.
+    """
+
+    keeps_leases = is_final = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,6 +156,10 @@ class Greeted(Connection):
         """Handle a report (see `peers`), which only members exchange."""
         raise ValueError("a report on a client's connection")
 
+    def announcement_received(self, announcement: str) -> None:
+        """Handle the identity of a cluster, which only a client gets."""
+        raise ValueError("an announcement on a member's connection")
+
     def opened(self) -> None:
         self._timer = self._loop.call_later(HANDSHAKE_SECONDS, self._time_out_handshake)
 
@@ -157,6 +170,8 @@ class Greeted(Connection):
             self.message_received(frame)
         elif frame.startswith(REPORT):
             self.report_received(frame[len(REPORT) :])
+        elif frame.startswith(ANNOUNCEMENT):
+            self.announcement_received(frame[len(ANNOUNCEMENT) :].decode())
         elif frame.startswith(_KEEPALIVE) and len(frame) == len(_KEEPALIVE) + _PROGRESS.size:
             self.acknowledged_bytes, is_in_large_frame = _PROGRESS.unpack_from(frame, len(_KEEPALIVE))
             if is_in_large_frame:
@@ -219,15 +234,23 @@ class Dialled(Greeted):
     def opened(self) -> None:
         super().opened()
         own = self.identity
-        self.send(_encode(Hello(MAGIC, VERSION, own.cluster, own.name, self.dest, own.role, own.address)))
+        self.send(_encode(Hello(MAGIC, VERSION, own.cluster, own.name, self.dest, own.role, self._introduction)))
+
+    @property
+    def _introduction(self) -> str:
+        return self.identity.address
 
     def greeting_received(self, frame: bytes) -> None:
-        refusal = _decode_welcome(frame).refusal
-        message = f"{self.dest} refuses the connection: {refusal}"
-        if not refusal:
+        if refusal := _decode_welcome(frame).refusal:
+            self._end_as_refused(refusal)
+        else:
             self.finish_handshake()
-        elif refusal.startswith(REPLACED):
+
+    def _end_as_refused(self, refusal: str) -> None:
+        message = f"{self.dest} refuses the connection: {refusal}"
+        if refusal.startswith(REPLACED):
             error = Superseded(message)
+            error.is_final = refusal == REFOUNDED
             if self.identity.first_revision is not None:
                 error.keeps_leases = refusal.endswith(advice_for_predecessor(self.identity))
             self.close(error)

@@ -28,10 +28,9 @@ Kind = TypeVar("Kind", bound=Dialled)
 class Link(Generic[Kind]):
     """Successive connections to the member `dest` at `address`, made by `make`.
 
-    While there is a `connection`, `ready` is set. Otherwise `reason` says why there is none. `is_superseded` is True
-    if the last attempt reached a member of a cluster that has replaced this one, and `keeps_leases` if that member
-    reports no loss of writes. If there is a `fallback` address, each failed attempt switches to the other one.
-    `address_in_use` is the last that has worked.
+    While there is a `connection`, `ready` is set. Otherwise `reason` says why there is none. `superseded` is the
+    refusal if the last attempt reached a member of a cluster that has replaced this one. If there is a `fallback`
+    address, each failed attempt switches to the other one. `address_in_use` is the last that has worked.
     """
 
     def __init__(
@@ -49,7 +48,7 @@ class Link(Generic[Kind]):
             self._addresses.append(fallback)
         self.connection: Kind | None = None
         self.reason = "not connected yet"
-        self.is_superseded = self.keeps_leases = False
+        self.superseded: Superseded | None = None
         self.ready = asyncio.Event()
         self._dest = dest
         self._make = make
@@ -107,8 +106,7 @@ class Link(Generic[Kind]):
             try:
                 connection = await dial(self._make, parse_address(address), self._context)
             except (OSError, ServiceError, ValueError) as error:
-                self.is_superseded = isinstance(error, Superseded)
-                self.keeps_leases = isinstance(error, Superseded) and error.keeps_leases
+                self.superseded = error if isinstance(error, Superseded) else None
                 self.reason = reason_of(error)
                 self._addresses.rotate()
                 if self.reason != logged_reasons.get(address):
@@ -127,7 +125,7 @@ class Link(Generic[Kind]):
     async def _use_until_closed(self, connection: Kind, address: str) -> None:
         self._log.info("connected to a member", extra={"peer": self._dest})
         self.connection = connection
-        self.is_superseded = self.keeps_leases = False
+        self.superseded = None
         self.address_in_use = address
         self._in_flight.clear()
         self.ready.set()

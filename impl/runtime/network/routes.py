@@ -12,6 +12,7 @@ from functools import partial
 from ..errors import ServiceError
 from ..following import FindOther, OtherCluster
 from ..logs import Log
+from .acquaintance import Acquaintance
 from .caller import Caller, Local, LocalCaller
 from .handshake import Identity, dial, parse_address
 
@@ -38,6 +39,7 @@ class Routes:
         self.read_nodes: Callable[[], Mapping[str, str]] = dict
         self.other: OtherCluster | None = None
         self._find_other = find_other
+        self._acquaintance = Acquaintance()
         # The addresses that members have named, and the members that are in `nodes` only for that reason.
         self._advertised: dict[str, tuple[str, int]] = {}
         self._unlisted: set[str] = set()
@@ -53,6 +55,8 @@ class Routes:
         """Return routes with the same addresses and cluster file, but another identity and no connections."""
         routes = Routes(self.nodes, identity, None, self._find_other)
         routes.read_nodes = self.read_nodes
+        if identity.cluster == self.identity.cluster:
+            routes._acquaintance = self._acquaintance
         return routes
 
     @property
@@ -87,7 +91,7 @@ class Routes:
 
     async def _dial_any(self, name: str) -> Caller:
         """Dial the client's own address for a member, and the one that it was told if that fails or is slow."""
-        make = partial(Caller, self.identity, name)
+        make = partial(Caller, self.identity, name, self._acquaintance)
         own = self.nodes.get(name)
         told = self._advertised.get(name)
         if own is None:

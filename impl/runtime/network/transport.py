@@ -18,6 +18,7 @@ from ..embedding import keep_from_forks, resolve
 from ..errors import ServiceError, reason_of
 from ..limits import Limit
 from ..logs import Log
+from .acquaintance import Marks
 from .connection import Connection
 from .exposure import warn_of_isolation
 from .handshake import (
@@ -118,6 +119,8 @@ class Transport:
         self.gatekeeper = gatekeeper
         self.is_paused: Callable[[str], bool] = lambda _peer: False
         """Returns True for a member whose silence is no reason to replace the connection to it."""
+        self.marks = Marks()
+        """The identity of the cluster, once this member knows it."""
         self.frame_limit = frame_limit
         self.log = Log(member=identity.name)
         self.connecting = self.accepting = None
@@ -197,6 +200,12 @@ class Transport:
         for dest, address in addresses.items():
             if dest not in self.links:
                 self.links[dest] = self._link(dest, address, listed.get(dest, ""))
+
+    def announce_identity(self, marks: Marks) -> None:
+        """Serve only the clients of the cluster with this identity from now on."""
+        self.marks = marks
+        for connection in list(self.incoming):
+            connection.announce_identity()
 
     def address_in_use(self, dest: str, address: str) -> str:
         """Return where the member `dest`, which is expected at `address`, was last reached."""

@@ -51,10 +51,11 @@ from .segments import (
     read_segment,
 )
 
-FORMAT = 5
-"""All formats have the same files, but a reader of an earlier one may misread their content.
+FORMAT = 6
+"""A reader of an earlier format may misread the content of the files, or miss one.
 
 Format 3 adds Raft's admission, format 4 the checksums of notes, and format 5 incarnations and the note `parting`.
+Format 6 adds the cluster's identity, its first state and its removed members.
 
 Every release refuses a later format. An older folder gets this one before its first write.
 """

@@ -1,6 +1,6 @@
 """The durable knowledge of a member about itself and its cluster, kept as notes beside the log.
 
-    member.json   the cluster's founders and initial state, the folder's history, and the sightings of other members
+    member.json   the cluster's identity, founders and initial state, the folder's history, and sightings of the others
     location      identifies the folder's files, so that a copy is noticed; after a clean stop, also member.json
     upgraded      the wire protocol under which the folder has last run
     machine       the class of the state machine, so that no command replays the log on another
@@ -78,6 +78,7 @@ class _Note(msgspec.Struct):
     follows_predecessor: bool = False
     native: int = WIRE_PROTOCOL
     """Unused. Without it, a member that negotiates its protocol would fall back to weaker checks."""
+    marks: frozenset[str] = frozenset()
 
 
 class Metadata:
@@ -96,6 +97,8 @@ class Metadata:
         self._follows_predecessor = follows_predecessor
         self.origin = origin
         self.sightings: dict[str, Sighting] = {}
+        self.marks = frozenset[str]()
+        """The identity of the cluster, once the member knows it; see `network.acquaintance`."""
         self.is_copy = False
         upgraded = None if notebook is None else notebook.read_note(UPGRADED)
         self.protocol = _protocol_in(upgraded)
@@ -125,6 +128,7 @@ class Metadata:
         # Members that have met count on each other, even if this one has not voted yet.
         if not is_new or note.sightings:
             self.origin = note.origin
+            self.marks = note.marks
         self.sightings = note.sightings
         self._lineage = note.lineage.restarted(notebook.recovered_writes)
         self._is_open = note.is_open
@@ -208,6 +212,11 @@ class Metadata:
         if before is None or (before.run.id, before.is_retired) != (now.run.id, now.is_retired):
             self._write()
 
+    def add_marks(self, marks: frozenset[str]) -> None:
+        """Add to the identity of the cluster."""
+        self.marks |= marks
+        self._write()
+
     def retire_all_but(self, members: Collection[str]) -> None:
         """Allow a new folder for each name that is no longer a member."""
         gone = [name for name, seen in self.sightings.items() if name not in members and not seen.is_retired]
@@ -239,8 +248,10 @@ class Metadata:
         self._has_unsaved_sightings = False
         lineage = self.lineage
         if self._notebook is not None and lineage is not None:
-            note = _Note(FORMAT, self.origin, lineage, self.sightings, self._is_open, self._follows_predecessor)
-            self._notebook.write_note(MEMBER, msgspec.json.encode(note) + b"\n")
+            note = _Note(
+                FORMAT, self.origin, lineage, self.sightings, self._is_open, self._follows_predecessor, marks=self.marks
+            )
+            self._notebook.write_note(MEMBER, msgspec.json.encode(note, order="deterministic") + b"\n")
 
 
 def listed(names: Collection[str]) -> str:

@@ -63,7 +63,7 @@ def test_one_byzantine_member_cannot_announce_a_successor(tmp_path):
             write_cluster(lie, replace(successor_of(own), backup=""))
             async with cluster_module.open_replica(lie, "n4", cluster.machine()):
                 await cluster.client.submit(b"1")
-                while not cluster.client._links["n4"].is_superseded:
+                while not cluster.client._links["n4"].superseded:
                     await asyncio.sleep(0.01)
                 assert await cluster.client.submit(b"1") == b"2"
                 assert cluster.client.identity.cluster == own.cluster
