@@ -120,6 +120,7 @@ def _set_behaviour(problem: Problem, config: ModelConfig) -> None:
         if other is not None:
             raise ConfigError("both SPECIFICATION and INIT or NEXT are given", other.span, expected="one of the two")
         definition = require_definition(problem, config.specification, "SPECIFICATION", Level.TEMPORAL)
+        problem.specification = definition
         add_specification(problem, ir.Call(definition.span or config.specification.span, definition), config)
         return
     if config.init is not None:

@@ -10,7 +10,7 @@ import re
 from .config import ConfigName, Expression
 from .diagnostics import ConfigError, SemanticError, did_you_mean, tagged
 from .problem import NamedExpr, Problem
-from .properties import primed_init
+from .properties import claim_about_specification, primed_init
 from .semantics import ir
 from .semantics.ir import Level
 from .semantics.level_rules import LEVEL_NAMES, LEVELS_UP_TO
@@ -79,10 +79,33 @@ def find_definition(problem: Problem, name: str, span: Span, use: str, *, is_val
         return ir.Definition(name, (), span, module.name, ir.Literal(span, True))
     if name in module.definitions:
         raise ConfigError(f"`{name}` has been given a value, and cannot be {use}", span)
+    if name in module.named_theorems and use in ("INVARIANT", "PROPERTY"):
+        return _checkable_theorem(problem, name, span, use)
     row = module.operators.get(name)
     if row is not None and is_value:
         return as_definition(row, span)
     raise _undefined_error(module, name, span, use)
+
+
+def _checkable_theorem(problem: Problem, name: str, span: Span, use: str) -> ir.Definition:
+    """Return the theorem `name` if a search can check it.
+
+    A theorem is about all behaviours, and a search sees only those of the specification. So a pass would say nothing
+    about a theorem of another form than `Spec => P`.
+    """
+    theorem = problem.module.named_theorems[name]
+    is_checkable = claim_about_specification(problem, theorem.body) is not None
+    if is_checkable and use == "PROPERTY":
+        return theorem
+    raise ConfigError(
+        f"the theorem `{name}` cannot be used as {use}",
+        span,
+        expected="a PROPERTY whose theorem has the form `Spec => P`, where Spec is the SPECIFICATION",
+        hint=f"write `PROPERTY {name}`"
+        if is_checkable
+        else "put the formula to check into a definition, and name that",
+        notes=[("it is stated here", theorem.span)],
+    )
 
 
 def has_value_true(problem: Problem, name: ConfigName) -> bool:

@@ -84,6 +84,8 @@ class Problem(Struct, frozen=False):
     """The parts of each PROPERTY that are state predicates. They must hold in every initial state."""
     temporal_properties: list[NamedExpr] = field(default_factory=list)
     """The conjuncts of each PROPERTY that need the liveness check: all but initial predicates, `[]P` and `[][A]_v`."""
+    specification: Definition | None = None
+    """The definition that the configuration names as SPECIFICATION."""
     fairness: list[Expr] = field(default_factory=list)
     constraints: list[NamedExpr] = field(default_factory=list)
     action_constraints: list[NamedExpr] = field(default_factory=list)

@@ -180,6 +180,20 @@ def add_property(problem: Problem, formula: ir.Expr, name: ConfigName) -> None:
     _Property(problem, name).add(formula, _Part(name.name), _unwrapped)
 
 
+def claim_about_specification(problem: Problem, formula: ir.Expr) -> ir.Expr | None:
+    """Return P if `formula` is `Spec => P` for the SPECIFICATION, all of whose behaviours satisfy the premise."""
+    match formula, problem.specification:
+        case ir.Builtin(args=(ir.Call(args=()) as premise, claim)), ir.Definition(body=body):
+            # Compare the bodies, since an INSTANCE imports copies of its definitions.
+            definition = called_definition(problem, premise)
+            if formula.operator.name == "=>" and definition is not None and definition.body is body:
+                assert isinstance(claim, ir.Expr)
+                return claim
+        case _:
+            pass
+    return None
+
+
 class _Part(Struct):
     """The name under which a conjunct of a PROPERTY is reported.
 
@@ -223,6 +237,9 @@ class _Property(Struct, frozen=False):
                 return
             case ir.Box():
                 self._add_always(expr, part, wrap)
+                return
+            case ir.Builtin() if (claim := claim_about_specification(self.problem, expr)) is not None:
+                self.add(claim, part, wrap)
                 return
             case _:
                 pass

@@ -1,7 +1,8 @@
 r"""Generates the code for a function application `f[x]` that is used as part of an action.
 
-TLC does not build the function, but treats its body as an action, like the body of a definition. A disjunction in the
-body then yields one state for each disjunct that is TRUE, even if the disjunct assigns nothing.
+If the function's body is an action, or the formula is Init, TLC does not build the function, but treats its body like
+that of a definition. A disjunction in the body then yields one state for each disjunct that is TRUE, even if the
+disjunct assigns nothing. Any other application is a guard.
 """
 
 from __future__ import annotations
@@ -23,14 +24,16 @@ if TYPE_CHECKING:
 def walk_application(walk: Walk, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
     """Write the code for `f[x]` as part of an action.
 
-    If `f` stands for a function constructor, its body is treated as an action. Otherwise `f[x]` is a plain guard.
+    If `f` stands for a function constructor that may assign variables, its body is expanded. Otherwise it is a guard.
     """
     function, scope = _resolve_parameters(node.function, context)
     enclosing = _enclosing_function(walk, function, scope)
     constructor, inner = enclosing or _constructor_of(walk.emitter, function, scope)
-    is_shared = _names_closure(walk.emitter, node.function, context)
+    if constructor is None or not (walk.emitter.is_init or _is_action(walk.emitter, constructor.body, inner)):
+        walk.check(node, context, then)
+        return
     # If f is a name that must be evaluated only once, expand its body only if that is more than a guard.
-    if constructor is None or (is_shared and not walk.branches(constructor.body, inner)):
+    if _names_closure(walk.emitter, node.function, context) and not walk.branches(constructor.body, inner):
         walk.check(node, context, then)
         return
 
@@ -39,6 +42,11 @@ def walk_application(walk: Walk, node: ir.FunctionApplication, context: Context,
         call_function(walk, constructor, inner, argument.boxed, then)
     else:
         walk.walk(constructor.body, bind_argument(walk.emitter, constructor, argument, inner), then)
+
+
+def _is_action(emitter: BaseEmitter[Any], body: ir.Expr, context: Context) -> bool:
+    """Test whether `body` has a prime, or uses an argument or a LET definition that has one."""
+    return any(emitter.analysis.facts(part).primed for part, _ in emitter.parts([body], context))
 
 
 def _names_closure(emitter: BaseEmitter[Any], function: ir.Expr, context: Context) -> bool:

@@ -1,6 +1,7 @@
 """Translates temporal formulas from the IR into negation normal form over atomic predicates (atoms).
 
 Definitions are inlined, quantifiers over constant sets are expanded, and WF and SF are replaced by their definitions.
+A recursive definition is inlined until an IF with a constant condition ends the recursion.
 An expression without temporal operators becomes one atom, and equal expressions share their atom.
 
 Most methods take `values`, those of the variables that the enclosing quantifiers bind, and `lets`, the enclosing LETs,
@@ -27,7 +28,8 @@ Values = Mapping[ir.Local, object]
 Elements = Callable[[tuple[ir.Bound, ...], Values], Iterator[Values]]
 ConstantTruth = Callable[[ir.Expr, Values], bool | None]
 MAX_INSTANCES = 10_000
-"""The maximum number of instances of a quantified temporal formula."""
+"""The maximum number of instances of a quantified temporal formula, and of calls that one recursion makes."""
+MAX_RECURSION_DEPTH = 100
 
 
 class Translation:
@@ -45,6 +47,8 @@ class Translation:
         self.premises: list[Premise] = []
         """The left sides of `~>`, and of `=>` before a temporal formula, for each instance translated so far."""
         self._built: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
+        self._recursion_depth = 0
+        self._recursive_calls = 0
         self._forms: dict[object, int] = {}
         # Cache the method `_form`: expanding a quantifier calls it on the same expressions for each element.
         self._form_of = cache(self._form)
@@ -90,14 +94,17 @@ class Translation:
             case ir.Quantifier():
                 return self._quantifier(expr, values, lets)
             case ir.If():
-                return self._if_then_else(
-                    translate_part(expr.condition), translate_part(expr.then), translate_part(expr.otherwise)
-                )
+                condition = translate_part(expr.condition)
+                if condition in (f.TRUE, f.FALSE):
+                    return translate_part(expr.then if condition == f.TRUE else expr.otherwise)
+                return self._if_then_else(condition, translate_part(expr.then), translate_part(expr.otherwise))
             case ir.Let():
                 return self._formula(expr.body, values, (*lets, expr))
             case ir.Call():
                 definition = called_definition(self.problem, expr)
-                if definition is not None and not definition.is_recursive:
+                if definition is not None and definition.is_recursive:
+                    return self._recursive_call(expr, definition, translate_part)
+                if definition is not None:
                     return translate_part(self._build_once(unfold, expr, definition))
             case ir.Builtin(operator=operator) if operator.module is None:
                 result = self._connective(expr, translate_part)
@@ -106,6 +113,23 @@ class Translation:
             case _:
                 pass
         raise _unsupported(expr)
+
+    def _recursive_call(
+        self, call: ir.Call, definition: ir.Definition, translate_part: Callable[[ir.Node], Formula]
+    ) -> Formula:
+        self._recursive_calls = self._recursive_calls + 1 if self._recursion_depth else 1
+        if self._recursion_depth >= MAX_RECURSION_DEPTH or self._recursive_calls > MAX_INSTANCES:
+            raise UnsupportedError(
+                f"the recursive temporal formula `{definition.name}` does not end within "
+                f"{MAX_RECURSION_DEPTH} levels and {MAX_INSTANCES:,} calls",
+                call.span,
+                hint="end the recursion with an IF whose condition depends on no variable",
+            )
+        self._recursion_depth += 1
+        try:
+            return translate_part(self._build_once(_unfold_with_names, call, definition))
+        finally:
+            self._recursion_depth -= 1
 
     def _connective(self, expr: ir.Builtin, translate_part: Callable[[ir.Node], Formula]) -> Formula | None:
         args = [arg for arg in expr.args if not isinstance(arg, ir.OperatorRef)]
@@ -231,6 +255,20 @@ class Translation:
         return self._forms.setdefault(structure_key(expr, {}), len(self._forms)), set(free_names(expr))
 
 
+def _unfold_with_names(call: ir.Call, definition: ir.Definition) -> ir.Expr:
+    """Inline a call, with its arguments defined in a LET. Copies of them could double in size at each level."""
+    names: list[ir.Definition] = []
+    args: list[ir.Argument] = []
+    for param, arg in zip(definition.params, call.args, strict=True):
+        if isinstance(arg, ir.Lambda | ir.OperatorRef | ir.Literal | ir.LocalRef | ir.VariableRef):
+            args.append(arg)
+        else:
+            names.append(ir.Definition(param.name, (), arg.span, "", arg))
+            args.append(ir.Call(arg.span, names[-1]))
+    body = unfold(replace(call, args=tuple(args)), definition)
+    return ir.Let(call.span, tuple(names), body) if names else body
+
+
 def _enabled(fairness: ir.Fairness) -> ir.Expr:
     """Build the expression `ENABLED <<A>>_v` for WF_v(A) or SF_v(A)."""
     step = ir.ActionSubscript(fairness.span, True, fairness.action, fairness.subscript)
@@ -253,7 +291,7 @@ def _unsupported(expr: ir.Expr) -> UnsupportedError:
             construct = "CASE with temporal formulas"
             hint = "write it as implications: (p => F) /\\ (q => G)"
         case ir.Call():
-            construct = f"the temporal formula `{expr.target.name}`, which is recursive or has no definition"
+            construct = f"the temporal formula `{expr.target.name}`, which has no definition"
             hint = None
         case ir.Builtin():
             construct = f"the operator {expr.operator.name} of a temporal formula"

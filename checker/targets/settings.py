@@ -76,7 +76,7 @@ def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModu
     The error points to the option and not to the configuration file, because the user's file does not contain the name.
     """
     for name in filter(NAME.fullmatch, texts):
-        if name not in module.definitions:
+        if name not in module.definitions and name not in module.named_theorems:
             hint = did_you_mean(name, module.definitions)
             raise ConfigError(
                 f"module {module.name} has no definition `{name}`", option_name(option, name).span, hint=hint

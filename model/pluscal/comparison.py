@@ -80,7 +80,8 @@ def _key(node: Any, inlined: Inlined | None) -> Hashable:
         case tree.Junction() if inlined is not None:
             return _junction_key(node, inlined)
         case Struct():
-            return type(node), *[_key(getattr(node, name), inlined) for name in names_of(node) if name != "span"]
+            names = [name for name in names_of(node) if name not in tree.LAYOUT_FIELDS]
+            return type(node), *[_key(getattr(node, name), inlined) for name in names]
     return node
 
 

@@ -7,7 +7,8 @@ Resolution consists of five steps that call each other:
 - `units` goes through a module or LET, and `definitions` adds a symbol for each of its names to a scope.
 - `instances` checks an INSTANCE statement, for which `units` then goes through the instanced module again.
 - `elaborate` turns the symbol of a definition into an `ir.Definition`.
-- `expressions` translates the body of the definition. A LET in it leads back to `units`.
+- `expressions` translates the body of the definition. A LET in it leads back to `units`, and `old_values` helps
+  with the `@` of an EXCEPT.
 - `references` looks up each name in the body, with `selectors` for `Op!1`. `applications` builds its node, and a
   call leads back to `elaborate`.
 

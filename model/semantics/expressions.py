@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from ..diagnostics import SemanticError
 from ..syntax import tree
+from ..warning_kinds import Notice, WarningKind
 from . import ir
 from .name_errors import check_arity
+from .old_values import with_old_value
 from .operators import LANGUAGE_OPERATORS
 from .references import reference
 from .resolver import Resolver, Rule
@@ -22,6 +24,11 @@ def _name(resolver: Resolver, node: tree.Name, scope: Scope) -> ir.Expr:
 
 
 def _apply(resolver: Resolver, node: tree.Apply, scope: Scope) -> ir.Expr:
+    if node.lacks_parentheses:
+        text = f"current TLC needs parentheses around `{node.span.brief()}`"
+        warning = Notice(WarningKind.LINT, text).located(node.span)
+        if warning not in resolver.state.warnings:  # each INSTANCE resolves its module again
+            resolver.state.warnings.append(warning)
     return reference(resolver, node.operator, node.args, scope, node.span)
 
 
@@ -164,7 +171,7 @@ def _except(resolver: Resolver, node: tree.Except, scope: Scope) -> ir.Expr:
                 path.append(_index(resolver, step, scope))
         old_value = ir.Local("@", 0, update.span)
         value = resolver.expr(update.value, Scope(scope, {"@": old_value}, ScopeKind.EXCEPT))
-        updates.append(ir.Update(update.span, tuple(path), old_value, value))
+        updates.append(with_old_value(function, updates, ir.Update(update.span, tuple(path), old_value, value)))
     return ir.Except(node.span, function, tuple(updates))
 
 

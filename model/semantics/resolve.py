@@ -25,10 +25,11 @@ RECURSION_LIMIT = 20_000
 
 
 class Definitions(Mapping[str, ir.Definition]):
-    """The definitions that a configuration may name. Definitions of instances are resolved on first lookup."""
+    """The definitions or theorems that a configuration may name. Those of instances are resolved on first lookup."""
 
-    def __init__(self, elaborator: Elaborator, names: ModuleNames) -> None:
+    def __init__(self, elaborator: Elaborator, names: ModuleNames, is_wanted: Callable[[object], bool]) -> None:
         self._elaborator = elaborator
+        self._is_wanted = is_wanted
         self._symbols: dict[str, Defined] = {}
         self._collect("", names.scope.names)
 
@@ -36,7 +37,7 @@ class Definitions(Mapping[str, ir.Definition]):
         for name, symbol in names.items():
             if isinstance(symbol, InstanceName):
                 self._collect(f"{prefix}{name}!", symbol.exported)
-            elif isinstance(symbol, Defined) and not isinstance(symbol.unit, tree.Theorem | tree.Assumption):
+            elif isinstance(symbol, Defined) and self._is_wanted(symbol.unit):
                 self._symbols[prefix + name] = symbol
 
     def __getitem__(self, name: str) -> ir.Definition:
@@ -52,6 +53,14 @@ class Definitions(Mapping[str, ir.Definition]):
 
     def __contains__(self, name: object) -> bool:
         return name in self._symbols
+
+
+def _is_definition(unit: object) -> bool:
+    return not isinstance(unit, tree.Theorem | tree.Assumption)
+
+
+def _is_theorem(unit: object) -> bool:
+    return isinstance(unit, tree.Theorem) and not isinstance(unit.body, tree.AssumeProve)
 
 
 def _theorems(elaborator: Elaborator, universe: Universe) -> list[ir.Assumption]:
@@ -126,7 +135,8 @@ def resolve(
     ir_fields: dict[str, Any] = {
         "constants": state.constants,
         "variables": state.variables,
-        "definitions": Definitions(elaborator, names),
+        "definitions": Definitions(elaborator, names, _is_definition),
+        "named_theorems": Definitions(elaborator, names, _is_theorem),
         "assumptions": names.assumptions,
         "theorems": names.theorems,
         "instances": _instances(elaborator, names),

@@ -56,6 +56,8 @@ class ResolvedModule(Struct, frozen=False):
     """
     assumptions: list[ir.Assumption] = field(default_factory=list)
     theorems: list[ir.Assumption] = field(default_factory=list)
+    named_theorems: Mapping[str, ir.Definition] = field(default_factory=dict)
+    """Each named theorem that is a formula, `I!Thm` included, as a definition."""
     instances: dict[str, NamedInstance] = field(default_factory=dict)
     module_names: list[str] = field(default_factory=list)
     """The names of all loaded modules, root first."""

@@ -4,17 +4,20 @@ The rules are those of SANY's operator stack. Of two adjacent operators, the one
 other's binds tighter. A left-associative operator may follow itself. Any other combination is an error and needs
 parentheses. For example, `a + b * c` needs none, because 130 is above 100. `a + b % c` needs them, because the range of
 `%`, 100 to 110, overlaps that of `+`.
+
+An expression that these rules reject is read with the older precedences of SUBSET, UNION and DOMAIN, if they accept it.
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 from ..diagnostics import ParseError
 from ..source import Span
 from . import tree
 from .lexer import Token
-from .symbols import FOREIGN_OPERATORS, INFIX, POSTFIX, PREFIX, Fixity
+from .symbols import FOREIGN_OPERATORS, INFIX, OLDER_PREFIX, POSTFIX, PREFIX, Fixity
 
 JUNCTIONS = ("/\\", "\\/")
 POSTFIX_PRECEDENCE = POSTFIX["'"].low
@@ -50,15 +53,16 @@ class _Folder:
     of the first, so that `a /\ b /\ c` becomes one node.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, prefixes: dict[str, Fixity]) -> None:
+        self.prefixes = prefixes
         self.operands: list[tuple[tree.Expr, Span, str | None]] = []
         """Each operand with its span, which includes its parentheses, and with the n-ary operator that built it."""
         self.operators: list[tuple[Token, Fixity, bool]] = []
         """Each operator with its precedence, and with True if it is a prefix operator."""
 
     def push_prefix(self, token: Token) -> None:
-        symbol = "-." if token.type == "MINUS" else token.value
-        fixity = PREFIX[symbol]
+        symbol = _prefix_symbol(token)
+        fixity = self.prefixes[symbol]
         # A minus sign must not follow an operator that binds more tightly, as in `2 ^ -1`.
         if symbol == "-." and self.operators:
             before, left, _ = self.operators[-1]
@@ -87,7 +91,7 @@ class _Folder:
             before, left, is_prefix = operators[-1]
             associates = before.value == token.value and left.is_left_associative and not is_prefix
             if left.low > fixity.high or associates:
-                self.reduce()
+                self.reduce(lacks_parentheses=is_prefix and PREFIX[_prefix_symbol(before)].low <= fixity.high)
             elif left.high < fixity.low:
                 break
             else:
@@ -97,15 +101,15 @@ class _Folder:
                 raise conflict(before, token, f"write `({start}…) {second} …` or `{start}(… {second} …)`")
         operators.append((token, fixity, False))
 
-    def reduce(self) -> None:
+    def reduce(self, *, lacks_parentheses: bool = False) -> None:
         """Pop the operator on top of the stack and apply it to its operands."""
         token, _, is_prefix = self.operators.pop()
         right, right_span, _ = self.operands.pop()
         symbol = token.value
         if is_prefix:
-            name = tree.Name(token.span, (), "-." if token.type == "MINUS" else symbol)
+            name = tree.Name(token.span, (), _prefix_symbol(token))
             span = token.span.to(right_span)
-            self.operands.append((tree.Apply(span, name, (right,)), span, None))
+            self.operands.append((tree.Apply(span, name, (right,), lacks_parentheses), span, None))
             return
 
         left, left_span, open_list = self.operands.pop()
@@ -119,6 +123,10 @@ class _Folder:
         else:
             name = tree.Name(token.span, (), symbol)
             self.operands.append((tree.Apply(span, name, (left, right)), span, None))
+
+
+def _prefix_symbol(token: Token) -> str:
+    return "-." if token.type == "MINUS" else token.value
 
 
 def conflict(first: Token, second: Token, hint: str) -> ParseError:
@@ -143,20 +151,18 @@ def fold(items: list[Item]) -> Operand | tree.Expr:
         only = items[0]
         assert not isinstance(only, Token)
         return only
-    folder = _Folder()
     try:
-        _feed(folder, items)
+        return _fold(items, PREFIX)
     except ParseError as error:
+        with suppress(ParseError):
+            return _fold(items, OLDER_PREFIX)
         symbols = [item.value for item in items if isinstance(item, Token)]
         error.hint = next((FOREIGN_OPERATORS[symbol] for symbol in symbols if symbol in FOREIGN_OPERATORS), error.hint)
         raise
-    while folder.operators:
-        folder.reduce()
-    ((node, _, _),) = folder.operands
-    return node
 
 
-def _feed(folder: _Folder, items: list[Item]) -> None:
+def _fold(items: list[Item], prefixes: dict[str, Fixity]) -> tree.Expr:
+    folder = _Folder(prefixes)
     expects_operand = True
     for item in items:
         if not isinstance(item, Token):
@@ -167,3 +173,7 @@ def _feed(folder: _Folder, items: list[Item]) -> None:
         else:
             folder.push_infix(item)
             expects_operand = True
+    while folder.operators:
+        folder.reduce()
+    ((node, _, _),) = folder.operands
+    return node

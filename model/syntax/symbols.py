@@ -58,9 +58,13 @@ INFIX = _table(r"""
 PREFIX = _table(r"""
 40-40 left: \lnot
 40-150 none: [] <> ENABLED UNCHANGED
-100-130 none: SUBSET UNION DOMAIN
+80-80 none: SUBSET UNION
+90-90 none: DOMAIN
 120-120 none: -.
 """)
+
+OLDER_PREFIX = PREFIX | _table("100-130 none: SUBSET UNION DOMAIN")
+"""The precedences of TLC until November 2026, on which many published modules rely."""
 
 POSTFIX = _table(r"""
 150-150 none: ' ^+ ^* ^#

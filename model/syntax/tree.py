@@ -15,6 +15,10 @@ class Node(Struct):
     span: Span
 
 
+LAYOUT_FIELDS = ("span", "lacks_parentheses")
+"""The fields that describe how a node is written, and not what it means."""
+
+
 # --- expressions -----------------------------------------------------------------------------------------------------
 
 
@@ -38,6 +42,8 @@ class Name(Node):
 class Apply(Node):
     operator: Name
     args: tuple[Argument, ...]
+    lacks_parentheses: bool = False
+    """True if only older versions of TLC end a prefix operator's operand here, as in `SUBSET S \\ T`."""
 
 
 class Number(Node):

@@ -231,7 +231,7 @@ Reported(v) ==
       needed  == IF Dropped("NewViewQuorum") THEN ViewChangeQuorumSize - 1
                                              ELSE ViewChangeQuorumSize
       claimed == IF Byzantine = {} THEN {{}} ELSE SUBSET Claims(v)
-  IN  {UNION {Reports(i, v) : i \in senders} \cup claims :
+  IN  {(UNION {Reports(i, v) : i \in senders}) \cup claims :
          senders \in {S \in SUBSET arrived :
                         Cardinality(S \cup Byzantine) >= needed},
          claims \in claimed}

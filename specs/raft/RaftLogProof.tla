@@ -95,7 +95,7 @@ CopiesIn(entries, prevIndex, prevTerm) ==
 
 Copies ==
   LET requests == {m \in messages : m.mtype = "AppendRequest"}
-  IN  UNION {CopiesIn(log[i], 0, 0) : i \in Server} \cup
+  IN  (UNION {CopiesIn(log[i], 0, 0) : i \in Server}) \cup
       UNION {CopiesIn(m.mentries, m.mprevLogIndex, m.mprevLogTerm) :
                m \in requests}
 

@@ -128,7 +128,7 @@ Unseal(m) == /\ seal[m] # {}
              /\ UNCHANGED <<write, commands>>
 
 Next == \/ \E m \in Member : Execute(m) \/ Reply(m) \/ Unseal(m)
-        \/ \E c \in Command : \/ \E Q \in SUBSET Member \ {{}, Member} : Begin(c, Q)
+        \/ \E c \in Command : \/ \E Q \in (SUBSET Member) \ {{}, Member} : Begin(c, Q)
                               \/ \E m \in Member : Seal(c, m) \/ Finalise(c, m)
                               \/ Export(c) \/ Install(c) \/ Abandon(c)
 

@@ -200,7 +200,7 @@ ASSIGNMENTS = {
     "a recursive constant function with a disjunction": Corner(
         START + "f[n \\in 0..1] == IF n = 0 THEN TRUE \\/ TRUE ELSE f[0]\nNext == f[x] /\\ x' = 1 /\\ y' = 0",
         SEARCH,
-        "pass 5 2 2",
+        "pass 3 2 2",
     ),
     "a constant disjunction": Corner(
         START + "C == 1 < 2 \\/ TRUE\nNext == C /\\ x' = 1 /\\ y' = 0", SEARCH, "pass 3 2 2"
@@ -504,8 +504,54 @@ Inv == y = 1 => x[2] = x[1][1]""",
     ),
 }
 
+VISITS = COUNT + "RECURSIVE Visits(_)\nVisits(k) == IF k = 0 THEN <>(x = 0) ELSE <>(x = k) /\\ Visits(k - 1)\n"
+CURRENT_TLC = {
+    "a theorem as a property": Corner(COUNT + "THEOREM P == Spec => <>(x = 2)", PROPERTY, "pass 13 9 5"),
+    "a false theorem as a property": Corner(COUNT + "THEOREM P == Spec => [](x < 2)", PROPERTY, "invariant"),
+    "a theorem of an instance": Corner(
+        "INSTANCE Inner WITH u <- x, v <- y",
+        PROPERTY,
+        "property",
+        "Spec == u = 0 /\\ v = 0 /\\ [][u' = 1 /\\ v' = v]_<<u, v>>\nTHEOREM P == Spec => <>(u = 1)",
+    ),
+    "a recursive property": Corner(VISITS + "P == Visits(2)", PROPERTY, "pass 13 9 5"),
+    "a false recursive property": Corner(VISITS + r"P == \A n \in 2..3 : Visits(n)", PROPERTY, "property"),
+    "a recursion over a set, in fairness": Corner(
+        START
+        + r"""Step(n) == x = n /\ x' = n + 1 /\ y' = y
+RECURSIVE Fair(_)
+Fair(S) == IF S = {} THEN TRUE ELSE LET n == CHOOSE n \in S : TRUE IN WF_x(Step(n)) /\ Fair(S \ {n})
+Spec == Init /\ [][\E n \in 0..2 : Step(n)]_<<x, y>> /\ Fair(0..2)
+P == <>(x = 3)""",
+        PROPERTY,
+        BeyondTlc("pass 4 4 4"),
+    ),
+    "a recursion with a temporal argument": Corner(
+        COUNT + "RECURSIVE Nest(_, _)\nNest(k, F) == IF k = 0 THEN F ELSE Nest(k - 1, <>F)\nP == Nest(2, [](x = 1))",
+        PROPERTY,
+        BeyondTlc("property"),
+    ),
+    "a function of the state is a guard": Corner(
+        START
+        + r"""Twice[i \in 0..2] == i = 0 \/ i >= x \/ Twice[i - 1]
+Next == Twice[x] /\ [i \in 0..2 |-> i = x \/ y = 0][x] /\ x < 2 /\ x' = x + 1 /\ y' = y""",
+        SEARCH,
+        "pass 3 3 3",
+    ),
+    "a function whose argument makes it an action": Corner(
+        START
+        + r"""Either(A) == [i \in 0..2 |-> A \/ x' = i]
+Next == x = 0 /\ Either(x' = 1)[2] /\ y' = y""",
+        SEARCH,
+        "pass 3 3 2",
+    ),
+    "SUBSET of an interval": Corner(COUNT + r"Inv == {x, y} \in SUBSET 0..2", INVARIANT, "pass 13 9 5"),
+}
+"""The results of TLC (December 2026)."""
+
 CORNERS = (
     BINDERS
+    | CURRENT_TLC
     | APPLICATIONS
     | {f"ENABLED {name}": one for name, one in ENABLED.items()}
     | ASSIGNMENTS

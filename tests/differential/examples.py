@@ -22,6 +22,8 @@ VERDICTS: dict[str, frozenset[Verdict]] = {
 }
 RUNTIME = re.compile(r"(\d+):(\d+):(\d+)")
 UNKNOWN_SECONDS = 10**9
+CURRENT_GENERATED = {"specifications/byzpaxos/VoteProof.cfg": 27_727}
+"""The counts of current TLC, where the manifests at the commit of `.ci/full` have those of an older one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +74,6 @@ def examples(folder: Path, mode: str = "exhaustive search") -> Iterator[Example]
                     sum(int(n) * unit for n, unit in zip(runtime.groups(), (3600, 60, 1), strict=True))
                     if runtime
                     else UNKNOWN_SECONDS,
-                    model.get("totalStates"),
+                    CURRENT_GENERATED.get(model["path"], model.get("totalStates")),
                     model.get("distinctStates"),
                 )

@@ -58,6 +58,30 @@ def test_the_recorded_result_matches_tlc(name, tmp_path, monkeypatch):
     assert summary(theirs.verdict, theirs) == ("error" if isinstance(corner.result, BeyondTlc) else corner.result)
 
 
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    "value",
+    [
+        "[<<x>> EXCEPT ![1] = @']",
+        "[<<x>> EXCEPT ![1] = New(@)]",
+        "[<<x>> EXCEPT ![1] = LET old == @ IN old']",
+        "[<<x>> EXCEPT ![1] = IF UNCHANGED @ THEN 0 ELSE 1]",
+        "[<<0, 1>> EXCEPT ![x + 1] = @']",
+        "[<<0>> EXCEPT ![1] = x, ![1] = @']",
+        "[<<<<x>>>> EXCEPT ![1] = [@ EXCEPT ![1] = @']][1]",
+        "Put(New)",
+    ],
+)
+def test_a_primed_old_value_is_read_in_the_next_state(engine, value, tmp_path):
+    """TLC reads it in the current state; see tlc-differences.toml."""
+    body = rf"""New(v) == v'
+Put(F(_)) == [<<x>> EXCEPT ![1] = F(@)]
+Init == x = 0 /\ y = 0
+Next == x = 0 /\ x' = 1 /\ y' = {value}[1]
+Inv == x = y"""
+    assert checked(engine, Corner(body, INVARIANT, "").write(tmp_path)) == "pass 2 2 2"
+
+
 @pytest.mark.parametrize("place", ["Init", "Next"])
 def test_a_lazy_element_that_cannot_be_expanded_is_a_located_error(engine, place, tmp_path):
     """The spec has a lazy set that fails when it is enumerated. Both engines must report that error with its location.

@@ -141,5 +141,6 @@ def _shape(value: object) -> object:
     if isinstance(value, tree.Junction) and len(value.items) == 1:  # a list with one bullet
         return _shape(value.items[0])
     if isinstance(value, tree.Node):
-        return type(value).__name__, *(_shape(getattr(value, name)) for name in names_of(value) if name != "span")
+        names = [name for name in names_of(value) if name not in tree.LAYOUT_FIELDS]
+        return type(value).__name__, *(_shape(getattr(value, name)) for name in names)
     return tuple(map(_shape, value)) if isinstance(value, tuple) else value

@@ -128,7 +128,7 @@ Steps[y] /\ Keep ==> 22 12
 Pair(x > 0, y > 2)[1] /\ UNCHANGED vars ==> 12
 At(Steps, 3) /\ At([k \in 1..3 |-> y' = k], x) ==> 31 11
 (LET f == [j, k \in 1..3 |-> x' = j /\ y' = k] IN f[y, x]) \/ [k \in {x} |-> UNCHANGED vars][x] ==> 21 12
-(LET f == [k \in 1..3 |-> k > 0 \/ x > 0] IN f[y]) /\ UNCHANGED vars ==> 12 12
+(LET f == [k \in 1..3 |-> k > 0 \/ x > 0] IN f[y]) /\ UNCHANGED vars ==> 12
 Chain[2] /\ Keep ==> 22 12 32
 y' \in 1..2 /\ LET f[k \in 0..1] == IF k = 0 THEN x' = y' ELSE f[0] \/ x' = 3 IN f[1] ==> 11 31 22 32
 Down(x) /\ x' \in 2..3 /\ y' \in {1, 3} ==> 31 33 23 33 21

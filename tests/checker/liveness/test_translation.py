@@ -63,7 +63,7 @@ def test_formulas_that_differ_in_one_place(tmp_path, holds, fails):
 
 
 @pytest.mark.parametrize(
-    "formula", ["Later(1)", r"\E n \in 0..x : <>(x = n)", r"\A n \in 0..3 : <>(x = n)", r"<>(x = 1) -+-> <>(x = 2)"]
+    "formula", ["Later(4)", r"\E n \in 0..x : <>(x = n)", r"\A n \in 0..3 : <>(x = n)", r"<>(x = 1) -+-> <>(x = 2)"]
 )
 def test_an_unsupported_formula_is_refused(tmp_path, monkeypatch, formula):
     monkeypatch.setattr(translation, "MAX_INSTANCES", 3)

@@ -2,6 +2,7 @@
 
 import pytest
 from comitia.model.diagnostics import ParseError
+from comitia.model.modules.loader import load_module
 from comitia.model.semantics import operators
 from comitia.model.syntax import symbols
 
@@ -26,6 +27,12 @@ from .shapes import expression
         (r"[]P => <>Q", "=>([](P), <>(Q))"),
         (r"DOMAIN f \cup S", r"\cup(DOMAIN(f), S)"),
         ("DOMAIN f[x]", "DOMAIN(FunctionApplication[f, <x>])"),
+        ("SUBSET 1..n + 1", "SUBSET(..(1, +(n, 1)))"),
+        (r"UNION a \o b", r"UNION(\o(a, b))"),
+        (r"DOMAIN a \o b", r"DOMAIN(\o(a, b))"),
+        (r"SUBSET S \ T", r"\(SUBSET(S), T)"),
+        (r"a \cup UNION b \cup c", r"\cup(\cup(a, UNION(b)), c)"),
+        ("DOMAIN f .. n", "..(DOMAIN(f), n)"),
         ("SUBSET S'", "SUBSET('(S))"),
         (r"x' = y' + 1 /\ UNCHANGED z", r"(/\ =('(x), +('(y), 1)) UNCHANGED(z))"),
         (r"a = ~b /\ c", r"(/\ =(a, \lnot(b)) c)"),
@@ -51,7 +58,7 @@ def test_grouping(text: str, expected: str) -> None:
         ("2 * -1", "*", "-"),
         ("a ^ -1", "^", "-"),
         (r"[]a \in b", "[]", r"\in"),
-        (r"SUBSET S \X T", "SUBSET", r"\X"),
+        (r"SUBSET S \X T \cup U", "SUBSET", r"\cup"),
         ("UNCHANGED x'", "UNCHANGED", "'"),
         ("[]f'[x]", "[]", "'"),
         ("a ~> b => c ~> d => e", "=>", "=>"),
@@ -65,6 +72,15 @@ def test_conflict(text: str, first: str, second: str) -> None:
     assert error.got == f"`{second}` after `{first.strip()}`"
     assert error.hint is not None and "(" in error.hint
     assert error.span is not None and error.span.text == second
+
+
+def test_only_a_grouping_that_current_tlc_rejects_gets_advice(tmp_path) -> None:
+    inner = r"CONSTANT S  Old == SUBSET S \ {{}}  New == (SUBSET S) \ {DOMAIN S \ S}"
+    (tmp_path / "Inner.tla").write_text(f"---- MODULE Inner ----\n{inner}\n====")
+    (tmp_path / "Root.tla").write_text("---- MODULE Root ----\nEXTENDS Inner\nI == INSTANCE Inner\nA == I!Old\n====")
+    (warning,) = load_module(tmp_path / "Root.tla").warnings
+    assert str(warning).endswith("Inner.tla:2:20: current TLC needs parentheses around `SUBSET S`")
+    assert warning.doubt is None
 
 
 def test_parentheses_hide_an_operator() -> None:
