@@ -40,8 +40,6 @@ from comitia.model.problem import Problem
 from comitia.model.structs import replace
 from comitia.model.values.itf import to_itf
 
-from ...support import worded
-
 Fields = dict[str, Any]
 CPU_SECONDS = 20
 LIMITS = Limits(max_states=20_000)
@@ -86,7 +84,7 @@ def interpreted(folder: Path) -> Fields:
 
 
 def warnings_of(result: CheckResult) -> str:
-    return "\n".join(sorted(worded(result.warnings)))
+    return "\n".join(sorted(map(str, result.warnings)))
 
 
 def hash_of(text: str) -> str:
