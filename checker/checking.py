@@ -294,20 +294,19 @@ def _with_warnings_of(problem: Problem, target: Target, result: CheckResult) -> 
 
 
 def _watch_inputs(problem: Problem, checkpointing: Checkpointing | None) -> Iterable[Notice]:
-    """Warn of inputs that make a checkpoint hard to resume.
+    """Return the warnings about inputs that a resumed checkpoint lacks. Read them after the search, as they are lazy.
 
-    Return the warnings about inputs that a resumed checkpoint lacks. They are lazy, and must be read after the search.
+    Raise InputError if a new checkpoint would hold inputs that must not reach a file.
     """
     if checkpointing is None:
         return ()
     from .runs.checkpoints.header import watch_data_files
-    from .runs.checkpoints.inputs import environment_warnings
+    from .runs.checkpoints.inputs import require_named_variables
 
-    unverified: Iterable[Notice] = ()
-    if checkpointing.resume is not None:
-        unverified = watch_data_files(checkpointing.resume, problem)
-    problem.warnings += environment_warnings(problem)
-    return unverified
+    if checkpointing.resume is None:
+        require_named_variables(problem)
+        return ()
+    return watch_data_files(checkpointing.resume, problem)
 
 
 def _with_symmetry(request: Request, target: Target) -> Request:

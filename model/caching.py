@@ -1,6 +1,8 @@
 """The on-disk cache for compiled objects, parser tables and parsed modules.
 
 It lives in the user's cache directory. If that is not writable, nothing is cached, and nothing can be compiled.
+
+Entries hold the text of specifications and the inputs that they have read, so only their owner may read them.
 """
 
 from __future__ import annotations
@@ -17,6 +19,7 @@ from .platforms import user_cache_folder
 
 CACHE_VARIABLE = "COMITIA_CACHE"
 WORD_BYTES = 4
+OWNER_ONLY = 0o700
 
 
 def cache_folder() -> Path | None:
@@ -42,7 +45,10 @@ def writable_cache_folder() -> Path | None:
 def is_writable(folder: Path) -> bool:
     """Test whether a folder is writable, creating it if it is missing."""
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        folder.mkdir(OWNER_ONLY, parents=True, exist_ok=True)
+        # A folder that the user has named may hold other files, as /tmp does, so its mode stays.
+        if not os.environ.get(CACHE_VARIABLE) and folder.stat().st_mode & 0o077:
+            folder.chmod(OWNER_ONLY)
     except OSError:
         return False
     return os.access(folder, os.W_OK | os.X_OK)
@@ -114,4 +120,5 @@ def _read(path: Path) -> bytes:
 def write_whole(path: Path, content: bytes) -> None:
     """Write a cache file atomically, even if several processes write it at once. Errors are ignored."""
     with suppress(OSError), replacing(path) as draft:
+        draft.touch(0o600)
         draft.write_bytes(content)

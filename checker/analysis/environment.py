@@ -7,6 +7,9 @@ from ...model.semantics import ir
 from ..operators import key_of
 from .reachable import evaluated, nodes_of
 
+ANY_VARIABLE = "IOEnv may read any variable"
+NAME_THEM = 'read each one as `IOEnv.NAME`, or test for it with `"NAME" \\in DOMAIN IOEnv`'
+
 
 def variables_read(problem: Problem) -> set[str] | None:
     r"""Return the names in `IOEnv[name]` and `name \in DOMAIN IOEnv`, or None if the model may read any variable.
@@ -16,10 +19,12 @@ def variables_read(problem: Problem) -> set[str] | None:
     With `Get(name) == IOEnv[name]` and the call `Get("N")`, the key leads to the parameter, the parameter to the
     argument, and that literal to the string "N". The local table `meanings` holds these links.
     """
+    if "IOUtils" not in problem.module.module_names:
+        return set()
     lookups: list[tuple[object, object]] = []  # the function and the key of each `f[key]` and `key \in DOMAIN f`
     meanings: dict[object, list[object]] = {}  # what a name or a literal may stand for
     uses: list[object] = []  # the occurrences of IOEnv
-    for node in nodes_of(problem, *evaluated(problem)):
+    for node in nodes_of(problem, *evaluated(problem), *(each.expr for each in (*problem.watches, *problem.goals))):
         match node:
             case ir.FunctionApplication():
                 lookups.append((node.function, node.arg))

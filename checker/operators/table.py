@@ -180,7 +180,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         ),
     },
     "IOUtils": {
-        "IOEnv": Row("registers.files.environment", traits=Trait.CREATES_STRING, arity=0),
+        "IOEnv": Row("registers.environment", traits=Trait.CREATES_STRING, arity=0),
         "IOExec": Row("registers.files.io_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=1),
         "atoi": Row("files.to_integer", "int", traits=Trait.CREATES_STRING, arity=1, fast_path="parse_integer"),
         "IODeserialize": Row("registers.files.io_deserialize", effect=Effect.ONCE, traits=_READS, arity=2),

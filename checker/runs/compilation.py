@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
 from ...model.structs import Struct, replace
+from ..analysis.environment import ANY_VARIABLE, NAME_THEM
 from ..analysis.reachable import searched
 from ..compiled.driver.process import HINT
 from ..compiled.interface import Interface, NotCompilable
@@ -129,6 +130,10 @@ class Compilation:
 
     def generate(self) -> Generated:
         """Generate the C++, and remember it for the next run. Raise NotCompilable."""
+        # Only compiled code can resume a compiled search, whose checkpoint holds the environment already.
+        is_resumed = self.checkpoints is not None and self.checkpoints.checkpointing.resume is not None
+        if self._run.program.registers.readable_variables is None and not is_resumed:
+            raise NotCompilable(f"{ANY_VARIABLE}, and the cached executable would hold them all; {NAME_THEM}")
         if self._general is not None:
             # The generator may need a hidden value. Any other obstacle is reported for specialised code.
             with suppress(NotCompilable):

@@ -161,6 +161,8 @@ def _is_compilable(program: Program, expr: ir.Expr) -> bool:
 
     Compiled code must not evaluate such a definition on the way, because its value and effects belong to all its uses.
     """
+    if program.registers.readable_variables is None:  # the executable would hold the whole environment
+        return False
     return not any(
         isinstance(node, ir.Call)
         and program.has_effects_once(node)

@@ -33,6 +33,7 @@ from ...model.structs import replace
 from ...model.values.base import Value
 from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.apalache import stand_in_warnings
+from ..analysis.environment import variables_read
 from ..analysis.reachable import searched
 from ..analysis.repeatable import changing_uses, unrepeatable_uses
 from ..analysis.wrapped_actions import wrapped_actions
@@ -268,6 +269,7 @@ class Run(OpenModel):
         self._implications: list[Implication] = []
         super().__init__(problem, lambda _: Program(problem, coverage=self._make_coverage()))
         self.program.shared = SharedConstants()
+        self.program.registers.readable_variables = variables_read(problem)
         gives_hint = options.is_assisted and not problem.bundled and options.symmetry != TRUST
         self._growth = GrowthWatch(self.program, observer, self._symmetry_hint if gives_hint else None)
         self.observer = None if observer is None else self._growth

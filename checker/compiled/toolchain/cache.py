@@ -16,7 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from ....model.cache_limit import note_use, note_write, scratch_folder
-from ....model.caching import CACHE_VARIABLE, cache_folder, is_writable
+from ....model.caching import CACHE_VARIABLE, OWNER_ONLY, cache_folder, is_writable
 
 PROGRAM = ".check"
 """The file suffix of cached executables."""
@@ -117,6 +117,7 @@ def make_in(folder: Path, key: str, suffix: str, make: Make) -> Path:
 
 def move_in(folder: Path, key: str, suffix: str, output: Path) -> Path:
     """Move a finished file from a scratch folder into `folder`."""
+    output.chmod(output.stat().st_mode & OWNER_ONLY)
     entry = output.replace(folder / _name(key, output, suffix))
     note_use(entry)
     note_write(entry, entry.stat().st_size)

@@ -160,7 +160,9 @@ def prebuild() -> None:
 
 def _prebuild_with(compiler: Compiler) -> None:
     def obtain(key: str, suffix: str, make: Make) -> Path:
-        return find_in(PREBUILT, key, suffix) or make_in(PREBUILT, key, suffix, make)
+        built = find_in(PREBUILT, key, suffix) or make_in(PREBUILT, key, suffix, make)
+        built.chmod(0o644)  # unlike the cache, an installation serves all users
+        return built
 
     _objects(compiler, RUNTIME_UNITS, obtain)
     standard_library(compiler, obtain)

@@ -1,4 +1,4 @@
-"""The Json, CSV and IOUtils modules: file I/O, environment variables and external programs.
+"""The Json, CSV and IOUtils modules: file I/O and external programs.
 
 As in TLC, paths are relative to the working directory. An input file that is not found there is also looked up next to
 the root module. Output files have TLC's format. Unlike TLC, Comitia runs external programs only if COMITIA_IOEXEC is
@@ -308,10 +308,6 @@ class Files:
             return _outcome(0, self.read("Deserialize", source, charset), "")
         except EvaluationError as error:
             return _outcome(1, "", error.message)
-
-    @_reading
-    def environment(self) -> Value:
-        return record({ranked(name): ranked(text) for name, text in os.environ.items()})
 
     def _execute(self, operator: str, command: list[str], variables: dict[str, str] | None = None) -> Value:
         _require_effects(f"run {brief(sequence(command))}")

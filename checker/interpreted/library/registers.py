@@ -6,6 +6,7 @@ search, is in `progress`.
 
 from __future__ import annotations
 
+import os
 import random
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -17,9 +18,9 @@ from typing import TYPE_CHECKING, cast
 from ....model.diagnostics import EvaluationError, escape_controls
 from ....model.problem import POSSIBLE_REGISTER, Problem
 from ....model.values.base import FALSE, TRUE, Value
-from ....model.values.core import EMPTY_SEQUENCE, function, sequence
+from ....model.values.core import EMPTY_SEQUENCE, function, record, sequence
 from ....model.values.limits import require_elements
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
 from ..runtime import as_function, pairs_of, truth, wrong_kind
@@ -70,6 +71,8 @@ class Registers:
         """The keys that temporal properties have read, other than those that the same evaluation had set."""
         self.set_late: set[Value] = set()
         """The keys that the current evaluation of a temporal property has set."""
+        self.readable_variables: set[str] | None = None
+        """The environment variables to which IOEnv is limited, as its strings enter executables and checkpoints."""
 
     def begin_worker(self, number: int) -> None:
         """Switch to a worker's registers. Each starts with what the assumptions and the initial states have set."""
@@ -90,6 +93,15 @@ class Registers:
                     f"the register {show(key)} has no value in some workers", hint="set it in an ASSUME"
                 )
         return function({key: sequence(values[key] for values in workers) for key in keys})
+
+    def environment(self) -> Value:
+        """Return the value of IOEnv."""
+
+        def read() -> Value:
+            names = [name for name in os.environ if self.readable_variables is None or name in self.readable_variables]
+            return record({ranked(name): ranked(os.environ[name]) for name in names})
+
+        return self.journal.read(("IOEnv",), read)
 
     @cached_property
     def files(self) -> Files:

@@ -17,7 +17,7 @@ from typing import Any
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
 from ....model.warning_kinds import Notice, WarningKind
-from ...analysis.environment import variables_read
+from ...analysis.environment import ANY_VARIABLE, NAME_THEM, variables_read
 from ...interpreted.library.files import Files, file_hash
 from ...interpreted.library.registers import root_folder
 from .sources import text_hash
@@ -84,14 +84,10 @@ def _settings(problem: Problem) -> dict[str, str]:
     return _hashes(texts)
 
 
-def environment_warnings(problem: Problem) -> Iterator[Notice]:
-    """Warn, before a checkpoint is written, if resuming it will need the whole environment."""
+def require_named_variables(problem: Problem) -> None:
+    """Raise InputError if a checkpoint would hold the whole environment, since it stores all strings of a search."""
     if variables_read(problem) is None:
-        yield Notice(
-            WarningKind.CHECKPOINT,
-            "IOEnv may read any variable, so resuming needs the same whole environment: "
-            "write IOEnv.NAME, or start each run with `env -i`",
-        )
+        raise InputError(f"{ANY_VARIABLE}, and a checkpoint would hold them all", hint=NAME_THEM)
 
 
 def _environment(problem: Problem) -> dict[str, str]:

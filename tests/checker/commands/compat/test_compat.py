@@ -409,20 +409,3 @@ def test_continue_reports_each_invariant_that_an_initial_state_violates(tlc: Run
     write_counter("Init == x = 0 Next == x' = 1 Inv == ~PrintT(x) Pure == x < 0", "INVARIANT Pure Inv")
     code, text = tlc("C -continue")
     assert (code, re.findall(r"(\w+) is violated", text)) == (12, ["Pure", "Inv"])
-
-
-@pytest.mark.usefixtures("tlc")
-def test_resuming_notices_a_variable_whose_name_is_computed() -> None:
-    write_counter(r"""Init == x = 0 Next == x < atoi(IOEnv["MAX_" \o ToString(6 * 7)]) /\ x' = x + 1""", "")
-
-    def run(options: str, **env: str) -> int:
-        return (
-            CliRunner()
-            .invoke(comitia, f"check C.tla --engine interpreted --accept 'empty formulas' {options}", env=env)
-            .exit_code
-        )
-
-    assert run("--checkpoint saved --max-states 5", MAX_42="9") == 3
-    assert run("--resume saved", MAX_42="2") == 255
-    assert run("--resume saved", MAX_42="9", UNRELATED="1") == 255
-    assert run("--resume saved", MAX_42="9") == 0

@@ -1,0 +1,83 @@
+"""Only the environment variables that a specification names reach a file, and only its owner can read the cache."""
+
+import sys
+from pathlib import Path
+
+import pytest
+from comitia.model import caching
+
+from ...support import run
+
+pytestmark = pytest.mark.pinned
+
+SECRET = "token-7f3a7f3a"
+COUNTER = r"""---- MODULE Counter ----
+EXTENDS IOUtils, Naturals, Sequences
+VARIABLE x
+Size == atoi(READ)
+Init == x = 0
+Next == x' = (x + 1) % Size
+Fits == x < 100
+====
+"""
+NAMED = 'IF "SIZE" \\in DOMAIN IOEnv THEN IOEnv.SIZE ELSE "1"'
+COMPUTED = r'IOEnv["SI" \o "ZE"]'
+
+
+@pytest.fixture
+def counter(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("SIZE", "50")
+    monkeypatch.setenv("DEPLOY_TOKEN", SECRET)
+    Path("Counter.cfg").write_text("INIT Init NEXT Next INVARIANT Fits")
+    return lambda read: Path("Counter.tla").write_text(COUNTER.replace("READ", read))
+
+
+def leaks(folder):
+    return [path for path in Path(folder).rglob("*") if path.is_file() and SECRET.encode() in path.read_bytes()]
+
+
+@pytest.mark.parametrize("engine", ["interpreted", "compiled"])
+def test_a_checkpoint_has_only_the_named_variables(counter, engine):
+    counter(NAMED)
+    options = ["check", "Counter.tla", "--engine", engine]
+    assert run(*options, "--checkpoint", "saved", "--max-states", "5").exit_code == 3
+    assert leaks("saved") == []
+    assert "50 distinct" in run(*options, "--resume", "saved").output
+
+
+def test_the_generated_code_has_only_the_named_variables(counter):
+    from comitia.checker.checking import Request, generate_cpp
+    from comitia.checker.targets.catalog import find_target
+
+    counter(NAMED)
+    code = generate_cpp(find_target("Counter.tla"), Request())
+    assert "SIZE" in code and SECRET not in code and "DEPLOY_TOKEN" not in code
+
+
+def test_a_model_that_may_read_any_variable_is_interpreted_without_checkpoints(counter):
+    counter(COMPUTED)
+    assert "50 distinct" in run("check", "Counter.tla").output
+    for options in (["--engine", "compiled"], ["--checkpoint", "saved", "--max-states", "5"]):
+        refused = run("check", "Counter.tla", *options)
+        assert refused.exit_code > 3 and "IOEnv may read any variable" in refused.output
+    assert leaks(".") == []
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no modes")
+def test_the_cache_is_private(tmp_path, monkeypatch):
+    from comitia.checker.compiled.toolchain.cache import find_or_make
+
+    monkeypatch.delenv(caching.CACHE_VARIABLE, raising=False)
+    monkeypatch.setattr(caching, "user_cache_folder", lambda: tmp_path)
+    (tmp_path / "comitia").mkdir(0o755)
+    caching.store(caching.entry_name("model", "m"), b"key", b"value")
+    find_or_make("key", ".o", lambda output, _: output.touch(0o666))
+    entries = [path for path in tmp_path.rglob("*") if path.name.startswith(("comitia", "model", "key"))]
+    assert [path.stat().st_mode & 0o077 for path in entries] == [0, 0, 0]
+
+    named = tmp_path / "named"
+    named.mkdir()
+    named.chmod(0o777)
+    monkeypatch.setenv(caching.CACHE_VARIABLE, str(named))
+    assert caching.writable_cache_folder() == named and named.stat().st_mode & 0o777 == 0o777
