@@ -13,6 +13,7 @@ actions                     Next split by name, for proofs, scenarios and `--why
 instances                   Next split by name and arguments, as TLC lists its actions
 wrapped_actions             the actions inside a conjunction, whose steps have no label of their own
 apalache, extensions        operators that mean something else here than in Apalache or TLC
+views                       whether a VIEW omits only variables that decide nothing
 environment, unchanged      the environment variables read; variables that are both assigned and UNCHANGED
 
 The IR is defined in `model/semantics`, and types are inferred in `model/types`. The effects of built-in operators are

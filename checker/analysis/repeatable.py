@@ -120,7 +120,7 @@ def changing_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterato
 
 def _reads_input(program: AnalysedProblem, node: ir.Node, row: Row) -> bool:
     """Test whether an operator reads a file, a Java property or a setting that stays the same during a search."""
-    key = _literal_key(node) if Trait.QUERY in row.traits else None
+    key = literal_key(node) if Trait.QUERY in row.traits else None
     if key in CONSTANT_REGISTERS:
         return True
     evaluated = (*searched(program.problem), *(condition.expr for condition in program.problem.postconditions))
@@ -128,10 +128,10 @@ def _reads_input(program: AnalysedProblem, node: ir.Node, row: Row) -> bool:
     if Trait.READS_FILE in row.traits:
         return not any(use.may_write_file for use in writes)
     # TLCGet("-DNAME") reads a Java property. It is constant unless some write has this key, or an unknown one (None).
-    return str(key).startswith("-D") and all(_literal_key(use.node) not in (key, None) for use in writes)
+    return str(key).startswith("-D") and all(literal_key(use.node) not in (key, None) for use in writes)
 
 
-def _literal_key(node: object) -> object:
+def literal_key(node: object) -> object:
     """Return the first argument of a built-in operator if it is a literal, or else None."""
     first = node.args[0] if isinstance(node, ir.Builtin) and node.args else None
     return first.value if isinstance(first, ir.Literal) else None

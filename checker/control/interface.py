@@ -30,6 +30,8 @@ class Limits(Struct, eq=True):
 
     max_states: int | None = None
     max_depth: int | None = None
+    max_seconds: float | None = None
+    """Only a second search has this limit. Generating and compiling its code do not count."""
 
 
 class Interruption(Struct, frozen=False):

@@ -7,7 +7,7 @@ million steps usually needs a few thousand evaluations.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -19,7 +19,7 @@ from ..analysis.conjuncts import entered, is_next, variables_of
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation
 from ..liveness.digraph import BoolArray, Numbers
-from ..liveness.formula import Atom, Literal
+from ..liveness.formula import CUT, Atom, Literal
 from ..liveness.graph import BehaviourGraph, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
@@ -50,7 +50,7 @@ def recorded_behaviours(
     reached = search.states if successor_states is None else [*search.states, *successor_states]
     graph = behaviour_graph(parents, *steps, has_images=successor_states is not None)
     counts = search.counts if isinstance(search, DepthFirstSearch) else {}
-    return Behaviours(program, reached, *graph, poll=poll, counts=counts)
+    return Behaviours(program, reached, *graph, poll=poll, counts=counts, cut=recording.cut)
 
 
 def behaviour_graph(
@@ -124,6 +124,8 @@ class Behaviours:
     """Called between batches of evaluations. It raises an exception if another engine takes over."""
     counts: dict[int, tuple[int, int]] = field(default_factory=dict)
     """The numbers of distinct and queued states after each expansion, unless the order was breadth-first."""
+    cut: Collection[int] = ()
+    """The states from which a constraint has cut a step."""
     _levels: list[int] = field(default_factory=list)
     _columns: dict[int, Numbers] = field(default_factory=dict)
     _valuation: Valuation = field(init=False)
@@ -134,6 +136,9 @@ class Behaviours:
     def lasso(self, branch: Branch) -> Lasso | None:
         """Return a behaviour (a path into a cycle) that satisfies one disjunct of a negated property, or None."""
         return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
+
+    def has_behaviour(self, branch: Branch) -> bool:
+        return self.lasso(branch) is not None
 
     def ever_holds(self, atom: Atom) -> bool:
         """Test whether a state predicate is TRUE in some state of the graph."""
@@ -189,6 +194,8 @@ class Behaviours:
     # --- the evaluator of checker.liveness ----------------------------------------------------------------------------
 
     def on_states(self, atom: Atom) -> BoolArray:
+        if atom is CUT:
+            return np.isin(np.arange(self.graph.size), list(self.cut))
         return self._holds(atom.expr, atom.values, np.arange(self.graph.size), on_steps=False)
 
     def on_edges(self, atom: Atom, edges: Numbers) -> BoolArray:

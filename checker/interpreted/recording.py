@@ -24,6 +24,8 @@ class Recording:
         self.targets: array[int] = array(COLUMN)
         self.labels: array[int] = array(COLUMN)
         self.successor_states: list[State] | None = [] if keeps_states else None
+        self.cut: set[int] = set()
+        """The states from which a constraint has cut a step."""
 
     def edge(self, origin: int, target: int, label: int, successor: State) -> None:
         self.origins.append(origin)

@@ -17,7 +17,8 @@ import numpy as np
 
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation
-from ..liveness.formula import Atom
+from ..liveness.digraph import BoolArray
+from ..liveness.formula import CUT, Atom
 from ..liveness.lasso import Lasso
 from ..liveness.orbits import Orbits, Permutation, Variant
 from ..liveness.renamed_lasso import ReducedLasso, find_reduced_lasso
@@ -52,7 +53,22 @@ class RenamedBehaviours(Behaviours):
         arrays = (reduced.reached, reduced.graph, reduced.labels, reduced.ends)
         return RenamedBehaviours(reduced.program, *arrays, poll=reduced.poll, reduced=reduced, orbits=orbits)
 
+    def on_states(self, atom: Atom) -> BoolArray:
+        return (self.reduced if atom is CUT else super()).on_states(atom)
+
+    def has_behaviour(self, branch: Branch) -> bool:
+        return self._real_behaviour(branch) is not None
+
     def lasso(self, branch: Branch) -> Lasso | None:
+        path = self._real_behaviour(branch)
+        if path is None:
+            return None
+        self._violating = _PathGraph.of(self.program, path)
+        lasso = self._violating.lasso(branch)
+        assert lasso is not None, "undoing the symmetry gave a behaviour that is no counterexample"
+        return lasso
+
+    def _real_behaviour(self, branch: Branch) -> list[_Visit] | None:
         variant = self.orbits.variant_of(branch)
         if self.graph.size == 0 or variant in self._unsatisfiable:
             return None
@@ -63,11 +79,7 @@ class RenamedBehaviours(Behaviours):
             self._unsatisfiable.update(orbit.variants)
             return None
 
-        path = self._real_path(reduced_lasso, orbit.original_names[reduced_lasso.variant])
-        self._violating = _PathGraph.of(self.program, path)
-        lasso = self._violating.lasso(branch)
-        assert lasso is not None, "undoing the symmetry gave a behaviour that is no counterexample"
-        return lasso
+        return self._real_path(reduced_lasso, orbit.original_names[reduced_lasso.variant])
 
     def counterexample(self, search: SearchRecord, found: LivenessViolation) -> Counterexample:
         assert self._violating is not None

@@ -64,6 +64,9 @@ class Graph(Protocol):
     `successor` is the actual successor. Under SYMMETRY or VIEW it may differ from the stored state `target`.
     """
 
+    cut: set[int]
+    """Receives the origins of the other steps."""
+
     def edge(self, origin: int, target: int, label: int, successor: State) -> None: ...
 
 
@@ -389,6 +392,8 @@ class Search(SearchRecord, frozen=False):
             if not is_duplicate:
                 self._store(successor, parent, label)
                 self.is_held = True
+        elif self.graph is not None:
+            self.graph.cut.add(parent)
 
         if not is_duplicate:
             failed_index = predicates.invariants(successor)

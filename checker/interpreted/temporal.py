@@ -51,7 +51,7 @@ class GraphQueries(Struct):
         return GraphQueries(
             behaviours_for=lambda _: built(),
             ever_holds=lambda atom: built().ever_holds(atom),
-            has_behaviour=lambda branch: built().lasso(branch) is not None,
+            has_behaviour=lambda branch: built().has_behaviour(branch),
             stuck_states=lambda step, most: built().stuck_states(step, most),
         )
 

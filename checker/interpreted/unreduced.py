@@ -10,6 +10,7 @@ a second search gives up there.
 
 from __future__ import annotations
 
+import time
 from collections import defaultdict
 from collections.abc import Callable
 from contextlib import suppress
@@ -44,7 +45,11 @@ MEASURED_EVERY = 16
 
 
 class SecondSearch(Search, frozen=False):
-    """A complete search that stops before ever larger states use up the memory."""
+    """A complete search that stops at its time limit, and before ever larger states use up the memory."""
+
+    @cached_property
+    def _deadline(self) -> float:
+        return time.thread_time() + (self.limits.max_seconds or inf)
 
     @cached_property
     def _max_parts(self) -> int:
@@ -53,6 +58,9 @@ class SecondSearch(Search, frozen=False):
     def _is_stopped(self) -> bool:
         is_measured = self.position == self.level_end or self.position % MEASURED_EVERY == 0
         if is_measured and _count_parts(self.states[self.position], self._max_parts) > self._max_parts:
+            return True
+        # The compiled search that takes over has a limit of its own.
+        if time.thread_time() > self._deadline and not (self.handover is not None and self.handover.is_expected):
             return True
         return super()._is_stopped()
 

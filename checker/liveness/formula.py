@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
 
 from ...model.semantics import ir
-from ...model.source import Span
+from ...model.source import Source, Span
 from ...model.structs import Struct, field
 
 
@@ -47,6 +47,10 @@ class Atom(Struct):
     It counts as FALSE on all other steps, which a behaviour takes at most once. This is sound if the formula only asks
     whether the predicate holds infinitely often.
     """
+
+
+CUT = Atom(-1, Kind.STATE, ir.Literal(Source("a constraint", "").place(0), True))
+"""Holds in each state from which a constraint has cut a step. The graph knows these, so nothing is evaluated."""
 
 
 class Literal(Struct, eq=True):

@@ -99,7 +99,7 @@ class ChildGraph:
         """Test whether some behaviour satisfies a branch."""
         candidate = self._ask_child(branch)
         if candidate is None:
-            return self._whole_graph().lasso(branch) is not None
+            return self._whole_graph().has_behaviour(branch)
         return isinstance(candidate, RenamedLasso) or bool(candidate.states)
 
     def _ever_holds(self, atom: Atom) -> bool:

@@ -5,6 +5,7 @@ The modules that generate and run C++ are imported only when needed, because mos
 
 from __future__ import annotations
 
+import time
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
@@ -153,6 +154,10 @@ class Attempts(EngineSearch):
         compilation = Compilation(self._run, plan)
         built = self._built = self._reuse_or_compile(compilation)
         self._run.search_starts()
+        if isinstance(task, Limits) and task.max_seconds is not None:
+            # Unlike processor time, this clock also runs while the machine is busy with other work.
+            deadline = time.monotonic() + 2 * task.max_seconds
+            self._run.problem.deadline = min(deadline, self._run.problem.deadline or deadline)
         with holding(built.executable):  # a long search starts it many times
             if isinstance(task, Simulation):
                 from .compiled_simulation import CompiledSimulation

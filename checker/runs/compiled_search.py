@@ -294,12 +294,13 @@ class CompiledSearch(CompiledAttempt):
         """
 
         def copied() -> Behaviours:
-            from ..compiled.driver.behaviours import add_found, copy_graph
+            from ..compiled.driver.behaviours import add_found, copy_graph, cut_states
             from ..interpreted.behaviours import recorded_behaviours
 
             replayed = list(search.states), list(search.parents), list(search.labels)
             keeps_states = not isinstance(self._run.make_identity(), Exact)
             recording = copy_graph(child, search, self._labels, keeps_states=keeps_states)
+            recording.cut = cut_states(child, search)
             behaviours = recorded_behaviours(self._run.program, search, recording)
             add_found(search, *replayed)
             return self._run.with_real_names(behaviours)

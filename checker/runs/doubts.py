@@ -15,6 +15,7 @@ from ...model.structs import replace
 from ...model.values.steps import TooCostly, step_limit
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..analysis.reachable import definition_of, nodes_of, searched
+from ..analysis.repeatable import deciding_uses
 from ..interpreted.action_warnings import NO_STEP_CURE
 from ..interpreted.borrowing import uncounted
 from ..interpreted.failures import prepared_interpreter
@@ -64,6 +65,14 @@ def _has_formula(problem: Problem) -> bool:
         return True
     nodes = nodes_of(problem, *(formula for formula, _ in problem.formulas()))
     return any(isinstance(node, ir.Builtin) and node.operator.name == "Assert" for node in nodes)
+
+
+def random_draws(program: Program) -> Iterator[Notice]:
+    """Yield a doubt for each operator with which a search that is meant to be complete may draw a random value."""
+    uses = {use.name: use for use in deciding_uses(program, searched(program.problem)) if "Random" in use.name}
+    for name, use in uses.items():
+        text = f"{name} at {use.node.span.place} tries only the values that it has drawn, as in TLC"
+        yield Notice(WarningKind.LEFT_OUT, text, name, cure="write \\E to try all, or use `--simulate`")
 
 
 def missing_steps(program: Program, result: CheckResult, *, has_counters: bool) -> Iterator[Notice]:

@@ -11,7 +11,7 @@ are "v changes" and `ENABLED <<A>>_v`. A state is *stuck* if A is enabled there,
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import cached_property
 
 from ...model.diagnostics import SpecError
@@ -42,8 +42,7 @@ class FairnessAudit:
         self._program = program
         self._graph = graph
         self._fairness = obligations[0].fairness  # All obligations have the same.
-        self._needed = set(atoms(obligations))
-        self._usable = {atom for atom in self._needed if not program.analysis.facts(atom.expr).impure}
+        self._usable = {atom for atom in atoms(obligations) if not program.analysis.facts(atom.expr).impure}
 
     @cached_property
     def _scratch(self) -> Program:
@@ -55,13 +54,6 @@ class FairnessAudit:
 
     def forbidden_conditions(self) -> list[Span]:
         """Locate each WF or SF whose action is enabled in a state where Next allows none of its steps."""
-        return self._conditions_where(self._is_forbidden)
-
-    def cut_conditions(self) -> list[Span]:
-        """Locate each WF or SF whose action is enabled in a state where the constraints allow none of its steps."""
-        return self._conditions_where(self._is_cut) if self._program.problem.constraint_names else []
-
-    def _conditions_where(self, test: Callable[[f.Atom], bool]) -> list[Span]:
         spans: dict[Span, None] = {}
         for step in dict.fromkeys(f.atoms(self._fairness)):
             if not step.on_cycles:
@@ -69,20 +61,9 @@ class FairnessAudit:
             enabled = step.conditions[-1].expr
             while isinstance(enabled, ir.Let):
                 enabled = enabled.body
-            if enabled.span not in spans and test(step):
+            if enabled.span not in spans and self._is_forbidden(step):
                 spans[enabled.span] = None
         return list(spans)
-
-    def _is_cut(self, step: f.Atom) -> bool:
-        """Test whether some state is stuck. If that cannot be evaluated, the doubt stays."""
-        if not {step, *step.conditions} <= self._needed:
-            return False
-        try:
-            return not {step, *step.conditions} <= self._usable or bool(self._graph.stuck_states(step, 1))
-        except SearchFailed:
-            raise
-        except (SpecError, *EVALUATION_FAILURES):
-            return True
 
     def _is_forbidden(self, step: f.Atom) -> bool:
         problem = self._program.problem

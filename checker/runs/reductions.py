@@ -1,8 +1,8 @@
 """Tests whether the VIEW or SYMMETRY of a model that has passed hides a violation.
 
 Both make the search merge states. If merged states behave differently, it can miss a violation. So after a pass, the
-model is searched again without each reduction that is neither proved nor accepted. That *second search* ends after a
-fixed number of states, so the verdict depends on neither the engine nor the machine. If it ends first, a doubt remains.
+model is searched again without each reduction that is not proved. If that *second search* reaches one of its limits, a
+doubt remains. An acceptance excuses this doubt, but never the search.
 
 The proof of a symmetry does not cover an evaluation error that depends on the order of a set. A small sample of the
 unreduced model looks for those (`interpreted/unreduced.py`).
@@ -14,18 +14,19 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from ...model.problem import Problem
-from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.limits import ValueTooLarge
 from ...model.warning_kinds import Notice, WarningKind
-from ..analysis.reachable import definition_of, searched
-from ..analysis.repeatable import unrepeatable_uses
+from ..analysis.reachable import searched
+from ..analysis.repeatable import deciding_uses, literal_key, unrepeatable_uses
+from ..analysis.views import is_view_proved
 from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..control.interface import PROVED, TRUST, Interrupted, Limits, Options
 from ..interpreted.action_warnings import IDLE
 from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.unreduced import PROVED_STATES, UnreducedSample
+from ..liveness.plan import atoms
 from ..results.check_result import CheckResult, Verdict
 from .errors import locate_failure, verdict_of
 from .hunted import hidden_by, refutes
@@ -35,10 +36,14 @@ if TYPE_CHECKING:
 
 MOST_STATES = 100_000
 """The distinct states after which the second search gives up. Compiled code takes about a second for them."""
+MOST_SECONDS = 5.0
+"""The time after which it gives up in a model whose steps are slow, or without a compiler."""
 DEPTH_FACTOR = 2
 EXTRA_DEPTH = 100
 """The second search also gives up beyond this multiple of the first one's depth, plus these levels. A VIEW often omits
 a history, whose states would grow without bound."""
+STATISTICS = ("queue", "distinct", "generated", "diameter", "stats")
+"""The questions of TLCGet whose answers a VIEW changes."""
 NEVER = (*IDLE, WarningKind.NEVER_TRUE, WarningKind.FALSE_PREMISE, WarningKind.UNTESTED)
 """The kinds of warnings about what a search has never seen."""
 
@@ -47,14 +52,7 @@ Search = Callable[[Problem, Limits, Options], CheckResult]
 
 def settled(run: Run, passed: CheckResult, search: Search) -> CheckResult:
     """Return a pass with the outcome of its second search: a confirmation, a violation, or a doubt."""
-    problem = run.problem
     reductions = _unproved_reductions(run)
-    doubts = {keyword: _doubt(keyword, name, "") for keyword, name in reductions.items()}
-    reductions = {
-        keyword: name for keyword, name in reductions.items() if doubts[keyword].label not in problem.accepted
-    }
-    accepted = [_doubt(keyword, doubts[keyword].subject, "it is not tested") for keyword in doubts.keys() - reductions]
-    passed = replace(passed, warnings=(*passed.warnings, *sorted(accepted, key=str)))
     if not reductions:
         return passed
 
@@ -62,7 +60,7 @@ def settled(run: Run, passed: CheckResult, search: Search) -> CheckResult:
         remaining = (_doubt(keyword, name, reason) for keyword, name in reductions.items())
         return replace(passed, warnings=(*passed.warnings, *remaining))
 
-    if not _is_repeatable(run.program) or ("VIEW" in reductions and _has_impure_view(run)):
+    if not _is_repeatable(run.program) or _has_unrepeatable_property(run) or _has_impure_view(run, reductions):
         return doubted("the model has effects that a search without it cannot repeat")
     try:
         second = search(*_second_search(run, passed, keeps_view="VIEW" not in reductions))
@@ -86,23 +84,19 @@ def _unproved_reductions(run: Run) -> dict[str, str]:
     """Return the names of the reductions that may merge states which behave differently, by their keywords."""
     problem = run.problem
     reductions: dict[str, str] = {}
-    if problem.view is not None and _whole_variables(problem, problem.view.expr) != set(problem.module.variables):
+    if problem.view is not None and not (is_view_proved(run.program) or _reads_statistics(run.program)):
         reductions["VIEW"] = problem.view.name
     if problem.symmetry is not None and run.symmetry.is_doubtful and run.options.symmetry != TRUST:
         reductions["SYMMETRY"] = problem.symmetry.name
     return reductions
 
 
-def _whole_variables(problem: Problem, node: ir.Node) -> set[ir.Variable]:
-    """Return the variables that an expression holds as they are, within tuples and records."""
-    if isinstance(node, ir.VariableRef):
-        return {node.variable}
-    if isinstance(node, ir.Tuple | ir.Record):
-        return {variable for child in ir.children(node) for variable in _whole_variables(problem, child)}
-    definition = definition_of(problem, node)
-    if definition is None or definition.params or definition.is_recursive:
-        return set()
-    return _whole_variables(problem, definition.body)
+def _reads_statistics(program: Program) -> bool:
+    """Test whether a checked formula depends on the counts of the search. The VIEW is then part of its meaning."""
+    problem = program.problem
+    formulas = *problem.invariants, *problem.initial_properties, *problem.action_properties
+    uses = deciding_uses(program, (formula.expr for formula in (*formulas, *problem.temporal_properties)))
+    return any(use.name == "TLCGet" and literal_key(use.node) in STATISTICS for use in uses)
 
 
 def _doubt(keyword: str, name: str, reason: str) -> Notice:
@@ -118,10 +112,16 @@ def _is_repeatable(program: Program) -> bool:
     return not (is_ordered and any(unrepeatable_uses(program, searched(program.problem))))
 
 
-def _has_impure_view(run: Run) -> bool:
-    """Test whether the VIEW tells states apart by more than their variables, such as their level."""
-    assert run.problem.view is not None
-    return bool(run.program.analysis.facts(run.problem.view.expr).impure)
+def _has_unrepeatable_property(run: Run) -> bool:
+    """Test whether a temporal property could mean something else in another search. A state's level is its own."""
+    uses = deciding_uses(run.program, (atom.expr for atom in atoms(run.obligations())))
+    return any(literal_key(use.node) != "level" for use in uses)
+
+
+def _has_impure_view(run: Run, reductions: dict[str, str]) -> bool:
+    """Test whether a VIEW to omit tells states apart by more than their variables, such as their level."""
+    view = run.problem.view
+    return "VIEW" in reductions and view is not None and bool(run.program.analysis.facts(view.expr).impure)
 
 
 def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[Problem, Limits, Options]:
@@ -133,7 +133,7 @@ def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[
         postconditions=[],
         entry=f"{problem.entry} unreduced",  # keeps the check's own translation in the cache
     )
-    limits = Limits(MOST_STATES, DEPTH_FACTOR * passed.stats.depth + EXTRA_DEPTH)
+    limits = Limits(MOST_STATES, DEPTH_FACTOR * passed.stats.depth + EXTRA_DEPTH, MOST_SECONDS)
     # With the same counters, most of the C++ is that of the first search, and is not compiled again.
     options = Options(
         vacuity=run.options.vacuity,

@@ -23,7 +23,7 @@ def make_orbits(sets: Sequence[frozenset[Value]], obligations: Sequence[Obligati
     ordered_sets = [sorted(points, key=lambda point: point.name) for points in sets]
     # All obligations have the same fairness, so the first one's is enough.
     of_fairness = [atom for obligation in obligations[:1] for atom in f.atoms(obligation.fairness)]
-    return Orbits(ordered_sets, [*atoms(obligations), *of_fairness], permuted)
+    return Orbits(ordered_sets, [*atoms(obligations), *of_fairness, f.CUT], permuted)
 
 
 def renaming_obstacle(

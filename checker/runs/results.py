@@ -142,10 +142,6 @@ def with_vacuity_warnings(
     else:  # the result has the `no_state_warning` already
         reasons: dict[ir.Node, str] = {expr: "the model has no state" for expr, _ in problem.formulas()}
         untested = untested_properties(problem, reasons, set())
-    if problem.seed is None and program.registers.has_drawn:
-        warnings.append(
-            Notice(WarningKind.SEARCH, "the model draws the same random values in every run; `--seed N` gives others")
-        )
     return replace(result, warnings=tuple(warnings), untested=tuple(untested.items()))
 
 

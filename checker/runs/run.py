@@ -68,7 +68,7 @@ from ..interpreted.untested import quantified_bodies
 from ..interpreted.vacuity import Implication, implications
 from ..liveness.plan import Obligation, atoms, make_plan
 from ..results.check_result import CheckResult, Stats, SymmetryUse, Verdict, Violation
-from .doubts import lacks_behaviour, missing_steps, no_step
+from .doubts import lacks_behaviour, missing_steps, no_step, random_draws
 from .errors import locate_failure, verdict_of
 from .findings import MORE_MAY_BE_VIOLATED, Findings
 from .growth import GrowthWatch
@@ -346,7 +346,12 @@ class Run(OpenModel):
         if self.hunted.refutes():
             # The search has missed a violation, so its warnings about what never happens are unreliable. Drop them.
             return replace(result, warnings=tuple(self.all_warnings()))
-        return self.with_missing_steps(result) if self.options.seeks_doubts else result
+        if not self.options.seeks_doubts:
+            return result
+        # A model may draw only in simulations. The draws before a checkpoint are unknown.
+        if self.program.registers.has_drawn or (self.checkpointing is not None and self.checkpointing.resume):
+            result = replace(result, warnings=(*result.warnings, *random_draws(self.program)))
+        return self.with_missing_steps(result)
 
     def with_missing_steps(self, result: CheckResult) -> CheckResult:
         doubts = missing_steps(self.program, result, has_counters=self.options.vacuity)

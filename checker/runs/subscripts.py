@@ -46,7 +46,7 @@ def with_constant_subscripts(run: Run, passed: CheckResult, search: Search) -> C
         return passed
     for name, formulas in _candidates(run, passed):
         doubt = Notice(WarningKind.UNTESTED, f"{name} could not fail, since {REASON}", name, cure=CURE)
-        if doubt.label in problem.accepted or _probe_violates(run.program, formulas):
+        if _probe_violates(run.program, formulas):
             continue
         try:
             second = search(_only(problem, formulas), Limits(), _options(run))

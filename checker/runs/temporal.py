@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import nullcontext, suppress
 from functools import cache, partial
 
@@ -33,6 +33,10 @@ FIRST_BATCH = 100
 GROWTH = 4
 LARGEST_BATCH = 25_000
 """The number of states that a simulation visits between two checks starts small, for an early result."""
+CUT_CURE = (
+    "make the model finite without it: drop a counter that no guard reads, and keep only the order of those that "
+    "guards compare; accept the doubt only for a bound that you assume, as on the number of faults"
+)
 
 
 def next_batch(size: int) -> int:
@@ -161,16 +165,33 @@ class TemporalCheck:
             )
             for span in forbidden
         ]
-        if not is_unfair and (cut := [span for span in audit.cut_conditions() if span not in forbidden]):
-            constraints = ", ".join(run.problem.constraint_names)
-            conditions = ", ".join(f"`{span.brief()}` ({span.place})" for span in cut)
-            text = f"{constraints} cuts off every step of a fair action in some state, so a livelock may be hidden: "
-            cure = "bound only actions without fairness, or put the bound into the action's guard"
-            run.warnings.append(Notice(WarningKind.CUT_FAIRNESS, text + conditions, constraints, cure=cure))
+        run.warnings += self._cut_doubts(graph)
         for obligation in run.obligations():
             reason = UNFAIR if is_unfair else self._why_untested(obligation, graph)
             if reason is not None:
                 run.untested_temporal[obligation.expr] = reason
+
+    def _cut_doubts(self, graph: GraphQueries) -> Iterator[Notice]:
+        """Yield a doubt if a constraint has cut a step while a property was waiting."""
+        run = self._run
+        constraints = ", ".join(run.problem.constraint_names)
+        if not constraints:
+            return
+        from ..liveness.waiting import cut_while_waiting
+
+        def is_cut(obligation: Obligation) -> bool:
+            with run.program.registers.muted():
+                return any(map(graph.has_behaviour, cut_while_waiting(obligation.formula)))
+
+        waiting = dict.fromkeys(each.name for each in run.obligations() if each.violations and is_cut(each))
+        if waiting:
+            # A checkpoint does not record where steps were cut, so all its states count.
+            is_resumed = run.checkpointing is not None and run.checkpointing.resume is not None
+            cuts = "may have cut a step before the checkpoint, or later," if is_resumed else "cuts a step"
+            text = (
+                f"{constraints} {cuts} while {' or '.join(waiting)} is still waiting, so it may hide a livelock"
+            )
+            yield Notice(WarningKind.CUT_FAIRNESS, text, constraints, cure=CUT_CURE)
 
     def _why_untested(self, obligation: Obligation, graph: GraphQueries) -> str | None:
         """Say why a property holds trivially, or return None if the model has really tested it."""

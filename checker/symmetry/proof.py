@@ -14,7 +14,7 @@ and constructors keep equivariance, as do the operators in `operators.SIGNATURES
    and p(s) have the same suitable candidates, so they choose the same one, and p fixes it. `flow` finds the model
    values that may occur in a candidate. Folds and `SetToSeq` are defined by CHOOSE. `idioms` has two harmless forms.
 3. An opaque operator, such as `ToString`. The same argument applies to its arguments.
-4. A VIEW, an operator with an effect, or one that creates model values. No permutation is proved then.
+4. An unproved VIEW, an operator with an effect, or one that creates model values. No permutation is proved then.
 
 `flow` covers only reachable states, while Init may be asymmetric. That suffices: each generator fixes the candidates in
 a reachable state s, hence so does each p in the group, and the induction compares s with p(s).
@@ -46,6 +46,7 @@ from ...model.values.sets import LazySet
 from ...model.values.steps import TooCostly, step_limit
 from ..analysis.reachable import definition_of, nodes_of, searched
 from ..analysis.repeatable import effect_uses
+from ..analysis.views import is_view_proved
 from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES, permuted
 from ..interpreted.symmetry_group import Mapping
@@ -149,7 +150,8 @@ class Prover:
         if self._doubts:
             self._doubts = self._scan(formulas, self._evaluate)
         self._formulas = formulas
-        if problem.view is not None:
+        # The liveness check needs a stored state to be a permutation of the real one, with all its variables.
+        if problem.view is not None and (problem.temporal_properties or not is_view_proved(program)):
             self._doubts.append(View(problem.view.expr, problem.view.expr))
 
     def obstacles(self, permutation: Mapping) -> Iterator[Doubt]:

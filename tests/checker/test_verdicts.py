@@ -329,12 +329,6 @@ def test_the_second_search_ends_at_the_same_size_in_each_engine(engine, monkeypa
     assert [line for line in printed if line.isdigit()] == ["0", "1", "2"]
 
 
-def test_an_accepted_reduction_is_not_searched_again():
-    write("INIT Init NEXT Count VIEW Visible")
-    assert comitia.check("M.tla", invariants=["h < 9"]).verdict == "invariant"
-    assert comitia.check("M.tla", invariants=["h < 9"], accept=["reduction Visible"])
-
-
 @pytest.mark.parametrize(
     "config", ["INIT Init NEXT Idle INVARIANT Small", "INIT Init NEXT None INVARIANT Small", "INIT Init NEXT Asserting"]
 )

@@ -24,7 +24,7 @@ from ...interpreted.program import State, Values
 from ...interpreted.recording import Recording
 from ...interpreted.search_record import SearchRecord
 from ...liveness.digraph import BoolArray, Numbers
-from ...liveness.formula import Atom
+from ...liveness.formula import CUT, Atom
 from ..interface import key_of
 from .fairness import Candidate, FairnessQuestions
 from .process import SearchProcess
@@ -143,6 +143,8 @@ class CompiledBehaviours(ReplayedBehaviours):
     fairness: FairnessQuestions
 
     def on_states(self, atom: Atom) -> BoolArray:
+        if atom is CUT:
+            return _unpacked(self.fairness.cut_bits())[: self.graph.size]
         labelled = self.fairness.labelled.get(atom)
         if labelled is None:
             return Behaviours.on_states(self, atom)
@@ -155,8 +157,7 @@ class CompiledBehaviours(ReplayedBehaviours):
         return Behaviours.on_edges(self, atom, edges)
 
     def _fetch_labelled_bits(self, atom: Atom) -> BoolArray:
-        bits = np.frombuffer(self.fairness.bits(self.fairness.labelled[atom]), np.uint8)
-        return np.unpackbits(bits, bitorder="little").astype(np.bool_)
+        return _unpacked(self.fairness.bits(self.fairness.labelled[atom]))
 
     def _numbered(self, index: int) -> Numbers:
         return self.recorded.column(index).astype(np.int64)
@@ -179,6 +180,16 @@ class CompiledBehaviours(ReplayedBehaviours):
         # Let the interpreter raise the error, with its location. If it finds none, only the compiled engine fails.
         Behaviours._each(self, expr, values, items[failed : failed + 1], on_steps)
         raise error_for_fault(answer["fault"], answer["what"])
+
+
+def cut_states(process: SearchProcess, search: SearchRecord) -> set[int]:
+    """Return the states from which a constraint has cut a step. The child must have no predicates yet."""
+    bits = FairnessQuestions(process, search.program, {}, {}).cut_bits()
+    return set(np.flatnonzero(_unpacked(bits)).tolist())
+
+
+def _unpacked(bits: bytes) -> BoolArray:
+    return np.unpackbits(np.frombuffer(bits, np.uint8), bitorder="little").astype(np.bool_)
 
 
 def add_found(search: SearchRecord, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:

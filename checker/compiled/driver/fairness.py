@@ -21,7 +21,7 @@ from ....model.diagnostics import SpecError
 from ....model.structs import Struct
 from ...interpreted.program import Program
 from ...liveness.branches import Branch
-from ...liveness.formula import And, Atom, Formula, is_of_states
+from ...liveness.formula import CUT, And, Atom, Formula, is_of_states
 from ...liveness.tableau import tableau
 from ..interface import Key, Labelled
 from .predicates import NotCompiled, Numbers, Predicate, PredicateTable, encode_labelled, with_length
@@ -178,6 +178,12 @@ class FairnessQuestions:
         bits = int.from_bytes(self.process.fetch("bits", number), "little")
         all_states = (1 << states) - 1
         return bits & all_states != 0
+
+    def cut_bits(self) -> bytes:
+        """Return a bit for each state, set if a constraint has cut a step from it."""
+        number = self.predicates.number_of(CUT)
+        self.send_new_predicates()
+        return self.process.fetch("bits", number)
 
     def stuck_bits(self, step: Atom) -> bytes | None:
         """Return a bit for each state, set if a fair action is enabled there but has no step in the graph.

@@ -17,7 +17,7 @@ from ....model.semantics import ir
 from ....model.structs import Struct, replace
 from ...analysis.conjuncts import entered, is_next, variables_of
 from ...interpreted.program import Program, Values
-from ...liveness.formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
+from ...liveness.formula import CUT, And, Atom, Formula, Kind, Literal, Or, is_of_states
 from ..interface import Key, Labelled, key_of
 
 Numbers = list[int]
@@ -41,6 +41,7 @@ class Form(IntEnum):
     TAKEN = 8  # a step along the edge has one of the listed labels
     ENABLED = 9  # a step from the state has one of the listed labels, and changes one of the listed variables
     SOME_EDGE = 10  # an edge from the state satisfies the earlier predicate with this number
+    CUT = 11  # a constraint has cut a step from the state
 
 
 class NotCompiled(Exception):
@@ -128,6 +129,8 @@ class PredicateTable:
                 raise AssertionError("not an immediate formula")
 
     def _encode_atom(self, atom: Atom, *, off_cycles: bool = False) -> Numbers:
+        if atom is CUT:
+            return [Form.CUT]
         on_steps = atom.kind is not Kind.STATE
         if atom.kind is Kind.CHANGE:
             return [Form.NOT, *self._encode_expression(ir.Unchanged(atom.expr.span, atom.expr), atom.values, on_steps)]

@@ -131,6 +131,7 @@ def restore_search(search: Search, body: dict[str, Any], components: Sequence[Va
             coverage.assume_steps_inside()
     if isinstance(graph, Recording):
         graph.origins, graph.targets, graph.labels, successor_states = body["graph"]
+        graph.cut.update(range(search.position))  # a checkpoint does not record them, so any state may be one
         if successor_states is not None:
             graph.successor_states = decode_states(
                 successor_states, components, program.variable_count, len(graph.origins)

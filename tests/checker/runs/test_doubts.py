@@ -209,7 +209,7 @@ def test_one_initial_state_that_must_wait_tests_an_eventuality(model, initial, i
         ("Returning CONSTRAINT Low", ["cut_fairness Low"]),
         ("Returning ACTION_CONSTRAINT ToLow", ["cut_fairness ToLow"]),
         ("Returning CONSTRAINT Small", []),
-        ("Spec CONSTRAINT Low", ["empty fairness"]),
+        ("Spec CONSTRAINT Low", ["empty fairness", "cut_fairness Low"]),
     ],
 )
 def test_fairness_is_audited_with_and_without_counters(model, config, expected, has_counters):

@@ -69,7 +69,7 @@ def test_a_history_that_doubles_ends_the_second_search(tmp_path, first, step):
 EXTENDS Integers, Sequences
 VARIABLES x, h
 Init == x = 0 /\ h = {first}
-Next == x' = 1 - x /\ h' = {step}
+Next == h = h /\ x' = 1 - x /\ h' = {step}
 Visible == x
 ====
 """

@@ -21,7 +21,7 @@ EXTENDS Naturals, TLC
 VARIABLES x, h
 vars == <<x, h>>
 Init == x = 0 /\ h = 0
-Next == x' = 1 - x /\ h' = (h + 1) % 4
+Next == h < 4 /\ x' = 1 - x /\ h' = (h + 1) % 4
 Low == h < 3
 View == {}
 ===="""

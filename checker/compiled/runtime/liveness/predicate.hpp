@@ -25,6 +25,7 @@ enum class PredicateForm : u32 {
     // True in a state from which a step with one of the listed action labels changes one of the listed variables.
     ENABLED,
     SOME_EDGE,  // true in a state if one of its edges satisfies an earlier predicate, whose number follows
+    CUT,        // true in a state from which a constraint has cut a step, or may have before a checkpoint
     FORMS,
 };
 
@@ -101,6 +102,7 @@ inline bool PredicateReader::read_formula(Predicate& formula, bool of_edges) {
         case PredicateForm::SOME_EDGE:
             return !of_edges && next(formula.number) && has_predicate(formula.number) &&
                    predicate_bits(formula.number).of_edges;
+        case PredicateForm::CUT: return !of_edges;
         default: return of_edges;
     }
 }

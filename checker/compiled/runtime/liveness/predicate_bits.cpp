@@ -83,6 +83,7 @@ public:
                 return test_each(wanted, [&] { return has_changing_step(state, predicate.labels, predicate.words); });
             case PredicateForm::SOME_EDGE:
                 return test_each(wanted, [&] { return has_edge_in(predicate_bits(predicate.number).bits); });
+            case PredicateForm::CUT: return test_each(wanted, [&] { return lost_labels(state) != 0; });
             default: return test_each(wanted, [&] { return edges.is_step(edge); });
         }
     }

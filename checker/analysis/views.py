@@ -1,0 +1,119 @@
+"""Proves a VIEW sound if it only omits variables that no guard, kept variable or checked formula reads.
+
+Two states that agree on the kept variables then have the same steps, to states that agree again, and satisfy the same
+formulas. As with a proved symmetry, the merged states may still differ in an evaluation error of an omitted variable.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ...model.semantics.substitute import unfold
+from .conjuncts import variables_of
+from .problem import AnalysedProblem
+from .reachable import definition_of, nodes_of, searched
+from .repeatable import deciding_uses, literal_key
+
+
+class _IsRead(Exception):
+    """An omitted variable may decide something."""
+
+
+def is_view_proved(program: AnalysedProblem) -> bool:
+    """Test whether the VIEW of a model merges only states that behave alike."""
+    problem = program.problem
+    assert problem.view is not None and problem.next is not None
+    kept = _whole_variables(problem, problem.view.expr)
+    if len(kept) == len(problem.module.variables):
+        return True
+    # An operator such as `Trace` may read an omitted variable without naming it.
+    if any(literal_key(use.node) != "level" for use in deciding_uses(program, searched(problem))):
+        return False
+    omitted = _Omitted(program, {variable.index for variable in problem.module.variables if variable not in kept})
+    properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
+    formulas = (*problem.invariants, *properties, *problem.constraints, *problem.action_constraints)
+    try:
+        omitted.require_unread(formula.expr for formula in formulas)
+        omitted.require_unread(problem.fairness if problem.temporal_properties else ())
+        omitted.assigned_by(problem.next)
+    except _IsRead:
+        return False
+    return True
+
+
+def _whole_variables(problem: Problem, node: ir.Node) -> set[ir.Variable]:
+    """Return the variables that an expression holds as they are, within tuples and records."""
+    if isinstance(node, ir.VariableRef):
+        return {node.variable}
+    if isinstance(node, ir.Tuple | ir.Record):
+        return {variable for child in ir.children(node) for variable in _whole_variables(problem, child)}
+    definition = definition_of(problem, node)
+    if definition is None or definition.params or definition.is_recursive:
+        return set()
+    return _whole_variables(problem, definition.body)
+
+
+class _Omitted:
+    """The variables that a VIEW omits, by their indices. The methods raise `_IsRead`."""
+
+    def __init__(self, program: AnalysedProblem, indices: set[int]) -> None:
+        self._program = program
+        self._indices = indices
+        self._of_definitions: dict[ir.Definition, set[int]] = {}
+
+    def _occur_in(self, node: ir.Node) -> bool:
+        return not self._indices.isdisjoint(self._program.analysis.facts(node).reads)
+
+    def require_unread(self, nodes: Iterable[ir.Node]) -> None:
+        if any(map(self._occur_in, nodes)):
+            raise _IsRead
+
+    def assigned_by(self, action: ir.Node) -> set[int]:
+        """Return the omitted variables that an action may assign. Their assignments alone may read them."""
+        if not self._occur_in(action):
+            return set()
+        match action:
+            case ir.Junction(is_and=True):
+                parts = [self.assigned_by(item) for item in action.items]
+                assigned = set[int]().union(*parts)
+                if len(assigned) < sum(map(len, parts)):  # the second `x' = e` is a guard
+                    raise _IsRead
+                return assigned
+            case ir.Junction():
+                return self._assigned_by_any((), action.items)
+            case ir.If():
+                return self._assigned_by_any([action.condition], [action.then, action.otherwise])
+            case ir.Case():
+                return self._assigned_by_any([guard for guard, _ in action.arms], action.bodies)
+            case ir.Quantifier(is_forall=False):
+                return self._assigned_by_any([bound.set for bound in action.bounds], [action.body])
+            case ir.Let():
+                return self.assigned_by(action.body)
+            case ir.Unchanged() if (unchanged := variables_of(self._program, action.expr)) is not None:
+                return self._indices.intersection(unchanged)
+            case ir.Builtin(args=(ir.Prime(expr=ir.VariableRef(variable=variable)), value)):
+                if variable.index not in self._indices or not self._is_total(action.operator.name, value):
+                    raise _IsRead
+                return {variable.index}
+            case ir.Call() if (definition := definition_of(self._program, action)) and not definition.is_recursive:
+                if any(map(self._occur_in, action.args)):
+                    return self.assigned_by(unfold(action, definition))
+                if definition not in self._of_definitions:
+                    self._of_definitions[definition] = self.assigned_by(definition.body)
+                return self._of_definitions[definition]
+            case _:
+                raise _IsRead
+
+    def _assigned_by_any(self, guards: Iterable[ir.Node], branches: Iterable[ir.Node]) -> set[int]:
+        self.require_unread(guards)
+        return set[int]().union(*map(self.assigned_by, branches))
+
+    def _is_total(self, operator: str, value: ir.Node) -> bool:
+        r"""Test whether `x' = value` or `x' \in value` allows a step whatever the omitted variables hold."""
+        if operator == r"\in":  # the set may be empty
+            return not self._occur_in(value)
+        nodes = nodes_of(self._program, value)
+        asserts = any(isinstance(node, ir.Builtin) and node.operator.name == "Assert" for node in nodes)
+        return operator == "=" and not asserts and not self._program.analysis.facts(value).impure
