@@ -35,7 +35,7 @@ from ..fault_tests.failures import (
     seed_list,
     withheld_pass,
 )
-from ..fault_tests.names import CRASH, KINDS, PARTITION
+from ..fault_tests.names import CRASH, PARTITION
 from ..results.exercised import ALL, TOO_LITTLE, Exercised
 from .plan import ALL_KINDS, PBFT, POWER_LOSS, RAFT, TWINS, Command, Plan, draw_faults
 from .programs import encode_program, pickle_functions
@@ -71,7 +71,7 @@ class Hosts:
     state: Callable[[Any], Any] | None = None
     propose: Callable[[Any, str], object] | None = None
     seconds: float = 12
-    faults: Collection[str] = KINDS
+    faults: Collection[str] = ALL_KINDS
     spec: str | os.PathLike[str] | None = RAFT
     mapping: str | os.PathLike[str] | None = None
     waivers: Mapping[str, str] = field(default_factory=dict)
@@ -198,7 +198,8 @@ class Hosts:
         shortfalls = list(self._shortfalls(runs))
         if shortfalls:
             title = f"the test has checked too little in {quantity(len(runs), 'run')}"
-            raise RunFailed("\n".join([title, *shortfalls, *_exception_lines(runs)]), TOO_LITTLE, seeds[-1])
+            lines = [title, *shortfalls, *_unhandled_lines(runs), *_exception_lines(runs)]
+            raise RunFailed("\n".join(lines), TOO_LITTLE, seeds[-1])
         return self._conclude(runs, runner.judge)
 
     def replay(self, seed: int, faults: Collection[int] | None = None) -> str:
@@ -289,6 +290,12 @@ class Hosts:
         for run in runs:
             for warning in run.warnings:
                 by_label.setdefault(warning.label, warning.reworded(f"seed {run.plan.seed}: {warning}"))
+            for subject, text in run.record.unhandled.items():
+                problem = f"seed {run.plan.seed}: an exception that nobody handles has ended a task or callback: {text}"
+                doubt = Notice(
+                    WarningKind.WEAKER, problem, subject, cure="Correct the program, or catch the exception."
+                )
+                by_label.setdefault(doubt.label, doubt)
         warnings = list(by_label.values())
         if swallowed := "\n".join(_exception_lines(runs)):
             warnings.append(Notice(WarningKind.RECORDING, swallowed, "exceptions"))
@@ -327,7 +334,7 @@ class Hosts:
     def _blind_spots(self, runs: Sequence[Run]) -> Iterator[str]:
         yield "These runs cannot show:"
         if POWER_LOSS in self.faults:
-            yield "  a torn write, or a missing sync of a folder, an SQLite database or a memory map"
+            yield "  a torn write, or a missing sync of a folder, of a memory map, or in SQLite or other native code"
         else:
             yield "  a missing fsync or a torn write" if CRASH in self.faults else "  what a crash would lose"
         yield "  a race between threads, clocks that drift, or a full buffer"
@@ -363,7 +370,11 @@ class Hosts:
                 lines.append("If `state` shows data that is still being written, give it `durable` too.")
 
         folder = failure_folder()
-        lines += [*_exception_lines([run]), f"Repeat it with replay(seed={seed}, faults={numbers})."]
+        lines += [
+            *_unhandled_lines([run]),
+            *_exception_lines([run]),
+            f"Repeat it with replay(seed={seed}, faults={numbers}).",
+        ]
         lines.append(f"The folder {folder} has {', '.join(runner.keep(run, folder))}.")
         return RunFailed("\n".join(lines), run.finding.rule, seed, numbers)
 
@@ -396,6 +407,13 @@ def _refused_read_lines(runs: Iterable[Run]) -> Iterator[str]:
     if counts:
         yield f"  refused reads: {counts.total():,}"
         yield from (f"    {count:,} × {text}" for text, count in counts.most_common(MAX_EXCEPTIONS))
+
+
+def _unhandled_lines(runs: Iterable[Run]) -> Iterator[str]:
+    texts = {subject: text for run in runs for subject, text in run.record.unhandled.items()}
+    if texts:
+        yield "Nobody has handled these exceptions:"
+        yield from (f"  {text}" for text in texts.values())
 
 
 def _exception_lines(runs: Iterable[Run]) -> Iterator[str]:

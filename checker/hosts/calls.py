@@ -42,7 +42,7 @@ class Calls:
                 self.end(call, "info", error="the host has crashed")
 
     async def read(self, process: Program, node: Node) -> None:
-        """Call the test's `read`. An exception means that the host refuses."""
+        """Call the test's `read`."""
         assert node.read is not None
         loop = self._loop
         call = self.begin(process.host, "read")
@@ -51,6 +51,7 @@ class Calls:
             if inspect.isawaitable(value):
                 value = await value
         except (Exception, asyncio.CancelledError) as error:
+            loop.note_call_error(process, "read", error)
             reason = loop.describe(error)
             loop.record.refused_reads[reason] += 1
             self.end(call, "fail", error=reason)
@@ -59,7 +60,7 @@ class Calls:
         if process.is_dead:
             return
         if not isinstance(value, str | None):
-            hint = "return the text of the last command, or None before the first; to refuse, raise an exception"
+            hint = "return the text of the last command, or None before the first; to refuse, raise comitia.Refused"
             loop.refuse(f"answers `read` with {value!r:.60}", hint)
         loop.record.reads += 1
         loop.record.has_read_command |= value is not None

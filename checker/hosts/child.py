@@ -142,8 +142,9 @@ class Play:
         sys.settrace(None)
         self._observer.calls.recorder.close()
         record = self._record
-        record.exceptions.update(map(self._loop.describe, self._loop.swallowed()))
-        record.exceptions.update(text for text in self._caught.values() if text not in set(record.exceptions))
+        self._loop.note_forgotten_tasks()
+        reported = {*record.exceptions, *record.unhandled.values()}
+        record.exceptions.update(text for text in self._caught.values() if text not in reported)
         record.digest = self._observer.digest.hexdigest()
         self._file.write(pickle.dumps(record))
         self._file.close()

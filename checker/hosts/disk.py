@@ -1,7 +1,8 @@
 """Tracks which contents of a host's files are durable, so that a power loss can discard the rest.
 
 A power loss takes each file back to its last sync, and empties a file that has had none. Names are durable at once.
-Some files are synced by means that Python cannot see. They lose nothing, so that no correct program is blamed.
+Some files are synced by means that Python cannot see. They lose nothing, so that no correct program is blamed. That
+includes each file that Python has not opened for writing, since native code must have written it.
 """
 
 from __future__ import annotations
@@ -22,6 +23,8 @@ class _File:
     descriptor: int
     """The file stays open, so that no other file gets its inode."""
     synced: bytes = b""
+    is_opened: bool = False
+    """True if Python has opened the file for writing. Otherwise all of it is durable."""
     is_exempt: bool = False
 
 
@@ -31,6 +34,28 @@ class Disk:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._files: dict[int, _File] = {}
+        self._created: set[Path] = set()
+        """The paths that Python has been about to create, and whose inodes are not yet known."""
+
+    def will_write(self, path: Path) -> None:
+        """Note that Python is about to open a file for writing."""
+        if not path.is_file():
+            self._created.add(path)
+        elif path not in self._created and not (file := self._track(path)).is_opened:
+            file.synced = path.read_bytes()
+            file.is_opened = True
+
+    def writes_to(self, descriptor: int) -> None:
+        """Note that Python has opened a file for writing, by a path that is not known."""
+        if file := self._find(descriptor):
+            file.is_opened = True
+
+    def find_created(self) -> None:
+        """Track the files that Python has created. Call this before any name changes."""
+        self._forget_deleted()
+        while self._created:
+            if (path := self._created.pop()).is_file():
+                self._track(path).is_opened = True
 
     def sync(self, descriptor: int) -> None:
         self._forget_deleted()
@@ -53,6 +78,7 @@ class Disk:
 
         Without a power loss, unsynced data survives, but stays unsynced.
         """
+        self.find_created()
         durable = {path.relative_to(self._folder): self._durable(path) for path in self._paths()}
         while self._files:
             os.close(self._files.popitem()[1].descriptor)
@@ -64,12 +90,15 @@ class Disk:
                 path.unlink()  # The file may be read-only.
                 path.write_bytes(data)
                 shutil.copystat(self._folder / name, path)
-            self._track(path).synced = data
+            file = self._track(path)
+            file.synced = data
+            file.is_opened = path.read_bytes() != data
         return damaged
 
     def _durable(self, path: Path) -> bytes:
         file = self._track(path)
-        return path.read_bytes() if file.is_exempt or _belongs_to_sqlite(path) else file.synced
+        can_lose = file.is_opened and not file.is_exempt and not _belongs_to_sqlite(path)
+        return file.synced if can_lose else path.read_bytes()
 
     def _paths(self) -> Iterator[Path]:
         return (path for path in sorted(self._folder.rglob("*")) if path.is_file() and not path.is_symlink())

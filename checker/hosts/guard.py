@@ -20,6 +20,7 @@ import sys
 import time
 from collections.abc import Callable, Collection
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 from .disk import Disk
@@ -122,10 +123,10 @@ def _replace(name: str, value: object) -> None:
 
 
 def _track_syncs(loop: HostLoop) -> None:
-    """Report each way of making a write durable to the disk of the active host."""
+    """Report to the disk of the active host which files Python writes, and each way of making a write durable."""
     real_open = os.open
 
-    def report(method: Callable[..., None], *arguments: int) -> None:
+    def report(method: Callable[..., None], *arguments: object) -> None:
         disk = loop.disks.get(loop.active.host)
         if disk is not None and not loop.active.is_dead:
             method(disk, *arguments)
@@ -135,12 +136,20 @@ def _track_syncs(loop: HostLoop) -> None:
 
     def open_file(path: Any, flags: int, *arguments: Any, **options: Any) -> int:
         descriptor = real_open(path, flags, *arguments, **options)
+        if flags & (os.O_WRONLY | os.O_RDWR) and options.get("dir_fd") is not None:  # The audit event lacks the folder.
+            report(Disk.writes_to, descriptor)
         if flags & (os.O_SYNC | os.O_DSYNC):
             report(Disk.exempt, descriptor)
         return descriptor
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
-        if event == "mmap.__new__" and arguments[0] >= 0 and arguments[2] not in (mmap.ACCESS_READ, mmap.ACCESS_COPY):
+        if event == "open" and arguments[2] & (os.O_WRONLY | os.O_RDWR) and not isinstance(arguments[0], int):
+            path = Path(os.path.realpath(os.fsdecode(arguments[0])))
+            if path.is_relative_to(loop.active.folder):
+                report(Disk.will_write, path)
+        elif event in ("os.rename", "os.link", "os.remove"):
+            report(Disk.find_created)
+        elif event == "mmap.__new__" and arguments[0] >= 0 and arguments[2] not in (mmap.ACCESS_READ, mmap.ACCESS_COPY):
             report(Disk.exempt, arguments[0])  # A map's `flush` has no audit event.
         elif event == "fcntl.fcntl" and arguments[1] == getattr(fcntl, "F_FULLFSYNC", None):
             sync(arguments[0])

@@ -29,6 +29,7 @@ from typing import Any, NoReturn
 
 from greenlet import getcurrent, greenlet
 
+from ..fault_tests.outages import ASSERTION_FAILED, Refused, call_failure, is_outage
 from .disk import Disk
 from .plan import Command, Plan, Record, identity
 from .virtual.loop import CURRENT, Killed, Process, VirtualLoop
@@ -37,6 +38,8 @@ START_SECONDS = 0.05
 """A program takes up to this long to start."""
 CLIENT_REST_SHARE = 1 / 40
 """A client that has ended starts again after this part of a run."""
+RETRIEVAL_SECONDS = 0.001
+"""A task's exception counts as unhandled only if its program has run on for this long."""
 _UNREPORTED = {*sys.stdlib_module_names, "comitia", "cloudpickle", "cython_runtime"}
 _OURS = tuple(f"{Path(__file__).parents[1] / name}{os.sep}" for name in ("hosts", "conformance"))
 _STANDARD = os.path.dirname(os.__file__), sysconfig.get_path("platstdlib")
@@ -94,6 +97,7 @@ class HostLoop(VirtualLoop):
         self._module_count = len(sys.modules)
         self._ended: list[Program] = []  # Collecting their objects would flush files and run `finally` blocks.
         self._owners: dict[asyncio.Task[Any], Program] = {}
+        self._failed_tasks: list[asyncio.Task[Any]] = []
 
         # However a program asks for an event loop, it gets this one.
         policy = SimpleNamespace(
@@ -114,14 +118,19 @@ class HostLoop(VirtualLoop):
             self.record.refusal += f"\nhint: {hint}"
         self._finish()
 
-    def exited(self, reason: str, *, is_clean: bool, hint: str | None = None) -> NoReturn:
+    def exited(
+        self, reason: str, *, is_clean: bool, hint: str | None = None, error: BaseException | None = None
+    ) -> NoReturn:
         """End the run, because the active program has ended. For a client, plan its next start and raise Killed."""
         if hint:
             reason += f"\nhint: {hint}"
         process = self.active
         if process.host in self.plan.clients and not process.is_dead:
-            if not is_clean:
-                self.record.exceptions[f"the client {process.host} has ended: {reason}"] += 1
+            text = f"the client {process.host} has ended: {reason}"
+            if isinstance(error, Exception):
+                self._note_unhandled(error, text)
+            elif not is_clean:
+                self.record.exceptions[text] += 1
             self.crash(process)
             rest_seconds = self.plan.seconds * CLIENT_REST_SHARE
             self.call_later(rest_seconds, self.start, process.host, context=self.kernel.context)
@@ -154,10 +163,34 @@ class HostLoop(VirtualLoop):
         text = f"{type(error).__name__}: {error!s:.200}".removesuffix(": ").replace(f"{self._folder}/hosts/", "")
         return text + self.place(traceback.walk_tb(error.__traceback__))
 
-    def swallowed(self) -> Iterable[BaseException]:
-        """Return the exceptions of the tasks that nobody has awaited."""
-        errors = [task.exception() for task in self._tasks if task._log_traceback]
-        return [error for error in errors if error is not None and not isinstance(error, Killed | SystemExit)]
+    def note_forgotten_tasks(self) -> None:
+        """Record the exceptions of the tasks that nobody has awaited."""
+        for task in self._failed_tasks:
+            if task._log_traceback:
+                self._note_unhandled(task._exception, self.describe(task._exception))
+
+    def note_call_error(self, process: Program, function: str, error: BaseException) -> None:
+        """Fail the run for an exception of the test's `function`, unless it is a refusal or a fault explains it."""
+        if not (isinstance(error, Refused | asyncio.CancelledError) or is_outage(error)):
+            text = f"`{function}` has raised {self.describe(error)}, on {process.host} after {self.now:.2f} s"
+            self._fail(process, *call_failure(error, text))
+
+    def _note_unhandled(self, error: BaseException, text: str) -> None:
+        if is_outage(error):
+            self.record.exceptions[text] += 1
+            return
+        own = [frame.f_code.co_name for frame, _ in traceback.walk_tb(error.__traceback__) if self.is_own(frame)]
+        self.record.unhandled.setdefault(" in ".join([type(error).__name__, *own[-1:]]), text)
+
+    def _note_assertion(self, process: Program, error: BaseException | None) -> None:
+        """Record a failed assertion. The program has found a bug in itself, whoever catches the exception later."""
+        if isinstance(error, AssertionError):
+            text = f"an assertion of {process.host} has failed after {self.now:.2f} s: {self.describe(error)}"
+            self._fail(process, ASSERTION_FAILED, text)
+
+    def _fail(self, process: Program, rule: str, text: str) -> None:
+        if not process.is_dead and self.record.failure is None:
+            self.record.failure = rule, text, self.now
 
     # --- processes ----------------------------------------------------------------------------------------------------
 
@@ -219,7 +252,7 @@ class HostLoop(VirtualLoop):
         hint = None
         if isinstance(error, FileNotFoundError):
             hint = "each host starts in an empty folder, so name other files by absolute paths"
-        self.exited(self.describe(error), is_clean=is_clean, hint=hint)
+        self.exited(self.describe(error), is_clean=is_clean, hint=hint, error=error)
 
     def sleep(self, seconds: float) -> None:
         """Serve as `time.sleep`. Only a main function can be suspended, not a callback of the loop."""
@@ -338,13 +371,10 @@ class HostLoop(VirtualLoop):
         task = getattr(handle._callback, "__self__", None)
         if isinstance(task, asyncio.Task) and task.done():
             self._note_assertion(process, task._exception)  # `exception()` would mark it as retrieved.
+            if isinstance(task._exception, Exception):
+                # A crash cancels this timer, since it may have kept a waiting task from handling the exception.
+                self.call_later(RETRIEVAL_SECONDS, self._failed_tasks.append, task, context=process.context)
         process.context.copy().run(self.observe, process)
-
-    def _note_assertion(self, process: Program, error: BaseException | None) -> None:
-        """Record a failed assertion. The program has found a bug in itself, whoever catches the exception later."""
-        if isinstance(error, AssertionError) and not process.is_dead and self.record.failed_assertion is None:
-            text = f"an assertion of {process.host} has failed after {self.now:.2f} s: {self.describe(error)}"
-            self.record.failed_assertion = self.now, text
 
     # --- the interface of asyncio, for the active process -------------------------------------------------------------
 
@@ -421,7 +451,8 @@ class HostLoop(VirtualLoop):
         error = context.get("exception")
         if error is not None and not isinstance(error, Killed):
             self._note_assertion(self.active, error)
-            self.record.exceptions[self.describe(error)] += 1
+            if not self.active.is_dead:
+                self._note_unhandled(error, self.describe(error))
             handler = self.active.exception_handler or HostLoop.default_exception_handler
             handler(self, context)
 

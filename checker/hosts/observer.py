@@ -283,6 +283,8 @@ class Observer:
         has_succeeded = False
         try:
             has_succeeded = await self._submit(process, command)
+        except Exception as error:
+            self._loop.note_call_error(process, "propose", error)
         finally:
             self.calls.end(call, "ok" if has_succeeded else "info")
 

@@ -16,7 +16,7 @@ from dataclasses import dataclass, field, replace
 from ..fault_tests.names import CRASH, KINDS, PARTITION
 
 POWER_LOSS = "power-loss"
-"""A crash that also discards unsynced writes. It is not among the default KINDS."""
+"""A crash that also discards unsynced writes."""
 ALL_KINDS = (*KINDS, POWER_LOSS)
 TWINS = "twins"
 """The kind of fault that chooses again which of two twins each other host reaches."""
@@ -62,7 +62,15 @@ def identity(host: str) -> str:
 
 def draw_faults(plan: Plan, kinds: Sequence[str]) -> tuple[Fault, ...]:
     """Return the faults of a plan's seed, numbered in the order of their times."""
-    faults = _draw_outages(plan.seed, plan.replicas, kinds, plan.seconds)
+    # Crashes and power losses share one kind's part of the schedule, so that they do not crowd out the partitions.
+    has_both = CRASH in kinds and POWER_LOSS in kinds
+    drawn_kinds = [kind for kind in kinds if not (has_both and kind == POWER_LOSS)]
+    faults = _draw_outages(plan.seed, plan.replicas, drawn_kinds, plan.seconds)
+    if has_both:
+        draw = random.Random(f"{plan.seed} power")
+        faults = [
+            replace(fault, kind=draw.choice((CRASH, POWER_LOSS))) if fault.kind == CRASH else fault for fault in faults
+        ]
     if plan.can_change_leader:
         partitions = [fault for fault in faults if fault.kind == PARTITION]
         # Count from the end, so that the last partition always deposes.
@@ -192,8 +200,8 @@ class Record:
     """The number of answers that `succeeded` has accepted."""
     early_answer: tuple[float, str] | None = None
     """The time and the description of the first such answer whose command was not committed."""
-    failed_assertion: tuple[float, str] | None = None
-    """The time and the description of the first assertion that has ended a task or a callback."""
+    failure: tuple[str, str, float] | None = None
+    """The rule, the description and the time of the first failed assertion, or failed function of the test."""
     reads: int = 0
     """The number of reads that have returned."""
     has_read_command: bool = False
@@ -209,5 +217,8 @@ class Record:
     faults: dict[int, tuple[float, str]] = field(default_factory=dict)
     """The time and the description of each fault that has struck, by its number."""
     exceptions: Counter[str] = field(default_factory=Counter)
+    """The exceptions that the programs have caught, or that a fault explains."""
+    unhandled: dict[str, str] = field(default_factory=dict)
+    """The description of each other exception, by its class and its function, such as `KeyError in replicate`."""
     shared: set[str] = field(default_factory=set)
     """The installed packages that the programs have imported."""

@@ -35,7 +35,6 @@ States = dict[str, Any]
 HISTORY_SPEC = "register"
 UNSIMULATED = "cannot be simulated"
 ANSWER_RULE = "AnswerAfterCommit"
-ASSERTION_FAILED = "assertion failed"
 SLOW_SECONDS = 30
 SLOW = """note: seed {seed} is still running after {seconds} real seconds
 hint: every callback takes real time, so lengthen any timer of a few milliseconds, or lower `seconds`
@@ -94,9 +93,8 @@ class Runner:
         if record.early_answer is not None:
             at, text = record.early_answer
             findings.append(Finding(ANSWER_RULE, text, at))
-        if record.failed_assertion is not None:
-            at, text = record.failed_assertion
-            findings.append(Finding(ASSERTION_FAILED, text, at))
+        if record.failure is not None:
+            findings.append(Finding(*record.failure))
         # `times` has an entry for each line of the trace, so it is empty if there is no trace.
         if self.judge is not None and record.times:
             with isolated():

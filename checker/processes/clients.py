@@ -20,7 +20,11 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...model.diagnostics import ConfigError
+from ..fault_tests.failures import Finding
+from ..fault_tests.outages import Refused, call_failure, is_outage
 from ..histories.recorder import Recorder
+from ..histories.result import NOT_LINEARIZABLE
+from ..results.escaping import printable
 from .keys import Keys, Purpose
 from .monitor import Monitor
 from .nodes import Node
@@ -33,20 +37,17 @@ ERROR_HEAD, ERROR_TAIL = 300, 100
 """The characters that a report shows from both ends of a long error. Libraries put the cause at either."""
 SUCCEEDED, REFUSED, UNANSWERED = ANSWERS = "succeeded", "refused", "unanswered"
 MISTAKES = NameError, ImportError
-"""No fault causes these exceptions, so they end the test."""
+"""No fault causes these exceptions, so in `ready` they end the test."""
+FALSE_MISMATCH = """not linearizable: a cas of k{key} from "{old}" to "{new}" at {node} has returned False
+  Reads before and after it have returned "{old}", which is written only once. So the old value has matched.
+hint: return False only for a mismatch; if the node turns a cas away for another reason, raise comitia.Refused"""
 
 ClientFunction = Callable[[Node, str, str, Any], object]
 ReadyFunction = Callable[[Sequence[Node]], bool | None]
 
 
-class Refused(Exception):
-    """The `call` of `Processes` raises this if the request has certainly had no effect, and never will."""
-
-    __module__ = "comitia"
-
-
 class CallError(NamedTuple):
-    """An exception of the user's function, other than `Refused`."""
+    """An exception of the user's function that stands for a lost connection or a timeout."""
 
     node: str
     function: str
@@ -92,6 +93,8 @@ class Clients:
         """The error of each node's latest call of each function, if that call has raised one."""
         self.mistake: BaseException | None = None
         """An error in the user's function, which the test's thread must raise."""
+        self.finding: Finding | None = None
+        """The first failure that the check of the history would miss."""
         self._write_starts: dict[str, float] = {}
         """For each node, the time at which its latest successful write has begun."""
         self._answer_starts: dict[str, float] = {}
@@ -409,7 +412,8 @@ class Clients:
         with self._lock:
             new = str(next(self._values))
             self._monitor.begin_write(key, new, began)
-        outcome, _ = self._invoke(node, WRITE, key, new) if old is None else self._invoke(node, CAS, key, (old, new))
+        function, value = (WRITE, new) if old is None else (CAS, (old, new))
+        outcome, result = self._invoke(node, function, key, value)
 
         with self._lock:
             self._keys.note_outcome(node.name, choice, outcome)
@@ -419,6 +423,14 @@ class Clients:
                 self._news.set()
             elif outcome == "fail" and not self._stopped.is_set():
                 self._monitor.refuse_write(key, new)
+
+        # In the history, `fail` means only that the call had no effect. False also claims that the value has changed.
+        if result is False and not self._stopped.is_set() and self._invoke(node, READ, key) == ("ok", old):
+            self._fail(NOT_LINEARIZABLE, FALSE_MISMATCH.format(key=key, old=old, new=new, node=node.name))
+
+    def _fail(self, rule: str, text: str) -> None:
+        self.finding = self.finding or Finding(rule, text)
+        self._news.set()
 
     def _observe(self, key: int, values: Sequence[object], began: float) -> None:
         """Show the monitor a successful call. Its times must enclose those in the history, which decides."""
@@ -440,16 +452,17 @@ class Clients:
                 counts[UNANSWERED] += 1
         try:
             result = self._call(node, function, f"k{key}", value)
-        except MISTAKES:
-            raise
         except Exception as error:
             outcome = "fail" if function == READ or isinstance(error, Refused) else "info"
             error_text = _describe(error)
             if isinstance(error, Refused):
                 answer = REFUSED
                 self.answered.add((node.name, function))
-            else:
+            elif is_outage(error):
                 self.errors.append(CallError(node.name, function, type(error).__name__, error_text))
+            else:
+                text = printable(f"`call` has raised {error_text}, in a {function} of k{key} at {node.name}")
+                self._fail(*call_failure(error, text))
         else:
             _require_valid_result(function, result)
             answer = SUCCEEDED
@@ -510,7 +523,7 @@ def _require_valid_result(function: str, result: object) -> None:
     elif function == CAS and not isinstance(result, bool):
         hint = "return True if the value was replaced, and False if it was not"
     elif function == WRITE and result is False:
-        hint = "raise comitia.Refused if the write has had no effect, or any other exception if it may have one"
+        hint = "raise comitia.Refused if the write has had no effect, or OSError if it may have one"
     else:
         return
     raise ConfigError(f"`call` has returned {result!r:.100} for a {function}", hint=hint)

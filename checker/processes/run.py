@@ -133,6 +133,7 @@ class Run:
         self._history.close()
         if self.clients.mistake is not None:
             raise self.clients.mistake
+        self.finding = self.clients.finding or self.finding
         if hung and self.finding is None:
             self.finding = Finding(TOO_LITTLE, f"the {hung[0]} is stuck in a call\nhint: give `call` a timeout")
 
@@ -519,6 +520,8 @@ class Run:
     def _require_running(self) -> None:
         if self.clients.mistake is not None:
             raise self.clients.mistake
+        if (finding := self.clients.finding) is not None:
+            raise Abandoned(finding.rule, finding.text)
         for process in self.processes:
             if (code := process.exit_code) is not None:
                 problem = f"{process.node.name} has ended by itself at {self._now():.2f} s, with the exit code {code}"

@@ -27,12 +27,12 @@ if TYPE_CHECKING:
     )
     from .checker.cluster import Call, Cluster, NoProgress, Packet  # pyright: ignore[reportMissingImports]
     from .checker.conformance.protocols.watcher import RaftState, RaftWatcher  # pyright: ignore[reportMissingImports]
+    from .checker.fault_tests.outages import Refused  # pyright: ignore[reportMissingImports]
     from .checker.histories.result import HistoryResult  # pyright: ignore[reportMissingImports]
     from .checker.hosts.api import Hosts, RunFailed  # pyright: ignore[reportMissingImports]
     from .checker.interactive.model import Model  # pyright: ignore[reportMissingImports]
     from .checker.mutation.results import MutationResult  # pyright: ignore[reportMissingImports]
     from .checker.processes.api import Processes  # pyright: ignore[reportMissingImports]
-    from .checker.processes.clients import Refused  # pyright: ignore[reportMissingImports]
     from .checker.processes.nodes import Node  # pyright: ignore[reportMissingImports]
     from .checker.processes.private_network import enter_private_network  # pyright: ignore[reportMissingImports]
     from .checker.results.api_result import InferredProof, Proof, Sweep, TraceStep, Validation  # pyright: ignore[reportMissingImports]
@@ -95,7 +95,7 @@ _HOMES |= {
     "Node": ".checker.processes.nodes",
     "Processes": ".checker.processes.api",
     "enter_private_network": ".checker.processes.private_network",
-    "Refused": ".checker.processes.clients",
+    "Refused": ".checker.fault_tests.outages",
     "Model": ".checker.interactive.model",
     "Scenario": ".checker.scenarios.playing",
     "Scenarios": ".checker.scenarios.source",

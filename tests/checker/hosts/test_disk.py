@@ -35,6 +35,7 @@ else:
             os.replace("temporary", name)
     os.fsync(os.open(".", os.O_RDONLY))
     os.write(os.open("flag.txt", os.O_WRONLY | os.O_CREAT | os.O_DSYNC), b"new")
+    os.write(os.open("relative.txt", os.O_WRONLY | os.O_CREAT, dir_fd=os.open(".", os.O_RDONLY)), b"new")
     write("mapped.txt", "old")
     with mmap.mmap(os.open("mapped.txt", os.O_RDWR), 0) as memory:
         memory[:] = b"new"
@@ -48,7 +49,7 @@ asyncio.run(main())
 SURVIVING = {
     **dict.fromkeys(("all", "data", "renamed", "flag", "mapped", "sqlite"), "new"),
     **dict.fromkeys(("appended", "overwritten"), "old"),
-    **dict.fromkeys(("unflushed", "renamed-unsynced"), ""),
+    **dict.fromkeys(("unflushed", "renamed-unsynced", "relative"), ""),
 }
 
 
@@ -70,6 +71,7 @@ def test_a_crash_neither_loses_nor_syncs_a_write(tmp_path):
     folder, copy = tmp_path / "host", tmp_path / "copy"
     folder.mkdir()
     disk = Disk(folder)
+    disk.will_write(folder / "log")
     (folder / "log").write_text("old")
     disk.sync_all()
     (folder / "log").write_text("new")
@@ -79,3 +81,16 @@ def test_a_crash_neither_loses_nor_syncs_a_write(tmp_path):
         shutil.rmtree(folder)
         copy.rename(folder)
         assert (folder / "log").read_text() == text
+
+
+def test_a_file_that_native_code_writes_loses_only_what_python_adds(tmp_path):
+    folder, copy = tmp_path / "host", tmp_path / "copy"
+    folder.mkdir()
+    disk = Disk(folder)
+    for name in "native", "mixed":
+        (folder / name).write_text("native")
+    disk.will_write(folder / "mixed")
+    (folder / "mixed").write_text("python")
+    shutil.copytree(folder, copy)
+    assert disk.crash(copy, loses_power=True) == ["mixed"]
+    assert [path.read_text() for path in copy.iterdir()] == ["native"] * 2

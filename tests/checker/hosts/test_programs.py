@@ -222,11 +222,18 @@ def test_progress_must_hold_after_the_faults(progress, message):
         comitia.Hosts({"a": "python counter.py"}, progress=progress, seconds=1, **fields).replay(1, [])
 
 
-def test_swallowed_exceptions_are_shown():
+@pytest.mark.pinned
+def test_an_unhandled_exception_is_a_doubt_unless_a_fault_explains_it():
     mistakes = """
     async def fail():
         {}["task"]
+    async def lose():
+        raise ConnectionResetError("lost")
+    async def refuse():
+        raise ValueError("awaited")
     asyncio.create_task(fail())
+    asyncio.create_task(lose())
+    await asyncio.gather(refuse(), return_exceptions=True)
     asyncio.get_running_loop().call_soon(int, "callback")
     try:
         counter.caught
@@ -236,8 +243,11 @@ def test_swallowed_exceptions_are_shown():
     Path("counter.py").write_text(COUNTER.replace("\n    while True:", mistakes))
     fields = {"spec": None, "invariants": [bool], "progress": bool, "seconds": 1, "faults": []}
     hosts = comitia.Hosts({"a": "python counter.py"}, node="Counter", state=lambda one: one.count, **fields)
-    report = hosts.check(1)
-    assert all(text in report for text in ("'task' at counter.py:", "'callback'", "'caught' at", "OSError: logged"))
+    with pytest.raises(comitia.RunFailed, match=r"'task' at counter.py:") as raised:
+        hosts.replay(1)
+    assert str(raised.value).startswith("inconclusive (weaker ValueError, weaker KeyError in fail),")
+    report = dataclasses.replace(hosts, accept=["weaker ValueError", "weaker KeyError in fail"]).check(1)
+    assert all(text in report for text in ("ConnectionResetError: lost", "'caught' at", "OSError: logged"))
 
 
 @pytest.mark.pinned

@@ -91,7 +91,7 @@ def test_a_cluster_that_never_recovers_fails_and_a_slow_one_gets_more_time():
 @pytest.mark.parametrize(
     ("fields", "message"),
     [
-        ({"propose": lambda raft, command: raft.absent}, r"(?s)no proposed command was committed.*AttributeError"),
+        ({"propose": lambda raft, command: raft.absent}, "`propose` has raised AttributeError"),
         ({"propose": lambda raft, command: raft.submit("")}, "no proposed command was committed"),
         ({"node": "Absent"}, "a was never observed: it has no object of the class Absent"),
         ({"state": lambda raft: raft.absent}, "a was never observed: `state` fails on a: AttributeError"),
@@ -164,13 +164,13 @@ async def commit(raft, command):
 
 def local_read(raft):
     if raft.role != "leader":
-        raise RuntimeError("not the leader")
+        raise comitia.Refused("not the leader")
     return next((command for _, command in reversed(raft.log[: raft.commit]) if command), None)
 
 
 async def read_through_the_log(raft):
     if raft.role != "leader" or not await commit(raft, None):
-        raise RuntimeError("not the leader")
+        raise comitia.Refused("not the leader")
     return local_read(raft)
 
 
@@ -179,7 +179,7 @@ async def read_through_the_log(raft):
 def test_correct_reads_and_syncs_pass_under_all_faults(seed):
     faults = ["partition", "pause", "crash", "power-loss"]
     hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read_through_the_log, faults=faults, seconds=4)
-    assert re.search(r"(?s)answers and [1-9]\d* reads.*× RuntimeError: not the leader", hosts.replay(seed))
+    assert re.search(r"(?s)answers and [1-9]\d* reads.*× Refused: not the leader", hosts.replay(seed))
 
 
 @pytest.mark.pinned
@@ -196,7 +196,7 @@ def test_a_local_read_at_a_leader_is_stale():
 @pytest.mark.parametrize(
     ("read", "message"),
     [
-        (lambda raft: raft.absent, r"(?s)`read` never returned a command.*AttributeError"),
+        (lambda raft: Path("absent").read_text(), r"(?s)`read` never returned a command.*FileNotFoundError"),
         (lambda raft: raft.log, r"answers `read` with \[\]"),
     ],
 )
@@ -208,6 +208,22 @@ def test_a_read_must_return_a_command(read, message):
 
 
 @pytest.mark.pinned
+@pytest.mark.parametrize(("error", "rule"), [(AssertionError, "assertion failed"), (KeyError, "call failed")])
+@pytest.mark.parametrize("function", ["read", "propose"])
+def test_an_exception_of_the_test_fails_the_run(function, error, rule):
+    def fail_later(raft, *arguments):
+        if raft.commit > 3:
+            raise error("wrong")
+        return functions[function](raft, *arguments)
+
+    functions = {"propose": commit, "read": local_read}
+    hosts = hosts_of(EXAMPLE, **functions | {function: fail_later}, succeeded=bool, faults=[], seconds=2)
+    with pytest.raises(comitia.RunFailed, match=f"`{function}` has raised {error.__name__}: .?wrong") as raised:
+        hosts.replay(1)
+    assert raised.value.rule == rule
+
+
+@pytest.mark.pinned
 def test_only_a_power_loss_shows_a_missing_fsync():
     unsynced = EXAMPLE.replace("os.fsync(file.fileno())", "").replace(
         'exists("raft.json")', 'exists("raft.json") and os.path.getsize("raft.json")'
@@ -215,3 +231,5 @@ def test_only_a_power_loss_shows_a_missing_fsync():
     assert "no error found" in hosts_of(unsynced, faults=["crash"], seconds=2).replay(1, [12])
     with pytest.raises(comitia.RunFailed, match=r"(?s)does not conform.*loses power.*unsynced writes to raft.json"):
         hosts_of(unsynced, faults=["power-loss"], seconds=2).replay(1, [12])
+    with pytest.raises(comitia.RunFailed, match=r"(?s)does not conform.*loses power"):
+        hosts_of(unsynced, seconds=2).replay(1)

@@ -98,10 +98,10 @@ asyncio.run(main())
 """
 
 
-@pytest.mark.parametrize("ending", ["return", "sys.exit()", "os._exit(0)", "raise KeyError"])
+@pytest.mark.parametrize("ending", ["return", "sys.exit()", "os._exit(0)", "raise KeyError", "raise OSError"])
 def test_a_client_that_ends_starts_again(ending):
     Path("program.py").write_text(ONE_REQUEST.format(ending=ending))
-    report = comitia.Hosts(
+    hosts = comitia.Hosts(
         dict.fromkeys(["server", "client"], "python program.py"),
         node="__main__",
         state=lambda module: len(module.requests),
@@ -111,5 +111,10 @@ def test_a_client_that_ends_starts_again(ending):
         faults=[],
         seconds=2,
         clients=["client"],
-    ).replay(1)
-    assert ("swallowed" in report) == ("client has ended: KeyError" in report) == (ending == "raise KeyError")
+    )
+    if ending == "raise KeyError":
+        with pytest.raises(comitia.RunFailed, match=r"(?s)inconclusive \(weaker KeyError.*client has ended: KeyError"):
+            hosts.replay(1)
+    else:
+        report = hosts.replay(1)
+        assert ("swallowed" in report) == ("client has ended: OSError" in report) == (ending == "raise OSError")

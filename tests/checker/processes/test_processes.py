@@ -192,13 +192,35 @@ def test_a_pass_shows_the_exceptions_of_calls():
             if failed_reads:
                 is_recorded.set()
             failed_reads.append(request)
-            raise KeyError("value")
+            raise KeyError("value") from TimeoutError()
         is_recorded.wait(120)
         return call(node, function, *request)
 
     assert "n1 has never answered a read" in str(failure_of(call=fail_reads_at_second_node, faults=[]))
     report = replace(STORE, call=fail_reads_at_second_node, faults=[], accept=["weaker n1"]).check(1)
     assert re.search(r"\d at n1: KeyError: 'value' \(test_processes.py:\d+\)", report)
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(("error", "rule"), [(AssertionError, "assertion failed"), (KeyError, "call failed")])
+def test_an_exception_that_no_fault_explains_fails_the_run(error, rule):
+    def fail_once(node, function, key, value):
+        if value == "2":
+            raise error("receipt")
+        return call(node, function, key, value)
+
+    failure = failure_of(call=fail_once, faults=[])
+    assert failure.rule == rule
+    assert re.search(r"`call` has raised \w+: .?receipt.? \(test_processes.py:\d+\), in a write", str(failure))
+
+
+@pytest.mark.pinned
+def test_a_cas_must_not_fail_if_its_old_value_matches():
+    def never_swap(node, function, *request):
+        return function != "cas" and call(node, function, *request)
+
+    failure = failure_of(call=never_swap, functions=["read", "write", "cas"], count=1, faults=[], outage=60)
+    assert failure.rule == "not linearizable" and "So the old value has matched" in str(failure)
 
 
 def test_a_lack_of_progress_shows_stalls_and_errors_of_nodes(short_waits, set_schedule):

@@ -1,0 +1,41 @@
+"""Tests which exceptions stand for a lost connection or a timeout."""
+
+import asyncio
+import http.client
+import subprocess
+
+import pytest
+from comitia.checker.fault_tests.outages import is_outage
+from comitia.impl.runtime import OutcomeUnknown
+
+
+def raised(statement):
+    try:
+        raise TimeoutError
+    except TimeoutError as timeout:
+        with pytest.raises(Exception) as caught:
+            exec(statement, {"timeout": timeout})
+    return caught.value
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("error", "expected"),
+    [
+        (ConnectionResetError(), True),
+        (asyncio.IncompleteReadError(b"", 4), True),
+        (http.client.IncompleteRead(b""), True),
+        (subprocess.TimeoutExpired("client", 1), True),
+        (OutcomeUnknown(), True),
+        (raised("raise ValueError from timeout"), True),
+        (raised("raise ValueError from None"), True),
+        (ExceptionGroup("", [OSError(), TimeoutError()]), True),
+        (ExceptionGroup("", [OSError(), KeyError()]), False),
+        (raised("{}['peer']"), False),
+        (raised("raise AssertionError from timeout"), False),
+        (ValueError(), False),
+    ],
+    ids=repr,
+)
+def test_only_an_outage_or_its_translation_counts(error, expected):
+    assert is_outage(error) == expected
