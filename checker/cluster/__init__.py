@@ -2,7 +2,7 @@
 
 `cluster` has the operations. A `Driver` starts the members of one kind of protocol, and connects their adapters to the
 `network`, the trace and the state machines. The trace cannot show what members apply, so `service` compares that.
-Nor does it show which votes a Byzantine replica has received, so `quorums` counts those.
+Nor does it show which votes have arrived, so `quorums` counts those of a Byzantine replica, and `votes` the others.
 
 A running *member* has a *core*, the protocol's logic from `impl/`, which returns effects but does no input or output.
 Its *adapter* (`impl/simulator/adapters.py`) carries them out on a disk in memory. Its *service* holds the user's state

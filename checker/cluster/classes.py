@@ -10,6 +10,8 @@ from typing import Any
 
 from ...impl.runtime.classes.methods import Method, is_service, methods_of
 from ...impl.runtime.classes.service import Service
+from ...impl.runtime.errors import CommandFailed
+from ...impl.runtime.members.sessions import describe_failure
 from ...impl.runtime.snapshots.objects import digest_objects
 
 QUERY = b"?"
@@ -44,6 +46,11 @@ class ClassMachine:
 def as_machine(instance: object) -> object:
     """Wrap `instance` if its class has commands."""
     return ClassMachine(instance) if is_service(type(instance)) else instance
+
+
+def client_error(error: Exception) -> CommandFailed:
+    """Return the exception that a service's client gets if a method raises `error`."""
+    return CommandFailed.described(describe_failure(error))
 
 
 def proxy_of(kind: type, execute: Callable[[bytes], bytes], read: Callable[[bytes], bytes] | None) -> Any:

@@ -171,7 +171,10 @@ class Cluster:
         return self._complete(self.submit_read, query, at)
 
     def connect(self, at: str | None = None) -> Any:
-        """Return an object with the methods of a class with `@command`. Each runs as `execute` or `read` does."""
+        """Return an object with the methods of a class with `@command`. Each runs as `execute` or `read` does.
+
+        If a method raises, its caller gets CommandFailed, as a service's client does.
+        """
         instance = self._driver.setup.machine()
         if machine_of(instance) is instance:
             raise TypeError(f"{type(instance).__name__} has no method with @command; use `execute`")
@@ -199,7 +202,11 @@ class Cluster:
         call = submit(command, at)
         self._wait(lambda: call.status != "waiting", f"{shown} has no answer, and may yet take effect", at)
         if call.error is not None:
-            raise call.error
+            if all(service.machine is service.instance for service in self._driver.services.values()):
+                raise call.error  # A machine of bytes needs no service, and so may lack its exceptions.
+            from .classes import client_error
+
+            raise client_error(call.error) from call.error
         if call.status == "refused":
             raise NoProgress(f"{shown} had no effect: {at or 'the member'} does not lead, or is handing over\n{self}")
         if call.result is None:

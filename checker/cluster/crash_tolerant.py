@@ -17,6 +17,7 @@ from ...impl.simulator.adapters import RaftAdapter, ReplicationAdapter
 from ...impl.trace import Header
 from .driver import Driver, Setup
 from .service import Call
+from .votes import VOTES
 
 RAFT_CONFIG = raft.Config(heartbeat_ticks=3, retained_entries=0, membership_changes=True)
 """The paper's Raft. It retains no entries after a snapshot, so that a short test sees the snapshot being sent."""
@@ -121,6 +122,7 @@ class ReplicationDriver(CrashTolerantDriver):
         self.has_elections = self._protocol.has_leader
         self.timeout_ticks = max(TIMEOUT_TICKS, MIN_HEARTBEATS_PER_TIMEOUT * self.config.get("heartbeat_ticks", 0))
         self.history.is_ordered = self.config.get("keys") is None
+        self._votes = VOTES[setup.protocol]()
 
     def boot(self, name: str, disk: Any) -> None:
         core = self._make_core(name, self._peers(name), self._draw_timeout, disk, **self.config)
@@ -133,6 +135,8 @@ class ReplicationDriver(CrashTolerantDriver):
             self.give(name)  # The first effects rebuild the state machine.
 
     def _observe(self, name: str, tracer: replication.Tracer, effects: replication.Effects) -> None:
+        for violation in self._votes.violations(self.adapters[name].core, effects):
+            self.history.report(violation)
         if effects.restore is not None:
             self.services[name].load(effects.restore)
         for decided in effects.apply:
@@ -142,8 +146,14 @@ class ReplicationDriver(CrashTolerantDriver):
         self._give_up(effects.undecided, "unknown")
         self.stepped(name, effects, tracer.take())
 
+    def give(self, name: str, *inputs: Any) -> replication.Effects:
+        for cause in inputs:
+            if isinstance(cause, Receipt):
+                self._votes.note(name, cause.message)
+        return super().give(name, *inputs)
+
     def receive(self, name: str, message: object) -> None:
-        self.adapters[name].receive(message)
+        self.give(name, Receipt(message))
 
     def header(self) -> Header:
         keys = {} if self.history.is_ordered else {"keys": self.config["keys"]}

@@ -22,6 +22,8 @@ from typing import Any, NamedTuple
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import Context
+from ..errors import CommandFailed
+from ..members.sessions import describe_failure
 from ..snapshots.forks import fork
 from ..snapshots.objects import digest_objects
 from ..storage.files import write_all
@@ -56,7 +58,7 @@ class _Job(NamedTuple):
 
 
 class Trial:
-    """A service without a cluster. `service` has its commands and queries, as a connection does."""
+    """A service without a cluster. `service` has its commands and queries, which raise as a connection's do."""
 
     def __init__(self, kind: type) -> None:
         self._machine = _start(kind)
@@ -94,7 +96,7 @@ class Trial:
             return result
         except Exception as error:
             outcome = type(error).__name__
-            raise
+            raise CommandFailed.described(describe_failure(error)) from error
         finally:  # The test may catch the exception and go on.
             self._observations.append(_observe(self._machine, outcome))
 

@@ -337,7 +337,8 @@ def split_failure(description: bytes) -> tuple[bytes, bytes]:
     return kind, text
 
 
-def _describe(error: BaseException) -> bytes:
+def describe_failure(error: BaseException) -> bytes:
+    """Return the class and the text of an exception, as `CommandFailed.described` reads them."""
     try:
         text = str(error)[:MAX_FAILURE_CHARACTERS]
     except Exception:
@@ -367,4 +368,4 @@ def _failure(error: BaseException) -> Applied:
         raise error
     level = logging.DEBUG if NOT_UPGRADED in getattr(error, "__notes__", ()) else logging.ERROR
     LOGGER.log(level, "the state machine raised", extra=exception_fields(error))
-    return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, _describe(error))
+    return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, describe_failure(error))

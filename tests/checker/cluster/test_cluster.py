@@ -10,7 +10,7 @@ import pytest
 from comitia import Cluster, NoProgress
 from comitia.impl import hotstuff, pbft, raft, tendermint
 from comitia.impl.protocols import BYZANTINE, PROTOCOLS
-from comitia.impl.runtime import Context, command, query
+from comitia.impl.runtime import CommandFailed, Context, command, query
 
 from ...campaigns.cluster_scripts import events_of
 
@@ -127,6 +127,8 @@ class Bank:
 
     @command
     def deposit(self, account: str, amount: int, context: Context) -> None:
+        if amount < 0:
+            raise ValueError("negative")
         self.balances[account] = self.balance(account) + amount
         self.changed_at = context.time
 
@@ -144,6 +146,10 @@ def test_a_class_with_commands_is_called_by_its_methods_and_its_states_are_compa
         bank.deposit("ada", amount=5)
         cluster.restart("b")
         cluster.run(6)
+    with pytest.raises(CommandFailed) as raised:
+        bank.deposit("ada", -1)
+    assert (raised.value.kind, raised.value.text) == ("ValueError", "negative")
+    cluster.run(6)
     assert cluster.machines["b"].balances == {"ada": 50}
     assert cluster.validate()
     cluster.machines["b"].balances["eve"] = 1

@@ -18,6 +18,7 @@ from typing import Any
 import msgspec
 import pytest
 from comitia.impl.runtime import (
+    CommandFailed,
     Context,
     Diverged,
     ServiceError,
@@ -488,9 +489,10 @@ def test_the_helper_finds_a_command_that_is_not_deterministic(monkeypatch):
     monkeypatch.setattr(determinism, "HASH_SEEDS", ("1", "2"))
     with check_determinism(Drawing) as trial:
         trial.service.enter(list("abcdefghij"))
-        with pytest.raises(ZeroDivisionError):
+        with pytest.raises(CommandFailed) as raised:
             trial.service.enter([])
-        with pytest.raises(AttributeError, match="no command 'draw' in version 1"):
+        assert raised.value.kind == "ZeroDivisionError" and isinstance(raised.value.__cause__, ZeroDivisionError)
+        with pytest.raises(CommandFailed, match="no command 'draw' in version 1"):
             trial.service.draw()
         trial.upgrade()
     trial.service.draw()
