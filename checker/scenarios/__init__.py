@@ -8,6 +8,7 @@ A scenario is a path through the model's state graph, written as the events that
   graph.py     lists the events that are possible in a state, each as a `Move`
   planning.py  chooses paths: to cover all events, to reach a goal, or at random
   playing.py   plays a scenario on a driver, whose states `comparison.py` checks
+  doubts.py    decides on the events and goals that were not reached
   disabled.py  chooses impossible events, which must leave the driver unchanged
 
 The opposite direction, which checks a run that the system has recorded, is in `checker/conformance/`.

@@ -9,6 +9,7 @@ from pathlib import Path as FilePath
 from ...model.diagnostics import ConfigError
 from ...model.semantics.ir import Call, Level
 from ...model.values import model_value
+from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.binding.values import Reading
 from ..conformance.mapping import Mapping, mapping_beside, read_mapping
 from ..interpreted.open_model import OpenModel
@@ -17,6 +18,8 @@ from ..targets.loading import load_problem
 from ..targets.settings import defined_by_option
 from .graph import Graph, Move, Path
 from .planning import Planner
+
+RAISE_LIMITS = "Allow more states or longer scenarios, or choose smaller constants."
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,12 +45,12 @@ class Model(OpenModel):
 
     def paths(self, planner: Planner, request: Request) -> Iterator[Path]:
         if request.goal is not None:
-            return planner.sample(request.count or 1, self._goal(request.goal))
+            return planner.sample(request.count or 1, self.goal(request.goal))
         if request.count is not None:
             return planner.sample(request.count)
         return planner.covering(each_edge=request.each_edge)
 
-    def _goal(self, text: str) -> Callable[[Move], bool]:
+    def goal(self, text: str) -> Callable[[Move], bool]:
         """Compile a goal: the name of an event, or a state predicate that holds after the last event."""
         if any(text in form.names for form in self.graph.forms):
             return lambda move: text in move.form.names
@@ -59,18 +62,27 @@ class Model(OpenModel):
         return lambda move: holds(move.after)
 
 
-def shortfalls(planner: Planner, request: Request, path_count: int) -> Iterator[str]:
-    """Yield a message for each requested goal, scenario or event that the generated paths lack."""
+def shortfalls(planner: Planner, request: Request, path_count: int) -> Iterator[Notice]:
+    """Yield a warning for each requested goal, scenario or event that the generated paths lack."""
     limits = f"{planner.limit:,} states"
     if request.goal is not None and not path_count:
         why = f"was not reached in {limits} and {planner.max_length:,} steps" if planner.is_cut else "is unreachable"
-        yield f"the goal {why}"
-    elif request.count is not None:
-        if path_count < request.count:
-            yield f"only {path_count} of {request.count} different scenarios were found"
-    elif request.goal is None:
+        yield Notice(WarningKind.LEFT_OUT, f"the goal {why}", "goal", cure=RAISE_LIMITS if planner.is_cut else "")
+        return
+
+    missing = planner.missing if request.goal is None and request.count is None else []
+    for form in missing:
         why = f"was not found in {limits}" if planner.is_cut else "cannot occur in any state of the model"
-        for form in planner.missing:
-            is_constrained = form in planner.graph.constrained
-            cause = ": each of its steps that was tried violates a constraint" if is_constrained else ""
-            yield f"{form.title} {why}{cause}"
+        if form in planner.graph.constrained:
+            why += ": each of its steps that was tried violates a constraint"
+        cure = RAISE_LIMITS if planner.is_cut else "Choose constants that enable it."
+        cure += " To test the other events alone, exclude this one."
+        yield Notice(WarningKind.LEFT_OUT, f"{form.title} {why}", f"event {form.name}", cure=cure)
+
+    is_short = request.count is not None and path_count < request.count
+    too_few = f"only {path_count} of {request.count} different scenarios were found"
+    if planner.is_cut and (request.each_edge or not missing):
+        text = too_few if is_short else f"the search for further scenarios has ended after {limits}"
+        yield Notice(WarningKind.LEFT_OUT, text, "scenarios", cure=RAISE_LIMITS)
+    elif is_short:  # The model may have no others.
+        yield Notice(WarningKind.OUTPUT, too_few, "scenarios")

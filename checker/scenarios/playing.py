@@ -9,19 +9,21 @@ from __future__ import annotations
 import inspect
 import keyword
 import re
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy
 from dataclasses import dataclass, field
 from typing import Any
 
 from ...model.values import from_itf, show
+from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.binding.values import MISSING
 from ..conformance.mapping import NODE
 from ..interpreted.program import State
 from ..results.plain_values import plain_value
 from .comparison import Difference, find_differences, read_observation
 from .disabled import Offers
+from .doubts import Tolerance
+from .graph import Move
 from .model import Model
 
 RESERVED = ("start", "state", "close")
@@ -75,6 +77,8 @@ class Scenario:
     _initial: int
     """The index of the initial state."""
     _model: Model
+    _tolerance: Tolerance
+    _is_goal: Callable[[Move], bool] | None
 
     def __str__(self) -> str:
         return self.name
@@ -89,17 +93,21 @@ class Scenario:
 
         Return the number of steps played. If the implementation makes another valid choice, after which an event is
         impossible, a possible one replaces it; if there is none, the scenario ends early. Raise Mismatch if the states
-        differ, and TypeError if the driver lacks a method or reports an invalid state.
+        differ, AssertionError if the driver has missed the goal, and TypeError if it lacks a method or reports an
+        invalid state.
         """
         __tracebackhide__ = True
         if type(disabled) is not int or disabled < 0:
             raise ValueError(f"disabled must be a number of events, not {disabled!r}")
         driver = make_driver()
         try:
-            return _Player(self, self._model, driver, disabled).play(self._initial)
+            player = _Player(self, self._model, driver, disabled, self._is_goal)
+            steps = player.play(self._initial)
         finally:
             if hasattr(driver, "close"):
                 _require_run(driver.close, driver.close())
+        self._tolerance.conclude(self.name, player.warnings)
+        return steps
 
 
 def _require_run(method: Callable[..., Any], result: Any) -> None:
@@ -125,6 +133,9 @@ class _Player:
     model: Model
     driver: Any
     disabled: int
+    is_goal: Callable[[Move], bool] | None
+    """Tests the scenario's goal. It is None once the driver has reached it."""
+    warnings: list[Notice] = field(default_factory=list)
     played: list[ScenarioStep] = field(default_factory=list)
     ambiguity: str = ""
     offers: Offers | None = None
@@ -153,12 +164,20 @@ class _Player:
             if not all(outcomes):
                 self._note_ambiguity(states)
             self._call(self._method(step.event), **step.arguments)
-            next_states = dict.fromkeys(after for successors in outcomes for after in successors)
-            states = self._check_state(list(next_states))
+            moves = [move for successors in outcomes for move in successors]
+            states = self._check_state(list(dict.fromkeys(move.after for move in moves)))
+            with self.model.active():
+                if self.is_goal is not None and any(self.is_goal(move) for move in moves if move.after in states):
+                    self.is_goal = None
             self._offer_disabled(states)
 
         if self.disabled and not self.offered:
-            warnings.warn(f"no disabled event was found for {self.scenario.name}", stacklevel=3)
+            text = f"no disabled event was found for {self.scenario.name}"
+            self.warnings.append(Notice(WarningKind.OUTPUT, text, "disabled"))
+        if self.is_goal is not None:
+            text = "the implementation has made another valid choice, and so has missed the goal"
+            cure = "Give the action a parameter for that choice, so that the scenario can decide it."
+            self.warnings.append(Notice(WarningKind.LEFT_OUT, text, "goal", cure=cure))
         return len(self.played)
 
     def _offer_disabled(self, states: list[State]) -> None:
@@ -176,11 +195,11 @@ class _Player:
             self._call(self._method(step.event), **step.arguments)
             self._check_state(states)
 
-    def _outcomes(self, states: list[State], step: ScenarioStep) -> list[list[State]]:
-        """Return the successors of each state under the step."""
+    def _outcomes(self, states: list[State], step: ScenarioStep) -> list[list[Move]]:
+        """Return the moves of each state under the step."""
         graph = self.model.graph
         with self.model.active():
-            return [[move.after for move in graph.outcomes(state, step.event, step.fields)] for state in states]
+            return [list(graph.outcomes(state, step.event, step.fields)) for state in states]
 
     def _method(self, event: str) -> Any:
         """Return the driver's method for an event, or None."""
@@ -246,7 +265,7 @@ class _Player:
         substitute = min(possible, key=self.played.count, default=None)
         if substitute is None:
             message = f"{self.scenario.name} ends before {planned}: the implementation made another valid choice"
-            warnings.warn(message, stacklevel=4)
+            self.warnings.append(Notice(WarningKind.OUTPUT, message, "early end"))
         return substitute
 
     # --- comparing states ---------------------------------------------------------------------------------------------

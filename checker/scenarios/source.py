@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import warnings
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Iterable
 from pathlib import Path as FilePath
 from typing import TYPE_CHECKING
 
@@ -12,9 +11,11 @@ from ...model.structs import replace
 from ...model.values import from_itf
 from ...model.values.order import isolated
 from ..interpreted.failures import prepared_interpreter
+from ..results.decision import read_labels
 from ..results.plain_values import plain_value
 from ..targets.catalog import Target
-from .graph import Path
+from .doubts import Tolerance
+from .graph import Move, Path
 from .model import Model, Request, shortfalls
 from .planning import MAX_LENGTH, Planner
 from .playing import Scenario, ScenarioStep
@@ -43,11 +44,17 @@ class Scenarios:
         length: int = MAX_LENGTH,
         edges: bool = False,
         max_states: int | None = None,
+        accept: Iterable[str] = (),
+        strict: bool = False,
     ) -> list[Scenario]:
         """Return the scenarios that `comitia scenarios` writes with these options.
 
-        Raise SpecError if there is none, because pytest would skip a test without parameters.
+        Raise SpecError if there is none, because pytest would skip a test without parameters. Raise AssertionError if a
+        doubt remains that `accept` does not list, such as an event that no scenario has. The scenarios' `play` honours
+        `accept` and `strict` too.
         """
+        __tracebackhide__ = True
+        tolerance = Tolerance(read_labels(accept), strict)
         if any(number is not None and number < 1 for number in (count, length, max_states)):
             raise ValueError("count, length and max_states must be at least 1")
         if edges and (goal is not None or count is not None):
@@ -58,15 +65,13 @@ class Scenarios:
             planner = Planner(model.graph, seed, length, max_states)
             request = Request(goal, count, each_edge=edges)
             paths = list(model.paths(planner, request))
+            is_goal = None if goal is None else model.goal(goal)
 
-        messages = list(shortfalls(planner, request, len(paths)))
+        warnings = list(shortfalls(planner, request, len(paths)))
         if not paths:
-            raise InputError("; ".join(["there is no scenario", *messages]))
-        if planner.is_cut:
-            messages.append("the search for further scenarios ended at max_states or length")
-        for message in messages:
-            warnings.warn(message, stacklevel=2)
-        return [self._scenario(f"scenario-{number}", path) for number, path in enumerate(paths, 1)]
+            raise InputError("; ".join(["there is no scenario", *map(str, warnings)]))
+        tolerance.conclude("the scenarios", warnings)
+        return [self._scenario(f"scenario-{number}", path, tolerance, is_goal) for number, path in enumerate(paths, 1)]
 
     def strategy(self, *, length: int = STRATEGY_LENGTH) -> SearchStrategy[Scenario]:
         """Return a Hypothesis strategy for scenarios of at most `length` steps.
@@ -91,7 +96,7 @@ class Scenarios:
 
         @strategies.composite
         def scenario(draw: DrawFn) -> Scenario:
-            return self._scenario("scenario", self._decoded(draw(starts), draw(steps)))
+            return self._scenario("scenario", self._decoded(draw(starts), draw(steps)), Tolerance(), None)
 
         return scenario()
 
@@ -113,10 +118,12 @@ class Scenarios:
                     state = path.moves[-1].after
         return path
 
-    def _scenario(self, name: str, path: Path) -> Scenario:
+    def _scenario(
+        self, name: str, path: Path, tolerance: Tolerance, is_goal: Callable[[Move], bool] | None
+    ) -> Scenario:
         graph = self._model.graph
         pairs = zip(graph.problem.module.variables, path.start, strict=True)
         with self._model.active():
             start = {variable.name: plain_value(from_itf(graph.data(value))) for variable, value in pairs}
             steps = tuple(ScenarioStep.of(move.form.name, move.fields) for move in path.moves)
-        return Scenario(name, start, steps, graph.initial().index(path.start), self._model)
+        return Scenario(name, start, steps, graph.initial().index(path.start), self._model, tolerance, is_goal)

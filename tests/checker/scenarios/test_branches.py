@@ -40,7 +40,6 @@ def played(path, without=(), **options):
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("seed", range(30))
 def test_each_edge_of_a_random_chain_has_the_name_of_its_action(write, seed):
     """State n has one step, to n + 1. It is the action An, or is written inline."""
@@ -57,8 +56,10 @@ def test_each_edge_of_a_random_chain_has_the_name_of_its_action(write, seed):
     names = [f"{owner.lower()}()" if n == inline else f"a{n}()" for n in range(4)]
     assert played(path, edges=True) == [names]
     if inline != 2:
-        with pytest.warns(UserWarning, match="cannot occur"):
-            assert played(path, ["A2"], edges=True) == [names[:2]]
+        with pytest.raises(AssertionError, match="cannot occur"):
+            played(path, ["A2"], edges=True)
+        accept = [f"left_out event {name}" for name in (owner, "A3")]
+        assert played(path, ["A2"], edges=True, accept=accept) == [names[:2]]
 
 
 def test_a_call_with_a_name_of_its_own_is_covered(write):

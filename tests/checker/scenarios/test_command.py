@@ -83,11 +83,12 @@ def test_scenarios_use_the_names_of_the_mapping(folder: Path) -> None:
     assert by_event["got"]["args"]["p"]["to"] in ("ANN", "bob")
 
 
-def test_an_unreachable_event_gives_a_warning(folder: Path) -> None:
+def test_an_unreachable_event_is_a_doubt(folder: Path) -> None:
     (folder / "Courier.tla").write_text(COURIER.read_text().replace('door[c] = "open"\n', "FALSE\n"))
     result = run("scenarios", "Courier.tla", "--out", "out.jsonl")
-    assert result.exit_code == 0 and result.stdout == ""
-    assert "warning: Shut cannot occur in any state of the model" in result.stderr
+    assert result.exit_code == 3 and result.stdout == "" and (folder / "out.jsonl").read_text()
+    assert "doubt: Shut cannot occur in any state of the model" in result.stderr
+    assert run("scenarios", "Courier.tla", "--accept", "left_out event Shut").exit_code == 0
     limited = run("scenarios", "Courier.tla", "--max-states", "2")
     assert limited.exit_code == 3 and "Deliver was not found in 2 states" in limited.stderr
     assert '"event": "Send"' in limited.stdout

@@ -141,7 +141,6 @@ Low == face # 3
 """
 
 
-@pytest.mark.filterwarnings("ignore:.*another valid choice")
 @pytest.mark.parametrize("rolled", [1, 2, 3, 4])
 def test_the_implementation_may_choose_any_outcome_that_the_specification_allows(tmp_path, rolled):
     (tmp_path / "Dice.tla").write_text(DICE)
@@ -161,7 +160,7 @@ def test_the_implementation_may_choose_any_outcome_that_the_specification_allows
         def state(self):
             return {"up": self.face, "seen": self.seen, "seen[ann]": self.seen["ann"]}
 
-    scenarios = comitia.scenarios(tmp_path / "Dice.tla").generate(goal="LookAt", count=4)
+    scenarios = comitia.scenarios(tmp_path / "Dice.tla").generate(accept=["left_out goal"], goal="LookAt", count=4)
     for scenario in scenarios:
         if rolled == 4:
             with pytest.raises(AssertionError, match="closest of 3 states"):
@@ -202,7 +201,8 @@ def test_another_choice_is_followed_and_a_hidden_choice_is_named(tmp_path):
         "ACK == a = 1 /\\ a' = 0 /\\ c' = 0\nAck == a = 2 /\\ a' = 0 /\\ c' = 1\nNext == Flip \\/ ACK \\/ Ack\n===="
     )
     (tmp_path / "Coin.cfg").write_text("INIT Init NEXT Next")
-    (scenario,) = comitia.scenarios(tmp_path / "Coin.tla").generate(goal="ACK")
+    model = comitia.scenarios(tmp_path / "Coin.tla")
+    (scenario,) = model.generate(goal="ACK", accept=["left_out goal"])
 
     def driver(result=1, shown="ac"):
         state = {"a": 0, "c": 0}
@@ -218,7 +218,11 @@ def test_another_choice_is_followed_and_a_hidden_choice_is_named(tmp_path):
         scenario.play(lambda: driver(result=99))
     with pytest.raises(AssertionError, match="only for some values of a,"):
         scenario.play(lambda: driver(shown="c"))
-    with pytest.warns(UserWarning, match="another valid choice"):
-        assert scenario.play(lambda: SimpleNamespace(**{**vars(driver()), "Ack": None})) == 1
+    with pytest.raises(AssertionError, match=r"inconclusive \(left_out goal\)"):
+        model.generate(goal="ACK")[0].play(driver)
+    assert scenario.play(lambda: SimpleNamespace(**{**vars(driver()), "Ack": None})) == 1
+    (strict,) = model.generate(goal="ACK", accept=["left_out goal"], strict=True)
+    with pytest.raises(AssertionError, match="ends before"):
+        strict.play(lambda: SimpleNamespace(**{**vars(driver()), "Ack": None}))
     with pytest.raises(TypeError, match=r"needs these methods: ACK\(self\)"):
         scenario.play(lambda: SimpleNamespace(flip=print, ack=print, state=dict))
