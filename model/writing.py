@@ -4,8 +4,7 @@ Devices, pipes and symbolic links are never replaced: the output goes to them, o
 this process's standard output or error, writing continues at the stream's current position, so `/dev/stdout` receives
 all output in order wherever it is redirected.
 
-An output never destroys a user's work: unless the file that it replaces is an unchanged earlier output, a copy is kept.
-That is known by the output's hash, which this process and the cache keep. Losing it only costs a needless copy.
+An output never replaces a source file, such as a module or a key. It replaces any other file without a copy.
 """
 
 from __future__ import annotations
@@ -20,7 +19,6 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO
 
-from . import caching
 from .decoding import UNDECODED
 from .drafts import replacing
 from .platforms import copy_owner, is_same_file
@@ -32,7 +30,6 @@ PRIVATE_MODE = 0o600
 _UNDECODED_RUN = re.compile(f"([{UNDECODED}]+)")
 
 _protected: set[str] = set()
-_output_hashes: dict[Path, bytes] = {}
 
 
 def protect(path: Path) -> None:
@@ -52,20 +49,27 @@ def is_source(path: Path) -> bool:
     return any(name.lower().endswith(SOURCE_SUFFIXES) for name in (path.name, os.path.realpath(path)))
 
 
+def _refuse_source(path: Path) -> None:
+    if is_source(path):
+        raise FileExistsError(errno.EEXIST, "will not overwrite a source file", str(path))
+
+
 def is_stream(path: Path) -> bool:
     """Test whether a second output to `path` would follow the first, instead of replacing it."""
     status = _status(path)
     return status is not None and (not stat.S_ISREG(status.st_mode) or _open_descriptor(path, status) is not None)
 
 
-def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False, keeps_edits: bool = True) -> None:
-    """Write the texts in order as UTF-8, using `open_output`.
+def write_text(path: Path, texts: Iterable[str], *, may_replace_source: bool = False) -> None:
+    """Write the texts in order as UTF-8, using `open_output`. Raises OSError.
 
     A lone surrogate has no UTF-8 encoding, so it is written as an escape (`\\ud800`), which JSON decodes correctly.
     In a module or configuration, one that stands for a byte of a comment becomes that byte again.
     """
     encode = _model_bytes if path.suffix in MODEL_SUFFIXES else _escaped_bytes
-    with open_output(path, is_durable=is_durable, keeps_edits=keeps_edits) as file:
+    if not may_replace_source:
+        _refuse_source(path)
+    with open_output(path) as file:
         file.writelines(map(encode, texts))
 
 
@@ -80,36 +84,24 @@ def _model_bytes(text: str) -> bytes:
 
 def write_lines(path: str | os.PathLike[str], lines: Iterable[str], *, is_private: bool = False) -> None:
     """Write the lines of a trace, and end each. Raises OSError."""
-    with open_output(Path(path), keeps_edits=True, is_private=is_private) as file:
+    _refuse_source(Path(path))
+    with open_output(Path(path), is_private=is_private) as file:
         file.writelines(_escaped_bytes(f"{line}\n") for line in lines)
 
 
 @contextmanager
 def open_growing_output(path: Path) -> Iterator[BinaryIO]:
     """Open `path` for output that others read while it grows, and that stays if the block fails. Raises OSError."""
-    if is_stream(path):
-        with open_output(path) as file:
-            yield file
-        return
-    write_text(path, [])  # makes the copy
-    real_path = Path(os.path.realpath(path))
-    with real_path.open("wb") as file:
-        try:
-            yield file
-        finally:
-            file.flush()
-            with suppress(FileNotFoundError):  # The user may have removed it during the run.
-                _note_output(real_path, _hash_of(real_path))
+    _refuse_source(path)
+    with open_output(path) if is_stream(path) else path.open("wb") as file:
+        yield file
 
 
 @contextmanager
-def open_output(
-    path: Path, *, is_durable: bool = False, keeps_edits: bool = False, is_private: bool = False
-) -> Iterator[BinaryIO]:
+def open_output(path: Path, *, is_durable: bool = False, is_private: bool = False) -> Iterator[BinaryIO]:
     """Open `path` for writing. A regular file is replaced when the block ends, and left unchanged if the block fails.
 
-    With `is_durable`, the new content is synced to disk before the replacement. With `keeps_edits`, the old file is
-    backed up first, unless it is an earlier output that nobody has changed. With `is_private`, only the owner may
+    With `is_durable`, the new content is synced to disk before the replacement. With `is_private`, only the owner may
     read the new file. Raises OSError.
     """
     status = _status(path)
@@ -122,9 +114,7 @@ def open_output(
         with path.open("wb") as file:
             yield file
     else:
-        with _draft(
-            Path(os.path.realpath(path)), status, is_durable=is_durable, keeps_edits=keeps_edits, is_private=is_private
-        ) as file:
+        with _draft(Path(os.path.realpath(path)), status, is_durable=is_durable, is_private=is_private) as file:
             yield file
 
 
@@ -181,66 +171,18 @@ def _flush_standard_streams() -> None:
 
 
 @contextmanager
-def _draft(
-    path: Path, status: os.stat_result | None, *, is_durable: bool, keeps_edits: bool, is_private: bool = False
-) -> Iterator[BinaryIO]:
+def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool, is_private: bool) -> Iterator[BinaryIO]:
     """Open a draft of the regular file `path`, and replace `path` with it when the block ends."""
-    output_hash = None
     with replacing(path, may_overwrite=status is not None) as draft:
         with open(draft, "xb", opener=lambda name, flags: os.open(name, flags, PRIVATE_MODE)) as file:
             yield file
             if is_durable:
                 file.flush()
                 os.fsync(file.fileno())
-        if keeps_edits:
-            output_hash = _take_over(path, draft)
         if not is_private:
             draft.chmod(0o666 & ~_umask() if status is None else stat.S_IMODE(status.st_mode))
         if status is not None:
             copy_owner(draft, status)
-    if output_hash is not None:
-        _note_output(path, output_hash)
-
-
-def _note_output(path: Path, output_hash: bytes) -> None:
-    _output_hashes[path] = output_hash
-    caching.store(*_output_entry(path), output_hash)
-
-
-def _output_entry(path: Path) -> tuple[str, bytes]:
-    """Return the name and the key of the cache's entry for the hash of the last output to `path`."""
-    return caching.entry_name("output", str(path)), os.fsencode(path)
-
-
-def _take_over(path: Path, draft: Path) -> bytes | None:
-    """Back up `path` unless it is empty or an unchanged output. Return the hash of the new output.
-
-    If `draft` has the same content as `path`, make no copy and return None: a user's file stays the user's.
-
-    The copy is hidden, so that patterns such as `runs/*` skip it. It is named by its hash, so that it is made once.
-    """
-    new_hash = _hash_of(draft)
-    status = _status(path)
-    if status is None or not status.st_size:
-        return new_hash
-    old_hash = _hash_of(path)
-    if old_hash == new_hash:
-        return None
-    if old_hash not in (_output_hashes.get(path), caching.load(*_output_entry(path))):
-        import shutil
-
-        copy = draft.with_name(f".{path.name[:50]}.{old_hash.hex()[:12]}.bak")
-        with path.open("rb") as old, _draft(copy, status, is_durable=True, keeps_edits=False) as file:
-            shutil.copyfileobj(old, file)
-        print(f"warning: {path.name} may hold your work, so its former content is kept as {copy}", file=sys.stderr)
-    return new_hash
-
-
-def _hash_of(path: Path) -> bytes:
-    from hashlib import file_digest  # slow to import
-
-    with path.open("rb") as file:
-        return file_digest(file, "sha256").digest()
 
 
 def _umask() -> int:

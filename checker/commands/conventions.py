@@ -40,7 +40,7 @@ from ..results.outcome import Outcome
 from ..targets.other_commands import command_hint, hint_from_name
 from .ci_options import write_ci_reports
 from .help import write_example, write_notation, write_options
-from .output import OWED, STANDARD_OUTPUT, require_distinct, require_report, write_json
+from .output import OWED, STANDARD_OUTPUT, delete_earlier_report, require_distinct, require_report, write_json
 
 WITHOUT_REPORT = ("repl", "explore", "cluster", "node", "lock", "merge", "scenarios", "watch", "lsp")
 """The commands without `--json`. They are interactive, keep running, or write lines of JSON."""
@@ -107,7 +107,10 @@ class WrongUsage(SpecError):
 
 @contextmanager
 def reporting_usage(arguments: Sequence[str]) -> Iterator[None]:
-    """Print a mistake in the command line as JSON too, if the arguments have `--json -` and no report was printed."""
+    """After a mistake in the command line, delete the earlier reports that it names.
+
+    Print the mistake as JSON too, if the arguments have `--json -` and no report was printed.
+    """
     # Standard output needs no check, so it is owed from the start.
     OWED.set(frozenset({STANDARD_OUTPUT}))
     try:
@@ -115,8 +118,12 @@ def reporting_usage(arguments: Sequence[str]) -> Iterator[None]:
     except click.UsageError as mistake:
         # After `--`, even `--json` is an ordinary argument.
         options = list(takewhile(lambda argument: argument != "--", arguments))
-        wants_json = "--json=-" in options or ("--json", "-") in pairwise(options)
-        if wants_json and STANDARD_OUTPUT in OWED.get():
+        values = [*pairwise(options), *(option.partition("=")[::2] for option in options)]
+        for name, value in values:
+            if name in ("--json", "--junit") and value != STANDARD_OUTPUT:
+                with suppress(InputError):  # the user must see the first failure
+                    delete_earlier_report(value)
+        if ("--json", STANDARD_OUTPUT) in values and STANDARD_OUTPUT in OWED.get():
             hint = f"try `{mistake.ctx.command_path} --help`" if mistake.ctx else None
             with json_style(is_compact="--compact" in options):
                 write_json(STANDARD_OUTPUT, failure_object(WrongUsage(mistake.format_message(), hint=hint)))

@@ -84,7 +84,7 @@ def _adopt(ctx: click.Context, folder: Path, seconds: float, workers: int) -> No
         drafted = draft_suite(seconds, workers, begin, show)
     # Check again: a suite may have been created while the models ran.
     require_no_suite()
-    write_files(folder, {MODELS: drafted.text}, is_edit=True)
+    write_files(folder, {MODELS: drafted.text})
 
     models = [draft.fields for draft in drafted.drafts]
     ctx.meta["report"] = {"files": [str(folder / MODELS)], "models": models, "notes": drafted.notes}
@@ -104,7 +104,7 @@ def _create(ctx: click.Context, folder: Path, protocol: str | None) -> None:
     if edited:
         message = f"will not overwrite {', '.join(edited)} in {folder}, which may hold your edits"
         raise InputError(message, hint="name another folder, or delete these files; nothing was written")
-    write_files(folder, texts, is_edit=True)
+    write_files(folder, texts)
 
     ctx.meta["report"] = {"files": [str(folder / name) for name in texts]}
     place = "this folder" if folder == Path() else folder

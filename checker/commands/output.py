@@ -23,6 +23,8 @@ RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", "
 """The suffixes of traces, histories, logs and mappings."""
 REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
 """Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
+STALE_REPORT_START = rb'\{\s*"exit_code":\s*0\b|<\?xml[^>]*>\s*<testsuites>\s*<testsuite name="comitia '
+"""Matches the start of Comitia's JSON report of a pass, or of its JUnit report."""
 OWED = ContextVar("owed", default=frozenset[str]())
 """The outputs of the running command that may be written, and have not been. `-` stands for standard output.
 
@@ -80,6 +82,19 @@ def _holds_report(path: str) -> bool:
         return re.match(REPORT_START, file.read(1024)) is not None
 
 
+def delete_earlier_report(path: str) -> None:
+    """Delete the report of an earlier run, which a CI server would take for this run's. Leave any other file.
+
+    A JSON report of a failure stays too, since its counterexample may be the input that the user has misplaced.
+    """
+    if os.path.isfile(path) and not _is_redirected(path):
+        with naming_errors(path):
+            with open(path, "rb") as file:
+                start = file.read(1024)
+            if re.match(STALE_REPORT_START, start):
+                os.remove(os.path.realpath(path))
+
+
 def protect_named_files(target: str) -> None:
     """Keep outputs from replacing the files that a module names and may read, even if the module fails to load."""
     module = Path(target)
@@ -119,8 +134,7 @@ def require_output_folder(folder: Path) -> None:
 def write_output(destination: str | Path, texts: Iterable[str], *, is_edit: bool = False) -> None:
     """Write the texts in order to a file, or to standard output if `destination` is `-`. Remove it from `OWED`.
 
-    Normally `model/writing.py` notes an output, and keeps a copy before it replaces any other content. `is_edit`
-    turns both off, for a file that the user maintains.
+    Only with `is_edit` may the output replace a source file.
     """
     OWED.set(OWED.get() - {str(destination)})
     if destination == STANDARD_OUTPUT:
@@ -130,16 +144,16 @@ def write_output(destination: str | Path, texts: Iterable[str], *, is_edit: bool
     if is_protected(Path(destination)):
         raise InputError(f"will not overwrite {destination}, which the specification reads")
     with naming_errors(destination):
-        write_text(Path(destination), texts, keeps_edits=not is_edit)
+        write_text(Path(destination), texts, may_replace_source=is_edit)
 
 
-def write_files(folder: Path, texts: Mapping[str, str], *, is_edit: bool = False) -> None:
-    """Write files into a folder, and create the folders that they need."""
+def write_files(folder: Path, texts: Mapping[str, str]) -> None:
+    """Write source files into a folder, and create the folders that they need. The caller protects existing files."""
     with naming_errors(folder):
         for name in texts:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
     for name, text in texts.items():
-        write_output(folder / name, [text], is_edit=is_edit)
+        write_output(folder / name, [text], is_edit=True)
 
 
 def write_json(destination: str, report: Mapping[str, object]) -> None:

@@ -467,18 +467,19 @@ class Hunts:
                 raise LeftOut(reason)
 
         may_not_suit = configuration.other_model is not None and self._target.settings != self._model.settings
+        is_excused = may_not_suit and self._may_skip_for_options(configuration)
         if isinstance(result.error, UnsupportedError):
-            raise LeftOut(result.error.message, is_expected=may_not_suit)
+            raise LeftOut(result.error.message, is_expected=is_excused)
         if result.error is not None and may_not_suit and self._may_come_from_options(result.error):
-            raise LeftOut(result.error.message, is_expected=True)
+            raise LeftOut(result.error.message, is_expected=is_excused)
         if result.verdict is Verdict.ASSUMPTION and configuration.hunt not in self._model.hunts:
             raise LeftOut("an assumption is false with these larger constants", is_expected=True)
         if result.error is not None and configuration.hunt not in self._model.hunts and not _is_suspect(visit):
             raise LeftOut(result.error.message, is_expected=True)
         if result.verdict is Verdict.ASSUMPTION and self._target.changed_constants:
-            raise LeftOut("an assumption is false with the given constants", is_expected=may_not_suit)
+            raise LeftOut("an assumption is false with the given constants", is_expected=is_excused)
         if result.verdict is Verdict.INCOMPLETE and result.stats.depth <= 1:
-            raise LeftOut("no step is possible within the constraints", is_expected=may_not_suit)
+            raise LeftOut("no step is possible within the constraints", is_expected=is_excused)
         return Walked(problem, result, visit)
 
     def _walk(
@@ -492,6 +493,10 @@ class Hunts:
             # Keep a violation that was found before the interrupt.
             return replace(interrupt.result, is_interrupted=True)
 
+    def _may_skip_for_options(self, configuration: Configuration) -> bool:
+        """Test whether a hunt that the options do not suit may be skipped. A copy's pass rests on its listed hunts."""
+        return self._copy is None or configuration.hunt not in self._model.hunts
+
     def _may_come_from_options(self, error: SpecError) -> bool:
         """Test whether the user has changed a constant, or has written the formula in which an error lies."""
         settings = self._target.settings
@@ -503,7 +508,7 @@ class Hunts:
         if self._engine == INTERPRETED:
             raise LeftOut("the interpreter cannot hunt", is_expected=True)
         if configuration.mismatch is not None:
-            raise LeftOut(configuration.mismatch, is_expected=True)
+            raise LeftOut(configuration.mismatch, is_expected=self._may_skip_for_options(configuration))
         try:
             find_compiler()
         except CompilerMissing as missing:
@@ -514,7 +519,7 @@ class Hunts:
             if configuration.other_model is None:
                 raise
             # `_configure` has loaded this model, so the cause is an expression of `--watch`.
-            raise LeftOut(error.message, is_expected=True) from error
+            raise LeftOut(error.message, is_expected=self._may_skip_for_options(configuration)) from error
 
 
 @contextmanager

@@ -21,34 +21,22 @@ def test_a_regular_file_is_replaced_atomically(tmp_path: Path) -> None:
         stream.write(b"half")
         raise ZeroDivisionError
     assert file.read_text() == "old"
-    write_text(file, ["new, ", "\u6f22 \ud800"], is_durable=True)
+    write_text(file, ["new, ", "\u6f22 \ud800"])
     assert file.read_bytes() == "new, \u6f22 \\ud800".encode()
     assert stat.S_IMODE(file.stat().st_mode) == 0o640
-    (copy,) = set(tmp_path.iterdir()) - {file}
-    assert copy.read_text() == "old" and stat.S_IMODE(copy.stat().st_mode) == 0o640
+    assert list(tmp_path.iterdir()) == [file]
 
 
 @pytest.mark.pinned
-def test_only_an_unchanged_output_is_replaced_without_a_copy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def copies() -> set[str]:
-        return {copy.read_text() for copy in tmp_path.glob(".*.bak")}
-
-    file = tmp_path / "out.txt"
-    write_text(file, ["one"])
-    write_text(file, ["two"])
-    assert copies() == set()
-
-    before = file.stat()
+def test_no_output_replaces_a_source(tmp_path: Path) -> None:
+    file = tmp_path / "Mine.tla"
     file.write_text("own")
-    os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))  # The edit changes neither the time nor the size.
-    write_text(file, ["three"])
-    write_text(file, ["four"])
-    assert copies() == {"own"}
-
-    monkeypatch.setenv("COMITIA_CACHE", str(file / "unusable"))
-    monkeypatch.setattr("comitia.model.writing._output_hashes", {})  # as in a new process
-    write_text(file, ["five"])
-    assert (copies(), file.read_text()) == ({"own", "four"}, "five")
+    for write in (write_text, write_lines):
+        with pytest.raises(FileExistsError):
+            write(file, ["new"])
+    with pytest.raises(FileExistsError), open_growing_output(file):
+        pass
+    assert file.read_text() == "own"
 
 
 def test_a_file_that_cannot_be_renamed_over_is_overwritten(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -58,7 +46,7 @@ def test_a_file_that_cannot_be_renamed_over_is_overwritten(tmp_path: Path, monke
     file = tmp_path / "out.txt"
     file.write_text("old")
     monkeypatch.setattr(Path, "replace", refuse)
-    write_text(file, ["new"], keeps_edits=False)
+    write_text(file, ["new"])
     with pytest.raises(OSError, match="mount point"):
         write_text(tmp_path / "missing.txt", ["new"])
     assert (file.read_text(), list(tmp_path.iterdir())) == ("new", [file])
@@ -125,28 +113,13 @@ def test_unwritable_paths_are_detected_in_advance(tmp_path: Path) -> None:
     assert sorted(os.listdir(tmp_path)) == ["loop", "x" * 250]
 
 
-def copies_in(folder: Path) -> set[str]:
-    return {copy.read_text() for copy in folder.glob(".*.bak")}
-
-
-def test_a_file_stays_the_users_after_an_output_with_the_same_content(tmp_path: Path) -> None:
-    file = tmp_path / "out.txt"
-    file.write_text("own\n")
-    write_lines(file, ["own"])
-    assert copies_in(tmp_path) == set()
-    write_lines(file, ["new"])
-    assert copies_in(tmp_path) == {"own\n"}
-
-
-def test_a_growing_output_keeps_the_users_work_and_survives_a_failure(tmp_path: Path) -> None:
+def test_a_growing_output_survives_a_failure(tmp_path: Path) -> None:
     file = tmp_path / "out.txt"
     file.write_text("own")
     with pytest.raises(ZeroDivisionError), open_growing_output(file) as stream:
         stream.write(b"half")
         raise ZeroDivisionError
     assert file.read_text() == "half"
-    write_text(file, ["new"])
-    assert copies_in(tmp_path) == {"own"}
 
 
 @pytest.mark.parametrize("is_private", [False, True])
@@ -166,15 +139,3 @@ def test_an_existing_source_is_recognised_also_behind_a_link(tmp_path: Path, suf
     assert not is_source(file)
     file.touch()
     assert is_source(file) == is_source(link) == (suffix != "json")
-
-
-def test_a_process_knows_its_own_output_without_a_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("COMITIA_CACHE", f"{__file__}/cache")
-    file = tmp_path / "out.txt"
-    write_lines(file, ["one"])
-    with open_growing_output(file) as stream:
-        stream.write(b"two")
-    write_lines(file, ["three"])
-    file.write_text("own")
-    write_lines(file, ["four"])
-    assert copies_in(tmp_path) == {"own"}

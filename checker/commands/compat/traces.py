@@ -19,7 +19,7 @@ from ....model.values.core import record, sequence
 from ...interpreted.library.progress import described
 from ...results.check_result import Counterexample, Step
 from ..output import naming_errors, write_output
-from .files import TRACE_HEADER, dot_string
+from .files import TRACE_HEADER, dot_string, starts_with
 from .flags import Flags
 from .messages import Output
 from .report import body_span, state_text
@@ -29,7 +29,8 @@ from .saved_trace import as_json
 def write_traces(flags: Flags, output: Output, problem: Problem, behaviour: Counterexample) -> None:
     """Write and announce the file of each `-dumpTrace`."""
     for kind, path in flags.traces:
-        write_output(str(path), [trace_text(kind, path.stem, problem, behaviour)])
+        text = trace_text(kind, path.stem, problem, behaviour)
+        write_output(str(path), [text], is_edit=starts_with(path, TRACE_HEADER))
         output.line(f'"CounterExample written: {path}"')
         if kind == "tlc":
             output.line("That file holds JSON and not TLC's binary format. `comitia-tlc -loadTrace` reads it.")

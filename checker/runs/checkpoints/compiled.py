@@ -54,9 +54,11 @@ READING_OPERATORS = {
     ("IOUtils", "Deserialize"),
 }
 UNRECORDED_FILES = Notice(
-    WarningKind.CHECKPOINT,
+    WarningKind.LEFT_OUT,
     "the checkpoint does not record the files that the compiled search reads in its states: "
     "the result holds only if none of them has changed",
+    "checkpoint",
+    cure="check without --resume",
 )
 
 

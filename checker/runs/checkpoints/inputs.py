@@ -4,7 +4,7 @@ These are the expressions of `--invariant` and `--property`, `--retranslate`, th
 specification has read, and the environment variables that it can read.
 
 The compiled engine can verify only the files that constant definitions read. For other files, and for IOExec, resuming
-gives a warning.
+gives the doubt `left_out checkpoint`.
 """
 
 from __future__ import annotations
@@ -57,13 +57,15 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
 
 
 def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Iterator[Notice]:
-    """Yield a warning for each input that a resumed search has read and that its checkpoint does not record."""
+    """Yield a doubt for each input that a resumed search has read and that its checkpoint does not record."""
     files = [f"content of {name}" for name in problem.data_files.keys() - header.get("files", {}).keys()]
     programs = [f"output of {name}" for name in problem.programs]
     for unrecorded in sorted(files + programs):
         yield Notice(
-            WarningKind.CHECKPOINT,
+            WarningKind.LEFT_OUT,
             f"the checkpoint does not record the {unrecorded}: the result holds only if that has not changed",
+            "checkpoint",
+            cure="check without --resume",
         )
 
 

@@ -39,20 +39,17 @@ def copies(folder: str = ".") -> list[str]:
 
 
 @pytest.mark.parametrize("method", ["draw", "write_trace"])
-def test_a_cluster_copies_only_the_users_file(method: str) -> None:
-    cluster = Cluster("raft", "abc")
-    for leader in "ab":
-        cluster.elect(leader)
-        getattr(cluster, method)("out")
-    assert copies() == ["mine"]
+def test_a_cluster_replaces_any_file_but_a_source(method: str) -> None:
+    write = getattr(Cluster("raft", "abc"), method)
+    write("out")
+    with pytest.raises(FileExistsError):
+        write("M.tla")
+    assert Path("out").read_text() != "mine" and Path("M.tla").read_bytes() == MODULE % b"a"
 
 
-def test_the_user_file_of_tlc_is_copied_once() -> None:
-    for text in (b"a", b"b"):
-        Path("M.tla").write_bytes(MODULE % text)
-        run("comitia-tlc", "-noGenerateSpecTE", "-userFile", "out", "M.tla")
-        assert Path("out").read_bytes() == b'"%b"\n' % text
-    assert copies() == ["mine"]
+def test_the_user_file_of_tlc_is_replaced() -> None:
+    run("comitia-tlc", "-noGenerateSpecTE", "-userFile", "out", "M.tla")
+    assert Path("out").read_bytes() == b'"a"\n'
 
 
 def test_a_second_cluster_in_a_folder_keeps_the_keys_of_the_first() -> None:

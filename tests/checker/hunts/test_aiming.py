@@ -27,6 +27,12 @@ from .tank import (
 __all__ = ["copy"]
 
 
+@pytest.mark.pinned
+def test_an_option_that_skips_a_hunt_is_a_doubt(compiler):
+    output, _ = check("--invariant", "level < 7", exit_code=3)
+    assert "inconclusive (left_out hunts)" in output
+
+
 def test_an_unchanged_copy_takes_few_steps(compiler):
     Path("mine/MCTank.cfg").write_bytes(FILES["MCTank.cfg"].replace(" ", "\r\n").encode())
     Path("mine/._Tank.tla").write_bytes(b"\0")

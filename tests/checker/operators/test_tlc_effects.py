@@ -26,6 +26,8 @@ from ...support import worded
 
 HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
 DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
+from ...support import run as run_command
+
 ENGINES = ["interpreted", "compiled"]
 
 
@@ -440,6 +442,18 @@ def test_a_checkpoint_records_counted_files_and_warns_of_programs(run, monkeypat
     Path("rows").unlink()
     code, output = run(case)
     assert code == 0 and "does not record the output of true" in output
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("engine", ENGINES)
+def test_a_resumed_pass_with_an_unrecorded_input_is_inconclusive(engine, tmp_path, monkeypatch, compiler):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COMITIA_IOEXEC", "1")
+    Case('INSTANCE IOUtils\nNext == x\' = (x + 1 + IOExec(<<"true">>).exitValue) % 3', "", 0, "").write(Path())
+    command = ["check", "M.tla", "--engine", engine, "--invariant", "x < 3", "--checkpoint", "saved"]
+    assert run_command(*command, "--max-states", "2").exit_code == 3
+    resumed = run_command(*command, "--resume", "saved")
+    assert resumed.exit_code == 3 and "inconclusive (left_out checkpoint)" in resumed.output
 
 
 @pytest.mark.parametrize("engine", ENGINES)

@@ -284,16 +284,6 @@ def test_the_code_of_a_new_project_passes(arguments: tuple[str, ...]) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_an_export_keeps_a_copy_of_an_edited_file() -> None:
-    for size in "12":
-        assert run("export", "mine/C.tla", "--constant", f"N={size}", "--out", "out").exit_code == 0
-    edit("out/C.tla", "NotTwo", "Mine")
-    result = run("export", "mine/C.tla", "--constant", "N=3", "--out", "out")
-    (copy,) = Path("out").glob(".*")
-    assert result.exit_code == 0 and copy.name in result.stderr
-    assert "Mine" in copy.read_text() and "N=3" in Path("out/MCC.cfg").read_text()
-
-
 @pytest.mark.parametrize(
     "line",
     ["check mine --json", "test mine --junit", "scenarios mine --out", "simulate raft --out", "merge mine/C.cfg --out"],
@@ -374,11 +364,25 @@ def test_a_folder_without_tests_does_not_hide_an_entry() -> None:
         "simulate paxos --out r.ndjson",
     ],
 )
-def test_an_output_keeps_a_copy_of_all_but_an_earlier_output(line: str) -> None:
+def test_an_output_replaces_a_file_without_a_copy(line: str) -> None:
     path = Path(line.split()[-1])
     path.write_text(HEADER)
-    assert [run(*line.split()).exit_code for _ in range(2)] == [0, 0]
-    assert [copy.read_text() for copy in Path().glob(".*.bak")] == [HEADER] != [path.read_text()]
+    assert run(*line.split()).exit_code == 0
+    assert path.read_text() != HEADER and not list(Path().glob(".*.bak"))
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("mistake", ["--no-such-option", "--workers=0", "-workers"])
+def test_a_usage_error_deletes_an_earlier_pass_and_nothing_else(mistake: str) -> None:
+    reports = "--json", "r.json", "--junit=r.xml"
+    assert run("check", "mine/C.tla", *reports).exit_code == 0
+    assert run("check", "mine/C.tla", mistake, *reports).exit_code == 2
+    assert not list(Path().glob("r.*"))
+
+    assert run("check", "mine/C.tla", "--invariant", "NotTwo", "--json", "r.json").exit_code == 12
+    Path("r.xml").write_text("<?xml version='1.0'?><mine/>")
+    assert run("check", "mine/C.tla", mistake, *reports).exit_code == 2
+    assert len(list(Path().glob("r.*"))) == 2
 
 
 @pytest.mark.parametrize(
@@ -432,12 +436,12 @@ def test_parse_fails_on_a_warning_only_if_strict() -> None:
     assert [run("parse", "mine/C.tla", *more).exit_code for more in ([], ["--strict"])] == [0, 1]
 
 
-def test_an_equal_output_does_not_make_a_file_disposable() -> None:
+def test_an_export_replaces_no_other_version_of_a_module() -> None:
     Path("C.tla").write_text(COUNTER)
-    assert run("export", "mine/C.tla", "--out", ".").exit_code == 0 and not list(Path().glob(".*.bak"))
-    edit("mine/C.tla", "NotTwo", "Other")
     assert run("export", "mine/C.tla", "--out", ".").exit_code == 0
-    assert [copy.read_text() for copy in Path().glob(".*.bak")] == [COUNTER]
+    edit("mine/C.tla", "NotTwo", "Other")
+    assert "will not overwrite C.tla" in run("export", "mine/C.tla", "--out", ".").stderr
+    assert Path("C.tla").read_text() == COUNTER
 
 
 @pytest.mark.parametrize(
