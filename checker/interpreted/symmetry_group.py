@@ -114,6 +114,8 @@ class Decision(Struct):
     """The names of the permuted sets, with and without a proof. Both are empty if the group was not examined."""
     doubt: str | None = None
     """The reason why a set is only assumed, or why `--symmetry auto` has found none."""
+    hides_only_errors: bool = False
+    """True if the assumed sets can hide an evaluation error, but no violation."""
     warnings: tuple[Notice, ...] = ()
     renames_atoms: bool = False
     """True if the liveness check must rename its predicates along the edges. The group then has `full_sets`."""

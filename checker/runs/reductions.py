@@ -2,7 +2,8 @@
 
 Both make the search merge states. If merged states behave differently, it can miss a violation. So after a pass, the
 model is searched again without each reduction that is not proved. If that *second search* reaches one of its limits, a
-doubt remains. An acceptance excuses this doubt, but never the search.
+doubt remains. An acceptance excuses this doubt, but never the search. A symmetry that can hide only evaluation errors
+is searched for them, but leaves no doubt.
 
 The proof of a symmetry does not cover an evaluation error that depends on the order of a set. A small sample of the
 unreduced model looks for those (`interpreted/unreduced.py`).
@@ -57,7 +58,8 @@ def settled(run: Run, passed: CheckResult, search: Search) -> CheckResult:
         return passed
 
     def doubted(reason: str) -> CheckResult:
-        remaining = (_doubt(keyword, name, reason) for keyword, name in reductions.items())
+        harmless = {"SYMMETRY"} if run.symmetry.hides_only_errors else set()
+        remaining = (_doubt(keyword, name, reason) for keyword, name in reductions.items() if keyword not in harmless)
         return replace(passed, warnings=(*passed.warnings, *remaining))
 
     if not _is_repeatable(run.program) or _has_unrepeatable_property(run) or _has_impure_view(run, reductions):

@@ -40,7 +40,7 @@ from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES, permuted
 from ..interpreted.symmetry_group import MAX_POINTS, MAX_SET, QUANTIFIED, Decision, Group, Mapping
 from ..liveness.formula import Atom
-from .proof import Constant, Doubt, LargeConstant, Prover
+from .proof import Constant, Doubt, EvaluationFailure, LargeConstant, Prover
 from .sorts import atoms_within
 
 if TYPE_CHECKING:
@@ -125,9 +125,14 @@ class Examination:
             proved=tuple(self.name_of(factor) for factor in factors if factor not in reasons),
             assumed=tuple(map(self.name_of, unproved)),
             doubt=reasons[unproved[0]] if unproved else None,
+            hides_only_errors=bool(unproved) and all(map(self._hides_only_errors, unproved)),
             warnings=tuple(warnings),
             renames_atoms=bool(self._renamed),
         )
+
+    def _hides_only_errors(self, factor: Group) -> bool:
+        obstacles = (doubt for generator in factor.generators for doubt in self._prover.obstacles(generator))
+        return factor not in self._rejected and all(isinstance(doubt, EvaluationFailure) for doubt in obstacles)
 
     def name_of(self, factor: Group) -> str:
         """Return the name of the constant that holds the values of a factor, or else list them."""

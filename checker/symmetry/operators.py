@@ -124,7 +124,8 @@ FAITHFUL_MODULES = frozenset({"SequencesExt", "FiniteSetsExt", "Functions", "Bag
 """The native operators of these modules differ from their bundled definitions only where those use CHOOSE."""
 SOURCES_OF_VALUES = frozenset({("TLC", "Any"), ("TLCExt", "TLCModelValue")})
 MESSAGE_POSITIONS = {"Assert": 1, "Print": 0, "PrintT": 0}
-PARTIAL = frozenset({"Assert", "AssertEq", "Head", "Tail", "SubSeq", "%", r"\div"})
+ASSERTIONS = frozenset({"Assert", "AssertEq"})
+PARTIAL = ASSERTIONS | {"Head", "Tail", "SubSeq", "%", r"\div"}
 RESIZING = frozenset({"Append", "Tail", "SubSeq", "SelectSeq", r"\o", "@@", ":>", "EmptyBag", "SetToBag", "(+)", "(-)"})
 
 
@@ -145,6 +146,10 @@ def kind_of(target: Operator | ir.Definition) -> Kind:
     if has_body and (row.is_exact or target.module in FAITHFUL_MODULES):
         return Kind.DEFINED
     return Kind.OPAQUE
+
+
+def is_assertion(node: ir.Node) -> bool:
+    return isinstance(node, ir.Builtin) and node.operator.name in ASSERTIONS
 
 
 def is_partial(node: ir.Node) -> bool:

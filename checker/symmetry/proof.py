@@ -52,7 +52,7 @@ from ..interpreted.runtime import EVALUATION_FAILURES, permuted
 from ..interpreted.symmetry_group import Mapping
 from ..operators import is_shipped
 from .idioms import choice_of_sum, chooses_extremum
-from .operators import Kind, deciding_arguments, is_partial, kind_of
+from .operators import Kind, deciding_arguments, is_assertion, is_partial, kind_of
 from .sorts import NON_SEQUENCE, Domain, Inconclusive, atoms_within, may_lose_key
 
 if TYPE_CHECKING:
@@ -102,6 +102,14 @@ class Failure(Doubt):
     @property
     def reason(self) -> str:
         return f"{self} may fail if a quantifier tries the values in another order"
+
+
+class EvaluationFailure(Failure):
+    """A Failure that is no assertion. It can hide an evaluation error, but no violation.
+
+    If s has no error, each quantifier has found a value that decides it, whatever the skipped ones would give. So a
+    formula has the same value in p(s), unless its evaluation fails there. An error in s itself ends the search.
+    """
 
 
 class Unknown(Doubt):
@@ -222,7 +230,8 @@ class Prover:
             with suppress(Inconclusive, RecursionError):
                 for index, (operation, path) in enumerate(self._hazards):
                     if self._may_reorder(path.quantifiers, permutation) and self._is_real_hazard(index):
-                        yield Failure(operation.node, path.library_call or operation.node)
+                        kind = Failure if is_assertion(operation.node) else EvaluationFailure
+                        yield kind(operation.node, path.library_call or operation.node)
                 return
         next_state = self._program.problem.next
         assert next_state is not None

@@ -22,12 +22,11 @@ from comitia.checker.control.interface import Checkpointing, Limits, Options
 from comitia.checker.targets.catalog import find_target
 from comitia.model.structs import replace
 
+from ...support import run as run_command
 from ...support import worded
 
 HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
 DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
-from ...support import run as run_command
-
 ENGINES = ["interpreted", "compiled"]
 
 

@@ -2,6 +2,7 @@
 
 import comitia
 import pytest
+from comitia.checker.runs import reductions
 
 from ..interpreted.models import write_model
 
@@ -85,12 +86,29 @@ def test_auto_hides_no_failure_beyond_the_sample(tmp_path, place, formula):
     assert check(tmp_path, parts).exit_code != 0
 
 
-def test_a_declared_set_is_only_assumed(tmp_path):
+def test_a_declared_set_is_only_assumed(tmp_path, monkeypatch):
     late = {"INVARIANT": UNGUARDED, "DELAY": "1500"}
     assert check(tmp_path, late, "SYMMETRY Symmetry", "check").verdict == "error"  # the second search meets it
-    report = check(tmp_path, late, "SYMMETRY Symmetry \\* ACCEPT reduction Symmetry\n", "check").report
+    monkeypatch.setattr(reductions, "MOST_STATES", 10)
+    report = check(tmp_path, late, "SYMMETRY Symmetry", "check").report
     assert "assumed for Node: `Head(q[n])`" in report
     assert "may fail if a quantifier tries" in " ".join(report.split())
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("formula", "is_doubted"),
+    [
+        (UNGUARDED, False),
+        (r'\E n \in Node : Head(q[n]) = 1 /\ Assert(q[n] # <<2>>, "two")', True),
+        (rf"({UNGUARDED}) /\ (CHOOSE n \in Node : q[n] # <<>>) \in Node", True),
+    ],
+)
+def test_only_a_set_that_may_hide_a_violation_is_doubted(tmp_path, monkeypatch, formula, is_doubted):
+    monkeypatch.setattr(reductions, "MOST_STATES", 10)
+    report = check(tmp_path, {"INVARIANT": formula, "DELAY": "1500"}, "SYMMETRY Symmetry", "check").report
+    assert "assumed for Node" in report
+    assert ("reduction Symmetry" in report) == is_doubted
 
 
 @pytest.mark.parametrize(
