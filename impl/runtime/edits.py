@@ -31,6 +31,7 @@ from .classes.dialects import NATIVE, in_each_dialect
 from .classes.methods import digest_of
 from .classes.records import RECORD_SECONDS, ChangedPast
 from .classes.text import text_of
+from .legacy.texts import released_text_of
 from .members.results import Checksums, Key
 from .snapshots.forks import compute_in_child
 from .storage.interface import RESULTS, Notebook
@@ -49,15 +50,20 @@ _HOTFIX = (
 class Edition(msgspec.Struct, frozen=True):
     """The digest of a member's source `text`, and by such digests, the `last_commands` that each text has applied."""
 
-    text: str
+    released_text: str = msgspec.field(name="text")
+    """See `legacy.texts`."""
     is_edited: bool
     last_commands: dict[str, list[Key]]
     has_commands: bool = False
+    text: str = msgspec.field(default="", name="full_text")
+    """Empty up to release 0.10.0."""
 
 
 class _Note(msgspec.Struct):
     text: str = ""
     """The code that has last taken part, if that is known."""
+    released_text: str = ""
+    """The same for members of releases up to 0.10.0. Their own notes have it as `text`, and lack this field."""
     is_edited: bool = False
     last_commands: dict[str, list[Key]] = {}
     """For the last two texts that have applied commands, so that one of them differs from any next text."""
@@ -78,10 +84,12 @@ class Edits:
     """
 
     def __init__(self, notebook: Notebook, kind: type, liars: int, *, hides_calls: bool) -> None:
-        dialects = in_each_dialect(lambda: text_of(kind, METHODS_WITHOUT_EFFECT, ["apply"]))
-        self.texts = {dialect: digest_of(text) if text else "" for dialect, text in dialects.items()}
-        self.text = self.texts[NATIVE]
+        text = text_of(kind, METHODS_WITHOUT_EFFECT, ["apply"])
+        self.text = digest_of(text) if text else ""
         """Empty if the class has no source file. Its edits then show only in its results."""
+        dialects = in_each_dialect(lambda: released_text_of(kind, METHODS_WITHOUT_EFFECT, ["apply"]))
+        self.released_texts = {dialect: digest_of(text) if text else "" for dialect, text in dialects.items()}
+        self._released_text = self.released_texts[NATIVE]
         self._notebook = notebook
         self._liars = liars
         self._hides_calls = hides_calls
@@ -98,10 +106,20 @@ class Edits:
     def read(self) -> None:
         """Read the note. Raises ServiceError."""
         self._note = read_json_note(self._notebook, RESULTS, _Note, FORMAT) or _Note()
-        if self._note.text in self.texts.values():
-            self.text = self._note.text
+        released_text = self._note.released_text or self._note.text
+        if released_text in self.released_texts.values():
+            self._released_text = released_text
+        if not self._note.released_text:
+            self._rename_released_texts()
         self._expected = dict(self._note.results)
         self._missed = set() if self.is_pending else set(self._note.missed)
+
+    def _rename_released_texts(self) -> None:
+        """Give this code its current digest in a note of an earlier release. `accept` stores that."""
+        note = self._note
+        names = dict.fromkeys(self.released_texts.values(), self.text)
+        note.text = names.get(note.text, note.text)
+        note.last_commands = {names.get(text, text): keys for text, keys in note.last_commands.items()}
 
     @property
     def is_pending(self) -> bool:
@@ -138,9 +156,10 @@ class Edits:
 
     def accept(self) -> None:
         """Make this code that of the folder, before it takes part. Raises StorageFailed."""
-        if self._note.text != self.text:
+        if self._note.text != self.text or self._note.released_text != self._released_text:
             self._note.is_edited |= self.is_pending
             self._note.text = self.text
+            self._note.released_text = self._released_text
             self._write()
 
     # Other members ---------------------------------------------------------------------------------------------------
@@ -153,14 +172,17 @@ class Edits:
         note = self._note
         earlier = {text: keys for text, keys in note.last_commands.items() if text != self.text}
         has_commands = bool(self._latest or note.results or note.last_commands)
-        return Edition(self.text, note.is_edited or self.is_pending, earlier, has_commands)
+        return Edition(self._released_text, note.is_edited or self.is_pending, earlier, has_commands, self.text)
+
+    def _has_same_text(self, other: Edition) -> bool:
+        return other.text == self.text if other.text else other.released_text in self.released_texts.values()
 
     def difference(self, peer: str, other: Edition) -> str | None:
         """Return why a peer with the edition `other` cannot work with this one, or None."""
         own = self.edition
-        if own is None or other.text in self.texts.values():
+        if own is None or self._has_same_text(other):
             return None
-        is_known = self._note.peer_texts.get(peer) == other.text
+        is_known = self._note.peer_texts.get(peer) in (other.text, other.released_text)
         is_late = not is_known and (own.has_commands or other.has_commands)
         if own.is_edited or other.is_edited or is_late:
             return (
@@ -172,9 +194,11 @@ class Edits:
     def hear(self, peer: str, other: Edition) -> None:
         """Learn which commands earlier code has applied on an accepted peer. Raises StorageFailed."""
         peer_texts = self._note.peer_texts
-        if other.text not in self.texts.values():
-            if peer not in peer_texts:
-                peer_texts[peer] = other.text
+        if not self._has_same_text(other):
+            text = other.text or other.released_text
+            is_new_or_upgraded = peer_texts.get(peer) in (None, other.released_text)
+            if is_new_or_upgraded and peer_texts.get(peer) != text:
+                peer_texts[peer] = text
                 self._write()
             return
 

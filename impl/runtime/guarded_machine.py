@@ -17,7 +17,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from .classes.dialects import Dialect
 from .classes.history import History, refuse_class_data
 from .classes.service import Service, as_machine
 from .edits import Edits
@@ -91,13 +90,11 @@ class GuardedMachine:
         """Create `parting`, and `edits` for a machine of bytes."""
         traits = self.protocol.traits
         faults = self.protocol.make_faults(self.nodes, self._cluster)
-        texts: dict[Dialect, str] = {}
         if self.history is None:
             liars = faults.liars(len(self.nodes))
             self.edits = Edits(notebook, type(self.machine), liars, hides_calls=traits.hides_calls)
             self.checked.check_result = self.edits.check_result
-            texts = self.edits.texts
-        self.parting = Parting(notebook, self.machine, self.history, texts, self.log)
+        self.parting = Parting(notebook, self.machine, self.history, self.edits, self.log)
 
     def wrap(self, machine: StateMachine) -> CheckedMachine:
         """Return `machine` in the form that a member runs."""

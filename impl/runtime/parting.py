@@ -26,11 +26,11 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .checkpoints import Extent
 from .classes.build import program_of
-from .classes.dialects import NATIVE, Dialect, using
+from .classes.dialects import using
 from .classes.history import History
 from .classes.records import ChangedPast
 from .classes.service import Hashing
-from .edits import METHODS_WITHOUT_EFFECT
+from .edits import METHODS_WITHOUT_EFFECT, Edits
 from .errors import MachineFailed, StorageDamaged, WrongCode
 from .logs import Log
 from .members.member import Member
@@ -83,22 +83,17 @@ class _Note(msgspec.Struct):
 
 
 class Parting:
-    """The clean stops of the new state machine `machine`. A class has a `history`, and any other source `texts`."""
+    """The clean stops of the new state machine `machine`. A class has a `history`, and any other `edits`."""
 
     def __init__(
-        self,
-        notebook: Notebook,
-        machine: object,
-        history: History | None,
-        texts: dict[Dialect, str],
-        log: Log,
+        self, notebook: Notebook, machine: object, history: History | None, edits: Edits | None, log: Log
     ) -> None:
         self._notebook = notebook
         self._history = history
         self._log = log
         self._machine = machine
-        self._texts = texts
-        self._digest_program(NATIVE)
+        self._edits = edits
+        self._program = [] if edits is None else self._digest_program(edits.text)
         self._class = type(machine).__name__
         self._note = _Note()
         # True if the log has not grown since the note was written.
@@ -108,13 +103,17 @@ class Parting:
         self.is_foreseen = False
         """True if this code is known to give the unapplied calls the effect that the previous code would."""
 
-    def _digest_program(self, dialect: Dialect) -> None:
-        if self._history is not None:
-            self._program = []
-            return
-        with using(dialect):
-            modules = program_of(type(self._machine), self._machine, METHODS_WITHOUT_EFFECT)
-        self._program = [self._texts[dialect], *modules]
+    def _digest_program(self, text: str) -> list[str]:
+        return [text, *program_of(type(self._machine), self._machine, METHODS_WITHOUT_EFFECT)]
+
+    def _is_released_digest(self, program: list[str]) -> bool:
+        """Return True if a release up to 0.10.0 has described this very program so."""
+        texts = {} if self._edits is None else self._edits.released_texts
+        for dialect, text in texts.items():
+            with using(dialect):
+                if program[:1] == [text] and program == self._digest_program(text):
+                    return True
+        return False
 
     @property
     def saved(self) -> Saved | None:
@@ -141,10 +140,8 @@ class Parting:
     def open(self, stored: Recovered) -> Recovered:
         """Read the note, and return the latest saved state with the log after it. Raises ServiceError."""
         note = self._note = _Note() if self._is_overtaken else self._read()
-        # An edited program matches in no dialect, and ends with the native one.
-        for dialect in (*set(Dialect) - {NATIVE}, NATIVE):
-            if note.program and note.program != self._program:
-                self._digest_program(dialect)
+        if self._is_released_digest(note.program):
+            note.program = self._program
         extent = Extent.of(stored)
         self._is_current = note.extent == extent
         if note.saved is not None and not (

@@ -25,8 +25,8 @@ from typing import NoReturn
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .classes.methods import digest_of
-from .classes.text import text_of
 from .errors import MachineFailed, NotReproduced, SaveFailed, WrongCode
+from .legacy.texts import released_text_of
 from .logs import Log
 from .machine import CheckedMachine, Likeness, Saves
 from .storage.interface import DISPUTED, PARTING, SAVES, Notebook
@@ -36,6 +36,8 @@ FORMAT = 1
 RECORDED_SAVES = 16
 LISTED_DIGESTS = 3
 """A backup asks for the status right after its export, so its state is among the last few."""
+_SAVING_METHODS = "save", "save_in_parts", "state_digest"
+_OTHER_METHODS = "apply", "read", "load", "keys_of"
 CURES = (
     "`load` must restore exactly what was saved, including the types of keys and derived data. `save` must return the"
     " whole state, with equal bytes for equal states (sort sets, and leave out times) unless you define `state_digest`."
@@ -81,7 +83,8 @@ class Reproduction:
         """Set if the machine has applied the log up to the state that it will load next."""
         self.has_left_log = False
         """True if that log has given another state, so that the saved one has replaced it."""
-        text = text_of(type(machine), ["apply", "read", "load", "keys_of"], ["save", "save_in_parts", "state_digest"])
+        # Backups and notes have this digest, and a wider text would only discard more of their evidence.
+        text = released_text_of(type(machine), _OTHER_METHODS, _SAVING_METHODS)
         self.program = digest_of(text) if text else ""
         self.allows_other_save = saved_by.program not in ("", self.program)
         """Set if there is evidence that another `save` may have written a state."""

@@ -11,8 +11,8 @@ takes effect at one position of the log. An *edit* is any other change, and must
   syntax           finds the statements that define and use a name
   dialects         describes a syntax tree in the same way on each Python
   imports          finds the modules that functions import
-  registrations    lists the top-level statements that may change a variable
-  effects          finds the objects that such a statement changes
+  registrations    lists the top-level statements that an import runs
+  top_level        tells whether such a statement runs code
   service          the state machine
   saved_states     the format in which it is saved
   guards           refuses state that would not be saved, and queries that change the state

@@ -14,28 +14,27 @@ from collections.abc import Collection, Iterator
 from types import ModuleType
 
 from .build import Build, changed_names, looks_up_methods
+from .code import Code
 from .syntax import names_bound_in, names_used_by
-from .text import IMPORT_PREFIX, TextSearch
+from .text import IMPORT_PREFIX, NO_ENTRY, TextSearch
 
 
-def changes_besides(
-    added: Collection[str], before: Build, kind: type, queries: Collection[str], roots: Collection[str]
-) -> set[str]:
+def changes_besides(added: Collection[str], before: Build, code: Code, queries: Collection[str]) -> set[str]:
     """Return the names whose meaning differs from `before`, in a class without the methods and attributes `added`."""
-    search = _SearchWithout(added, kind, queries, roots)
+    search = _SearchWithout(added, code, queries)
     text = search.run()
-    used_before = {used for name in before for used in search.free_names[name]}
+    used_before = {used for name in (*before, NO_ENTRY) for used in search.free_names[name]}
     new_names = {name.removeprefix(IMPORT_PREFIX) for name in text.keys() - before.keys()}
     return changed_names(before, text) | (new_names & used_before) | search.reached_members
 
 
 class _SearchWithout(TextSearch):
-    """The search for the text of the class `kind`, as if it lacked the members `absent`."""
+    """The search for the text of `code`, as if it lacked the members `absent`."""
 
-    def __init__(self, absent: Collection[str], kind: type, queries: Collection[str], roots: Collection[str]) -> None:
-        super().__init__(kind, queries, roots)
+    def __init__(self, absent: Collection[str], code: Code, queries: Collection[str]) -> None:
+        super().__init__(code.kind, queries, code.signatures, code.earlier_kinds)
         self._absent = set(absent)
-        attributes = {name for base in kind.__mro__ for name in inspect.get_annotations(base)}
+        attributes = {name for base in code.kind.__mro__ for name in inspect.get_annotations(base)}
         self._absent_attributes = self._absent & attributes
         self.reached_members: set[str] = set()
         """The absent members that the remaining code may use, as with `getattr(self, kind, default)`."""

@@ -106,6 +106,8 @@ class Code:
         self.first_state = b"".join(save_objects(instance, self.fields))
         self.keeps_records = False
         """True if the state of the previous version needs no conversion, because both have the same records."""
+        self.earlier_kinds: list[type] = []
+        """The classes of the earlier versions that this program has."""
 
     @property
     def fingerprint(self) -> Fingerprint:
@@ -125,9 +127,13 @@ class Code:
     def queries(self) -> set[str]:
         return self.methods.keys() - self.signatures.keys()
 
+    def unlogged_methods(self, logs_queries: bool) -> set[str]:
+        """Return the queries, unless they are in the log too."""
+        return set() if logs_queries else self.queries
+
     def logged_text(self, logs_queries: bool) -> Build:
         """Return the source text that applies the calls in the log."""
-        return text_of(self.kind, () if logs_queries else self.queries, self.signatures)
+        return text_of(self.kind, self.unlogged_methods(logs_queries), self.signatures, self.earlier_kinds)
 
     def restore_tables(self) -> None:
         """Undo any change to the `tables`, and raise TypeError if there was one."""
@@ -177,6 +183,8 @@ def versions_of(instance: object) -> dict[int, Code]:
         later = codes[-1]
         earlier = Code(make())
         _require_succession(earlier, later)
+        for code in codes:
+            code.earlier_kinds.append(earlier.kind)
         codes.append(earlier)
     return {code.number: code for code in reversed(codes)}
 

@@ -27,13 +27,14 @@ from functools import partial
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import MachineFailed, StorageFailed, StorageRefused, WrongCode
+from ..legacy.texts import released_text_of
 from ..logs import Log
 from ..storage.interface import BODIES, VERSIONS, Notebook
 from ..storage.metadata import commands_of, listed, note_machine, read_json_note
 from .additions import changes_besides
 from .build import Build, changed_names
 from .code import Code
-from .dialects import NATIVE, in_each_dialect, using
+from .dialects import NATIVE, in_each_dialect
 from .records import DECLARE, WITHOUT_PAUSE, Records, Status
 from .saved_states import class_in, version_in
 from .service import Service
@@ -51,8 +52,10 @@ class _Version(msgspec.Struct):
     signatures: dict[str, str]
     layouts: dict[str, str]
     first_state: bytes
-    text: Build | None = None
-    """None in an older note."""
+    released_text: Build | None = msgspec.field(default=None, name="text")
+    """See `legacy.texts`. None in the oldest notes."""
+    text: Build | None = msgspec.field(default=None, name="full_text")
+    """None up to folder format 5."""
 
 
 class _Versions(msgspec.Struct):
@@ -85,11 +88,16 @@ class History:
         self.note = _Versions(1)
         self.records = Records(service, notebook, log)
         logs_queries = service.faults.votes_on_states
+        self.texts = {number: code.logged_text(logs_queries) for number, code in service.codes.items()}
+        """By version, the source text that applies the calls in the log."""
         self.dialects = {
-            number: in_each_dialect(partial(code.logged_text, logs_queries)) for number, code in service.codes.items()
+            number: in_each_dialect(
+                partial(released_text_of, code.kind, code.unlogged_methods(logs_queries), code.signatures)
+            )
+            for number, code in service.codes.items()
         }
-        self.texts = {number: texts[NATIVE] for number, texts in self.dialects.items()}
-        """By version, the source text that applies the calls in the log, in the folder's dialect."""
+        self.released_texts = {number: texts[NATIVE] for number, texts in self.dialects.items()}
+        """The same for members and folders of releases up to 0.10.0, in the folder's dialect."""
         self.edits: set[str] = set()
         """The names whose text differs from the stored one, until the member has pledged itself."""
         self._notebook = notebook
@@ -157,26 +165,35 @@ class History:
         added = code.signatures.keys() - known.signatures.keys()
         self.adds_commands |= bool(added)
         self.note.added_commands = sorted(added.union(self.note.added_commands))
-        if known.text is None:
+        if known.released_text is None:
             # An older folder has the text only while its member runs. After a clean stop, any edit is possible.
             changed = self.records.edits_since_crash(code)
             if not (self.records.status is Status.OPEN or self.note.has_released_log):
                 added.add(_UNKNOWN_EDITS)
+        elif known.text is None:
+            text = self._adopt_dialect(known.released_text, code)
+            # An added command may hide another edit, which only `changes_besides` could rule out.
+            changed = changed_names(known.released_text, text) | added
+            added |= text.keys() - known.released_text.keys()
         else:
-            texts = self.dialects[code.number]
-            differences = {dialect: len(changed_names(known.text, text)) for dialect, text in texts.items()}
-            dialect = min(NATIVE, *differences, key=differences.__getitem__)
-            self.texts[code.number] = texts[dialect]
+            self._adopt_dialect(known.released_text, code)
+            text = self.texts[code.number]
             has_new_commands = bool(added)
-            added |= self.texts[code.number].keys() - known.text.keys()
+            added |= text.keys() - known.text.keys()
             if has_new_commands:
-                unlogged = () if self.service.faults.votes_on_states else code.queries
-                with using(dialect):
-                    changed = changes_besides(added, known.text, code.kind, unlogged, code.signatures)
+                unlogged = code.unlogged_methods(self.service.faults.votes_on_states)
+                changed = changes_besides(added, known.text, code, unlogged)
             else:
-                changed = changed_names(known.text, self.texts[code.number])
+                changed = changed_names(known.text, text)
         self.records.are_exact |= bool(changed)
         self.edits |= changed | added
+
+    def _adopt_dialect(self, stored: Build, code: Code) -> Build:
+        """Keep and return the released text of `code` in the dialect that is closest to the `stored` one."""
+        texts = self.dialects[code.number]
+        differences = {dialect: len(changed_names(stored, text)) for dialect, text in texts.items()}
+        text = self.released_texts[code.number] = texts[min(NATIVE, *differences, key=differences.__getitem__)]
+        return text
 
     def _adopt_first_state(self, known: _Version, code: Code) -> None:
         """Give `code` its stored first state. Raises WrongCode if it is not the `known` version."""
@@ -396,7 +413,7 @@ class History:
         for number, code in codes.items():
             if self.note.first is not None and self.note.first <= number <= self.service.version:
                 self.note.versions[number] = _Version(
-                    code.signatures, code.layouts, code.first_state, self.texts[number]
+                    code.signatures, code.layouts, code.first_state, self.released_texts[number], self.texts[number]
                 )
         self.note.failed_switches = sorted(self.service.failed_switches)
         content = msgspec.json.encode(self.note) + b"\n"

@@ -1,13 +1,13 @@
-"""Lists the top-level statements that may change a variable without defining it, for `text`.
+"""Lists the top-level statements that an import runs, for `text`.
 
-The last of these lines is such a *registration*. It helps to define `FEES`, although it does not name it:
+A script's main block is left out. It runs the whole program, and what it changes counts as a setting.
+
+Of a module that only a function imports, the statements count that may change a variable in use. The last of these
+lines is such a *registration*. It helps to define `FEES`, although it does not name it:
 
     FEES = {}
     def register(kind, fee): FEES[kind] = fee
     register("wire", 3)
-
-`effects` finds what a statement of a loaded module changes. A script's main block is left out. It runs the whole
-program, and what it changes counts as a setting.
 """
 
 from __future__ import annotations
@@ -66,10 +66,7 @@ def _imported_names(statement: ast.stmt, module: ModuleType) -> Iterator[str]:
 
 
 def possible_registrations(variable: str, module: ModuleType, statements: Callable[[], list[Located]]) -> list[Located]:
-    """Return the `statements` that call code of an unloaded module which mentions `variable`, directly or not.
-
-    Such a module has no objects from which `effects` could tell more.
-    """
+    """Return the `statements` that call code of an unloaded module which mentions `variable`, directly or not."""
     if not _may_change(variable, module):
         return []
     mentions = {name: _names_in(*definitions) for name, definitions in statements_of(module).items()}

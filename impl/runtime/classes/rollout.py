@@ -58,8 +58,10 @@ class Offer(msgspec.Struct, frozen=True):
     uses_first_state: bool
     vote: Switch | None = None
     failed_switches: frozenset[int] = frozenset()
-    texts: dict[int, str] = {}
-    """A digest of each version's source text. See `history` for the fields below."""
+    released_texts: dict[int, str] = msgspec.field(default={}, name="texts")
+    """See `legacy.texts`."""
+    texts: dict[int, str] | None = msgspec.field(default=None, name="full_texts")
+    """A digest of each version's source text, or None up to release 0.10.0. See `history` for the fields below."""
     is_waiting: bool = False
     has_pledged: bool = True
     records: list[Record] = []
@@ -81,7 +83,8 @@ class Rollout:
         self._fingerprints = {number: code.fingerprint for number, code in self._service.codes.items()}
         self._builds = {number: digest_of(code.build) for number, code in self._service.codes.items()}
         self._texts = {number: digest_of(text) for number, text in history.texts.items() if text}
-        self._equal_texts = {number: set(map(digest_of, texts.values())) for number, texts in history.dialects.items()}
+        self._released_texts = {number: digest_of(text) for number, text in history.released_texts.items() if text}
+        self._dialects = {number: set(map(digest_of, texts.values())) for number, texts in history.dialects.items()}
         self.must_report = False
         """Set when a member waits for this one's offer, or inherited records must precede the entries of the log."""
         # The last offer of each peer that has reported in this run.
@@ -120,6 +123,7 @@ class Rollout:
             uses_first_state,
             self._vote,
             failed,
+            released_texts=self._released_texts,
             texts=self._texts,
             is_waiting=self._history.is_waiting,
             has_pledged=note.is_counted and not self._history.edits,
@@ -162,8 +166,11 @@ class Rollout:
     def _has_other_text(self, other: Offer) -> bool:
         """Return True if both members have a text for some version in effect, and the texts differ."""
         latest = max(self._current, other.current)
-        shared = self._texts.keys() & other.texts.keys()
-        return any(other.texts[number] not in self._equal_texts[number] for number in shared if number <= latest)
+        numbers = [number for number in self._texts if number <= latest]
+        if other.texts is None:
+            texts = other.released_texts
+            return any(texts[number] not in self._dialects[number] for number in numbers if number in texts)
+        return any(other.texts[number] != self._texts[number] for number in numbers if number in other.texts)
 
     def hear(self, peer: str, offer: Offer, liars: int) -> None:
         """Keep the offer of an accepted peer, of which `liars` may lie. Raises StorageFailed."""

@@ -6,14 +6,16 @@ follows names to their definitions, by the other ways in which source code decid
 - `imports` inside functions, and the alternatives of a conditional import;
 - which library a name is imported from, if any;
 - names and subclasses that are looked up at run time, for which their whole module counts;
-- `registrations`, which change a variable without defining it, in the modules in use and all that these always import;
+- every `top_level` statement that runs code, in the modules in use and all that these always import;
+- the `registrations` of a module that only a function imports;
 - the order of a name's definitions, and which module has which.
 
 Equal files should give equal texts in all processes, so a module that only some of them have loaded does not count.
 The exception is a function or class that it has put into a registry in use, since a command could call that.
 
-The search is a best effort. It misses values from a main block, plugins that are found at run time, `exec`, and all
-that a library keeps. Folders store its digests, so extending the search would make unchanged programs count as edited.
+The search misses values from a main block, plugins that are found at run time, `exec`, and all that a library keeps.
+Folders store its digests, so extending the search would make unchanged programs count as edited. `legacy.texts` is the
+price of the last extension.
 """
 
 from __future__ import annotations
@@ -21,15 +23,14 @@ from __future__ import annotations
 import ast
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Collection
 from functools import cache, partial
 from itertools import chain
 from types import ModuleType
 from typing import Any
 
-from .build import CLASS_ENTRY, Build, MethodSearch
+from .build import Build, MethodSearch
 from .dialects import describe_tree
-from .effects import Effects, effects_of
 from .imports import UnloadedModule, find_module, import_targets, imported_names, is_installed_elsewhere
 from .methods import digest_of, is_service
 from .registrations import Located, possible_registrations, statements_in_order
@@ -46,37 +47,39 @@ from .syntax import (
     variables_of,
     without_annotations,
 )
+from .top_level import runs_code
 
 IMPORT_PREFIX = "import "
 """Begins the entry of a name that is imported from a library."""
-_NO_ENTRY = ""
-"""The name under which a registration is followed. Its digest goes to each variable that it changes instead."""
+TOP_LEVEL_ENTRY = "the top-level statements"
+NO_ENTRY = ""
+"""The name under which a top-level statement is followed. Its digest goes to another entry, with its position."""
 
 
-def text_of(kind: type, queries: Collection[str], roots: Collection[str]) -> Build:
+def text_of(kind: type, queries: Collection[str], roots: Collection[str], earlier: Collection[type] = ()) -> Build:
     """Return a build with an entry for each method, without the class's name and what only `queries` use.
 
-    The methods `roots` always count. So do the functions and classes that a registry in use has collected.
+    The methods `roots` always count. So do the functions and classes that a registry in use has collected. The modules
+    of `earlier` versions count only if this one uses them, because a later program drops them.
     """
-    return TextSearch(kind, queries, roots).run()
+    return TextSearch(kind, queries, roots, earlier).run()
 
 
 class TextSearch(MethodSearch):
     """The search for the text of the class `kind`."""
 
-    def __init__(self, kind: type, queries: Collection[str], roots: Collection[str]) -> None:
+    def __init__(
+        self, kind: type, queries: Collection[str], roots: Collection[str], earlier: Collection[type] = ()
+    ) -> None:
         super().__init__(kind, queries, roots)
         self._find_unloaded = cache(find_module)
         self._digest_of = cache(lambda statement: digest_of(describe_tree(without_annotations(statement))))
         self._statements_run_by = cache(self._list_statements)
         self._library_imports_in = cache(self._list_library_imports)
         self._included: set[Located] = set()
-        self._looks_up_subclasses = False
+        self._earlier_modules = {sys.modules.get(version.__module__) for version in earlier}
         # For each name, the digests of its statements in each module, in their order.
         self._definitions: dict[str, dict[str, list[str]]] = defaultdict(dict)
-        # The variables in use, each after its loaded module.
-        self._variables: set[tuple[ModuleType, str]] = set()
-        self._ids_held_by = cache(lambda module, name: set(map(id, self._objects_in(variables_of(module)[name], {}))))
 
     def _is_own(self, module: object) -> bool:
         return super()._is_own(module) and not is_installed_elsewhere(module, self._kind)
@@ -133,7 +136,6 @@ class TextSearch(MethodSearch):
 
     def _include(self, name: str, node: ast.AST, module: ModuleType) -> None:
         super()._include(name, node, module)
-        self._looks_up_subclasses |= any(getattr(part, "attr", "") == "__subclasses__" for part in ast.walk(node))
         local_names = names_bound_in(node)
         for home, used in names_used_by(node, module):
             if home is not module or used not in local_names:
@@ -171,8 +173,6 @@ class TextSearch(MethodSearch):
             if any(map(is_main_test, conditions_of(node))):
                 return
             self._include_in_order(name, possible_registrations(name, module, partial(self._statements_run_by, module)))
-        elif name in variables_of(module):
-            self._variables.add((module, name))
         # A helper's annotation may name the class, and would lead from a copy of it to the next version.
         if (module.__name__, name) not in self._bases:
             node = without_annotations(node)
@@ -180,13 +180,11 @@ class TextSearch(MethodSearch):
 
     def _follow_pending(self) -> None:
         super()._follow_pending()
-        find_effects = cache(partial(effects_of, is_own=self._is_own))
-        # A registration may use further names, which have registrations of their own.
+        # A top-level statement may use further names, whose modules have such statements of their own.
         known_names = -1
         while len(self._seen) > known_names:
             known_names = len(self._seen)
-            statements = dict.fromkeys(chain(*map(self._statements_run_by, self._loaded_modules())))
-            self._include_registrations(statements, find_effects)
+            self._include_top_level()
             super()._follow_pending()
         self._digest_order_of_definitions()
 
@@ -196,7 +194,7 @@ class TextSearch(MethodSearch):
             if name in self._digests and len(set(chain(*ordered))) > 1:
                 self._digests[name].add(digest_of(ordered))
 
-    # Registrations ---------------------------------------------------------------------------------------------------
+    # Top-level statements --------------------------------------------------------------------------------------------
 
     def _list_statements(self, root: ModuleType) -> list[Located]:
         find = self._find_unloaded if isinstance(root, UnloadedModule) else sys.modules.get
@@ -206,46 +204,38 @@ class TextSearch(MethodSearch):
         loaded = [module for module in self.modules if not isinstance(module, UnloadedModule)]
         return sorted(loaded, key=lambda module: self._rank_of(module.__name__))
 
-    def _include_registrations(
-        self, statements: Iterable[Located], find_effects: Callable[[ast.stmt, ModuleType], Effects]
-    ) -> None:
-        by_variable: dict[str, list[Located]] = defaultdict(list)
-        for statement, module in statements:
-            names: set[str] = set()
-            if isinstance(statement, ast.ClassDef):
-                defined = variables_of(module).get(statement.name)
-                if (module.__name__, statement.name) in self._bases or _is_service_class(defined):
-                    continue
-                names = self._bases_that_may_list(defined)
-            for name in names | self._variables_changed_by(find_effects(statement, module)):
-                by_variable[name].append((statement, module))
-        for name, registrations in by_variable.items():
-            self._include_in_order(name, registrations)
+    def _include_top_level(self) -> None:
+        """Digest the statements that run code, in the modules that are known to be in use so far."""
+        unused = self._earlier_modules - self.modules
 
-    def _bases_that_may_list(self, subclass: Any) -> set[str]:
-        """Return the names of the classes in use whose `__subclasses__` may lead to `subclass`."""
-        if not (self._looks_up_subclasses and issubclass(type(subclass), type)):
-            return set()
-        return self._variables_changed_by(Effects({id(base): base for base in subclass.__mro__[1:]}, set()))
+        def counts(module: object) -> bool:
+            return self._is_own(module) and module not in unused
 
-    def _variables_changed_by(self, effects: Effects) -> set[str]:
-        """Return the names of the variables in use that a statement with these effects may change."""
-        names = {name for module, name in effects.assigned if (id(module), name) in self._seen and self._is_own(module)}
-        changed = effects.changed.keys() & self._scanned.keys()
-        if changed:
-            for module, name in self._variables:
-                if changed & self._ids_held_by(module, name):
-                    names.add(CLASS_ENTRY if (module.__name__, name) in self._bases else name)
-        return names
+        imports = (statements_in_order(root, sys.modules.get, counts) for root in self._loaded_modules())
+        statements = [located for located in dict.fromkeys(chain(*imports)) if self._is_counted(*located)]
+        if self.modules:
+            # The entry exists without a statement too, so that the first one changes it.
+            self._digests[TOP_LEVEL_ENTRY] = set()
+            self._include_in_order(TOP_LEVEL_ENTRY, statements)
+
+    def _is_counted(self, statement: ast.stmt, module: ModuleType) -> bool:
+        return not self._defines_service(statement, module) and runs_code(statement, module)
+
+    def _defines_service(self, statement: ast.stmt, module: ModuleType) -> bool:
+        """Return True for the definition of the class itself, of a base, or of another version."""
+        if not isinstance(statement, ast.ClassDef):
+            return False
+        is_base = (module.__name__, statement.name) in self._bases
+        return is_base or _is_service_class(variables_of(module).get(statement.name))
 
     def _include_in_order(self, name: str, registrations: list[Located]) -> None:
-        """Digest the registrations of a variable, and their order, which counts in a list of rules."""
+        """Digest top-level statements under `name`, and their order, which counts in a list of rules."""
         for statement, module in registrations:
             # One statement may change many variables, and is followed only once.
             if (statement, module) not in self._included:
                 self._included.add((statement, module))
-                self._include(_NO_ENTRY, statement, module)
-        self._digests.pop(_NO_ENTRY, None)
+                self._include(NO_ENTRY, statement, module)
+        self._digests.pop(NO_ENTRY, None)
         if registrations:
             self._digests[name].add(digest_of([self._digest_of(statement) for statement, _ in registrations]))
 

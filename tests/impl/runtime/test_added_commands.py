@@ -34,7 +34,7 @@ class Till:
         return self.paid
     {members}
 """
-REFUNDS = "import logging\nlog = logging.getLogger('refunds')\ndef note(): log.debug('refunding')\n"
+REFUNDS = "import logging\nlog = logging.root\ndef note(): log.debug('refunding')\n"
 REFUND = "@command\n    def refund(self) -> None: "
 HARMLESS = {
     "a name of another module": ("from .refunds import note", REFUND + "note()"),
@@ -53,6 +53,7 @@ HARMFUL = {
     "import logging": "from json import decoder as logging",
     "pay": "from bisect import *",
     "FEES": "FEES['card'] = 7",
+    "top-level": "logging.getLogger('app').setLevel(1)",
     "fee": "def fee(): return 7",
 }
 

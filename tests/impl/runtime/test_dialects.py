@@ -2,14 +2,15 @@
 
 import ast
 import sys
-from contextlib import nullcontext
+from contextlib import contextmanager
 from dataclasses import dataclass
 from unittest import mock
 
 import pytest
-from comitia.impl.runtime import command, connect_async
+from comitia.impl.runtime import command, connect_async, edits
 from comitia.impl.runtime.classes.dialects import NATIVE, Dialect, describe_tree, in_each_dialect, using
 from comitia.impl.runtime.classes.methods import digest_of
+from comitia.impl.runtime.legacy.texts import released_text_of
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
@@ -117,6 +118,26 @@ class BytesRuler:
         self.has_loaded = True
 
 
+@contextmanager
+def as_release_0_6_0(dialect):
+    """Let members compute the digests of that release, and only in one dialect."""
+    with using(dialect), mock.patch.object(edits, "text_of", released_text_of):
+        yield
+
+
+def drop_later_fields(folder):
+    for note in (folder / "versions", folder / "results"):
+        if note.exists():
+            content, *_checksum = note.read_text().splitlines()
+            note.write_text(content.replace('"full_text"', '"a"').replace('"released_text"', '"b"'))
+
+
+def digest_for_older_peers(replica):
+    if replica._rollout is None:
+        return replica._admission.edits.edition.released_text
+    return replica._rollout.offer().released_texts
+
+
 @pytest.mark.pinned
 @pytest.mark.parametrize("machine", [Ruler, BytesRuler])
 def test_folders_and_members_of_all_dialects_work_together(tmp_path, machine):
@@ -131,15 +152,17 @@ def test_folders_and_members_of_all_dialects_work_together(tmp_path, machine):
     async def main():
         async with deployed(tmp_path, "raft", machine=machine, started=["n1"]) as cluster:
             await cluster.stop()
-            # As with release 0.6.0, these members know only their Python's digests.
-            with using(Dialect.FLAGGED_IMPORTS), mock.patch("comitia.impl.runtime.parting.using", nullcontext):
+            with as_release_0_6_0(Dialect.FLAGGED_IMPORTS):
                 await cluster.start("n2", "n3")
-            cluster.serve_without_founders()
-            await add(cluster, 5)
-            await cluster.stop("n2")
-            await (cluster.crash() if machine is Ruler else cluster.stop(keeps_log=True))
+                cluster.serve_without_founders()
+                await add(cluster, 5)
+                await cluster.stop("n2")
+                await (cluster.crash() if machine is Ruler else cluster.stop(keeps_log=True))
+            for name in ("n2", "n3"):
+                drop_later_fields(tmp_path / name)
             await cluster.start()
             await add(cluster, 10)
+            assert digest_for_older_peers(cluster.replicas["n1"]) != digest_for_older_peers(cluster.replicas["n2"])
             if machine is BytesRuler:  # An edit would skip the replay.
                 assert not cluster.replicas["n2"].machine.has_loaded
 

@@ -12,7 +12,7 @@ from collections import OrderedDict, deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from dataclasses import dataclass, field
-from functools import cache, partial, singledispatch
+from functools import cache, partial
 from typing import Any
 
 import pytest
@@ -664,22 +664,14 @@ def rule(function):
 def card(amount): ...
 
 
-@singledispatch
-def fee(amount): ...
-
-
-@fee.register
-def whole_fee(amount: int): ...
-
-
 class Ruled(Till):
     @command
     def pay(self, amount: int) -> None:
-        self.paid.append(fee(RULES["card"](amount)))
+        self.paid.append(RULES["card"](amount))
 
 
 def test_registered_functions_and_conditions_are_part_of_the_text():
-    assert Code(Ruled()).logged_text(False).keys() >= {"card", "whole_fee", "HAS_RULES"}
+    assert Code(Ruled()).logged_text(False).keys() >= {"card", "HAS_RULES"}
 
 
 class Totalling(Sorting):

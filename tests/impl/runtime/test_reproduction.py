@@ -61,7 +61,7 @@ def start(monkeypatch):
     """Return a function that starts a machine on the test's folder, as the program with the given source text."""
 
     def started(machine, program="first", saved_by=UNKNOWN_SAVES):
-        monkeypatch.setattr(reproduction, "text_of", lambda *_: program)
+        monkeypatch.setattr(reproduction, "released_text_of", lambda *_: program)
         log = Log(member="a")
         checked = CheckedMachine(machine, Limit("state bytes", 100, log))
         check = reproduction.Reproduction(machine, checked, notebook, log, saved_by)

@@ -4,7 +4,9 @@ import importlib
 import sys
 
 import pytest
+from comitia.impl.runtime.classes.methods import digest_of
 from comitia.impl.runtime.classes.text import text_of
+from comitia.impl.runtime.legacy.texts import released_text_of
 
 MACHINE = """
 import functools, contextlib, heapq, logging, types, typing
@@ -121,7 +123,7 @@ CASES = {
 }
 
 
-def text_before_and_after_a_command(folder, case, edited, unused):
+def text_before_and_after_a_command(folder, case, edited, unused, text_of=text_of):
     top, body = case
     for name, source in {**OTHER_FILES, "app.py": MACHINE.format(top=top, body=body)}.items():
         file = folder / "kiosk" / name
@@ -145,10 +147,85 @@ def text_before_and_after_a_command(folder, case, edited, unused):
 
 @pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_only_an_edit_that_a_command_can_see_changes_the_text(tmp_path, case):
+def test_an_edit_that_a_command_can_see_changes_the_text(tmp_path, case):
     first = text_before_and_after_a_command(tmp_path / "first", case, "0", "a")
-    assert text_before_and_after_a_command(tmp_path / "harmless", case, "0", "b") == first
     assert text_before_and_after_a_command(tmp_path / "harmful", case, "7", "a") != first
+
+
+@pytest.mark.pinned
+def test_the_digests_of_earlier_releases_are_reproduced(tmp_path):
+    texts = [
+        text_before_and_after_a_command(tmp_path / str(number), case, "0", "a", released_text_of)
+        for number, case in enumerate(CASES.values())
+    ]
+    assert digest_of(texts) == "845e19e0ac169ae0"  # computed by release 0.10.0
+
+
+def text_of_module(folder, monkeypatch, top, earlier=""):
+    """Return the text of a machine that uses nothing of `top`. Its version before is in the module `earlier`."""
+    folder.mkdir()
+    (folder / "booth_1.py").write_text(f"class Machine: pass\n{earlier}")
+    (folder / "booth.py").write_text(f"{IMPORTS}\n{top}\nclass Machine:\n def apply(self): pass")
+    monkeypatch.syspath_prepend(folder)
+    try:
+        kinds = [importlib.import_module("booth_1").Machine] if earlier else []
+        return text_of(importlib.import_module("booth").Machine, [], ["apply"], kinds)
+    finally:
+        for name in ("booth", "booth_1"):
+            sys.modules.pop(name, None)
+
+
+IMPORTS = "import collections, dataclasses, decimal, enum, functools, msgspec, typing\nT = collections.defaultdict(int)"
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    "top",
+    [
+        "decimal.Context().prec = EDITED",
+        "def set_up(): return EDITED\nset_up()",
+        "A = T[EDITED]",
+        "A = [int() for _ in (EDITED,)]",
+        "A = 0\nA += EDITED",
+        "1 << EDITED",
+        "def f(a=int(EDITED)): pass",
+        "@functools.cache\ndef f(): return EDITED",
+        "@dataclasses.dataclass\nclass A: a: int = dataclasses.field(default=int(EDITED))",
+        "class A:\n @functools.cache\n def f(self): return EDITED",
+        "class A: pass\nclass B(A): a = EDITED",
+        "class A(metaclass=type): a = EDITED",
+        "def dataclass(kind): pass\n@dataclass\nclass A: a = EDITED",
+        "if T is not None:\n int(EDITED)",
+    ],
+)
+def test_a_top_level_statement_that_runs_code_counts_whatever_it_changes(tmp_path, monkeypatch, top):
+    first, edited = (text_of_module(tmp_path / value, monkeypatch, top.replace("EDITED", value)) for value in "23")
+    assert first != edited
+
+
+def test_a_top_level_statement_that_only_binds_names_does_not_count(tmp_path, monkeypatch):
+    top = """
+LIMIT: typing.Final[int] = 3
+Table = dict[str, typing.Optional[int]]
+def helper(a: list[int] = None): print(a)
+shorthand = lambda: print()
+class Failure(ValueError): "A docstring."
+class Colour(enum.Enum): RED = enum.auto()
+class Row(msgspec.Struct, frozen=True): cells: list = msgspec.field(default_factory=list)
+class Pair(typing.NamedTuple): left: int
+@dataclasses.dataclass(frozen=True)
+class Order:
+    items: list[str] = dataclasses.field(default_factory=lambda: list())
+    @property
+    def size(self): return len(self.items)
+if __name__ == "__main__": print()
+"""
+    assert text_of_module(tmp_path / "with", monkeypatch, top) == text_of_module(tmp_path / "without", monkeypatch, "")
+
+
+def test_the_module_of_an_earlier_version_may_be_dropped(tmp_path, monkeypatch):
+    both = text_of_module(tmp_path / "both", monkeypatch, "import booth_1", earlier="int()")
+    assert both == text_of_module(tmp_path / "alone", monkeypatch, "")
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Finds the objects that a top-level statement may have changed, without running any code of the program.
+"""Finds the objects that a top-level statement may have changed, for `texts`. Stored digests depend on each detail.
 
 This is a points-to analysis over the objects of the loaded program. Take the last of these lines:
 
@@ -27,8 +27,8 @@ from functools import cache, partial
 from types import BuiltinMethodType, FunctionType, MethodType, MethodWrapperType, ModuleType
 from typing import Any, NamedTuple, TypeAlias
 
+from ..classes.syntax import SCOPES, definition_of, imported_module_name, variables_of
 from ..snapshots.classes import ATOMS
-from .syntax import SCOPES, definition_of, imported_module_name, variables_of
 
 _Objects: TypeAlias = dict[int, Any]
 """Objects by their `id`. A set would call their `__hash__`."""
