@@ -37,15 +37,20 @@ def certificates(names: tuple[str, ...], file: Path) -> None:
 
     They go to the folder `certificates` beside the cluster file, where members and clients find them and use TLS.
 
+    If the protocol is Byzantine and the file has no `public_keys`, also create the folder `keys`, and add those.
+
     With NAME, issue or renew only that certificate.
     """
     with reporting_errors():
-        from ..runtime.certificates import write_certificates
-        from ..runtime.cluster import read_cluster
+        from ..runtime.certificates import expiring_certificates
+        from ..runtime.cluster import write_credentials
 
-        written = [str(path) for path in write_certificates(file, read_cluster(file).nodes, names)]
-    record(files=written)
+        written = [str(path) for path in write_credentials(file, names)]
+        expiring = expiring_certificates(file)
+    record(files=written, expiring=expiring)
     click.echo("\n".join(written) or "No certificate is missing. To renew one, give its name.")
+    for name, date in expiring.items():
+        click.echo(f"warning: the certificate {name} is valid only until {date}", err=True)
 
 
 @click.command()

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 
 from ...extras import extra_hint  # pyright: ignore[reportMissingImports]
 from .errors import ServiceError, reason_of
+from .network.expiry import Expiry
 from .network.tls import OPERATOR, Tls
 from .storage.files import create, make_folder, replace
 
@@ -67,15 +68,29 @@ def write_certificates(file: Path, nodes: Collection[str], names: Sequence[str] 
         raise ServiceError(f"{file}: a node named {min(reserved)!r} cannot have a certificate of its own")
     folder = file.parent / FOLDER
     try:
+        if names and not any(folder.glob("*.pem")):
+            raise ServiceError(
+                f"{folder} has no authority. Issue this certificate on the machine that has {AUTHORITY}.key, or leave"
+                " out the name to give a new cluster all its certificates"
+            )
         names = names or [name for name in (*nodes, OPERATOR, CLIENT) if not (folder / f"{name}.pem").exists()]
         for name in names:
             if name.lower() == AUTHORITY or len(name) > _MAX_NAME_CHARACTERS or not _HOST_NAME.fullmatch(name):
-                raise ServiceError(f"{name!r} cannot have a certificate: it must be a host name other than {AUTHORITY}")
+                raise ServiceError(
+                    f"{name!r} cannot have a certificate: it must be a host name other than {AUTHORITY}, such as n1"
+                )
         return _issue(folder, names) if names else []
     except ImportError as error:
         raise ServiceError(f"certificates need more packages: {extra_hint('service')}") from error
     except OSError as error:
         raise ServiceError(f"{error.filename or folder}: {reason_of(error)}") from error
+
+
+def expiring_certificates(file: Path) -> dict[str, str]:
+    """Return the date of each certificate beside the cluster `file` that has expired or soon will, by its name."""
+    folder = file.parent / FOLDER
+    expiries = {path.stem: Expiry(path, folder / f"{AUTHORITY}.pem") for path in sorted(folder.glob("*.pem"))}
+    return {name: expiry.date for name, expiry in expiries.items() if expiry.is_near and expiry.date is not None}
 
 
 def _issue(folder: Path, names: Sequence[str]) -> list[Path]:

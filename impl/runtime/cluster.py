@@ -66,17 +66,17 @@ class Cluster:
     trusted_network: bool = False
 
 
-def read_cluster(path: Path) -> Cluster:
+def read_cluster(path: Path, *, needs_keys: bool = True) -> Cluster:
     """Read a cluster file, in UTF-8, UTF-16 or UTF-32. Raises ServiceError."""
     try:
-        return parse_cluster(json.loads(path.read_bytes(), object_pairs_hook=_without_repeats))
+        return parse_cluster(json.loads(path.read_bytes(), object_pairs_hook=_without_repeats), needs_keys=needs_keys)
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
     except (ValueError, RecursionError) as error:
         raise ServiceError(f"{path}: {error}") from error
 
 
-def parse_cluster(content: object) -> Cluster:
+def parse_cluster(content: object, *, needs_keys: bool = True) -> Cluster:
     """Return the cluster that the JSON value `content` describes. Raises ValueError."""
     data = msgspec.convert(content, dict[str, Any])
     unknown = data.keys() - Cluster.__dataclass_fields__.keys()
@@ -95,12 +95,20 @@ def parse_cluster(content: object) -> Cluster:
         raise ValueError("a cluster cannot replace itself")
     if cluster.commuting and not _can_commute(cluster.protocol):
         raise ValueError(f"{cluster.protocol} orders all commands, so `commuting` cannot be true")
+    if _lacks_keys(cluster):
+        if needs_keys:
+            raise ValueError(f"{cluster.protocol} needs `public_keys`; `comitia certificates` creates them")
+        return cluster
     keys = public_keys_of(cluster)
     signers = (*cluster.nodes, *cluster.clients) if cluster.protocol in BYZANTINE else ()
     for owner in signers:
         if len(keys.get(owner, b"")) != PUBLIC_KEY_BYTES:
             raise ValueError(f"public_keys has no key of {PUBLIC_KEY_BYTES} bytes for {owner!r}")
     return cluster
+
+
+def _lacks_keys(cluster: Cluster) -> bool:
+    return cluster.protocol in BYZANTINE and not cluster.public_keys
 
 
 def _without_repeats(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
@@ -143,12 +151,39 @@ def make_cluster(folder: Path, protocol: str, nodes: dict[str, str]) -> Cluster:
         return Cluster(name, protocol, nodes, commuting=_can_commute(protocol))
     from .keys import make_keys
 
-    clients = tuple(f"client-{number}" for number in range(1, SIGNING_CLIENTS + 1))
+    clients = _name_clients()
     for owner in (*nodes, *clients):
         if (key := folder / KEYS_FOLDER / owner).exists():  # It may belong to another cluster in this folder.
             os.close(replace(key.with_name(f".{owner}.before-{name}.bak"), [key.read_bytes()]))
     keys = make_keys(folder / KEYS_FOLDER, (*nodes, *clients))
     return Cluster(name, protocol, nodes, clients, {owner: key.hex() for owner, key in keys.items()})
+
+
+def _name_clients() -> tuple[str, ...]:
+    return tuple(f"client-{number}" for number in range(1, SIGNING_CLIENTS + 1))
+
+
+def write_credentials(file: Path, names: Sequence[str] = ()) -> list[Path]:
+    """Do as `write_certificates`, and give a Byzantine cluster that has no keys yet its keys. Raises ServiceError.
+
+    Private keys beside the file are kept, so that two files for one cluster get the same public keys.
+    """
+    cluster = read_cluster(file, needs_keys=bool(names))
+    if strange := [client for client in cluster.clients if _lacks_keys(cluster) and Path(client).name != client]:
+        raise ServiceError(f"{file}: the client {strange[0]!r} cannot have a key file of that name")
+    written = write_certificates(file, cluster.nodes, names)
+    if not _lacks_keys(cluster):
+        return written
+    from .keys import complete_keys
+
+    folder = file.parent / KEYS_FOLDER
+    clients = cluster.clients or _name_clients()
+    try:
+        keys = {owner: key.hex() for owner, key in complete_keys(folder, (*cluster.nodes, *clients)).items()}
+        write_cluster(file, dataclasses.replace(cluster, clients=clients, public_keys=keys))
+    except OSError as error:
+        raise ServiceError(f"{error.filename or folder}: {reason_of(error)}") from error
+    return [*written, folder, file]
 
 
 def certify_if_exposed(file: Path, cluster: Cluster) -> None:

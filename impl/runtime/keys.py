@@ -63,16 +63,30 @@ def make_keys(folder: Path, names: Sequence[str]) -> dict[str, bytes]:
     return public
 
 
-def read_credentials(folder: Path, name: str, public_keys: Mapping[str, bytes]) -> Credentials:
-    """Read the credentials of `name`. Raises ServiceError."""
-    path = folder / name
+def complete_keys(folder: Path, names: Sequence[str]) -> dict[str, bytes]:
+    """Return the public keys of `names`, and write the missing private ones. Raises OSError and ServiceError."""
+    public = {name: public_key_of(_read_key(folder / name)) for name in names if (folder / name).exists()}
+    public |= make_keys(folder, [name for name in names if name not in public])
+    return {name: public[name] for name in names}
+
+
+def _read_key(path: Path) -> bytes:
     try:
         private = bytes.fromhex(path.read_text("utf-8-sig"))
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
     except ValueError as error:
         raise ServiceError(f"{path}: this is no key in hexadecimal") from error
-    if len(private) != KEY_BYTES or public_key_of(private) != public_keys.get(name):
+    if len(private) != KEY_BYTES:
+        raise ServiceError(f"{path}: this is not the key of {path.name}")
+    return private
+
+
+def read_credentials(folder: Path, name: str, public_keys: Mapping[str, bytes]) -> Credentials:
+    """Read the credentials of `name`. Raises ServiceError."""
+    path = folder / name
+    private = _read_key(path)
+    if public_key_of(private) != public_keys.get(name):
         raise ServiceError(f"{path}: this is not the key of {name}")
     return Credentials(name, private, public_keys)
 

@@ -38,9 +38,14 @@ class Expiry:
         """The time of the expiry in ISO 8601."""
         return None if self.seconds is None else datetime.fromtimestamp(self.seconds, UTC).isoformat()
 
+    @property
+    def is_near(self) -> bool:
+        """True if the expiry is near, past or unknown."""
+        return time.time() >= self._warns_from
+
     def announce(self, log: Log) -> None:
         """Log an expiry that is near, past or unknown, unless that was done recently."""
-        if time.time() < self._warns_from:
+        if not self.is_near:
             return
         if self.seconds is None:
             write = log.warning

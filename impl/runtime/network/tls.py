@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import math
 import os
 import ssl
@@ -57,7 +58,9 @@ class ReloadingContext(ssl.SSLContext):
         self.log = Log()
         self._paths = [working_folder() / file for file in (tls.certificate, tls.key, tls.authority)]
         self._versions = self._read_versions()
+        self._contents = self._read_contents()
         self._current, self.expiry = self._load(self)
+        self._member: str | None = None
         self._problem = ""
         self._refused_at: dict[str, float] = {}
 
@@ -65,8 +68,7 @@ class ReloadingContext(ssl.SSLContext):
         """Load the files if they have changed, and announce an expiry that is near."""
         if (versions := self._read_versions()) != self._versions:
             try:
-                self.require_usage()
-                self._current, self.expiry = self._load(ssl.SSLContext(self.protocol))
+                self._reload()
             except ServiceError as error:
                 if str(error) != self._problem:
                     self._problem = str(error)
@@ -74,8 +76,32 @@ class ReloadingContext(ssl.SSLContext):
             else:
                 self._versions = versions
                 self._problem = ""
-                self.log.info("reloaded the certificate", extra={"expires": self.expiry.date})
         self.expiry.announce(self.log)
+
+    def _reload(self) -> None:
+        """Load the files, unless only their metadata has changed. Raises ServiceError."""
+        contents = self._read_contents()
+        if contents == self._contents:
+            return
+        self.require_usage()
+        if self._member is not None:
+            self.require_name(self._member)
+        self._current, self.expiry = self._load(ssl.SSLContext(self.protocol))
+        subject = "authority" if contents[0] == self._contents[0] else "certificate"
+        self._contents = contents
+        self.log.info(f"reloaded the {subject}", extra={"expires": self.expiry.date})
+
+    def require_name(self, member: str) -> None:
+        """Raise ServiceError if the certificate names only others than `member`. That holds for later ones too."""
+        self._member = member
+        certificate = self._paths[0]
+        names = _alternative_names(certificate)
+        _, _, domain = member.partition(".")
+        if names and names.isdisjoint({member.lower(), f"*.{domain.lower()}"}):
+            raise ServiceError(
+                f"{certificate} is the certificate of {', '.join(sorted(names))}, so nobody would accept it from"
+                f" {member}; `comitia certificates {member}` issues the right one"
+            )
 
     def require_usage(self) -> None:
         """Raise ServiceError if the certificate's file rules out this side of a connection."""
@@ -106,6 +132,16 @@ class ReloadingContext(ssl.SSLContext):
         except OSError as error:
             return reason_of(error)
 
+    def _read_contents(self) -> list[bytes]:
+        """Return a checksum of each file. Raises ServiceError."""
+        try:
+            return [hashlib.sha256(path.read_bytes()).digest() for path in self._paths]
+        except OSError as error:
+            raise self._unusable(error) from error
+
+    def _unusable(self, error: Exception) -> ServiceError:
+        return ServiceError(f"no certificate, key and authority in {', '.join(map(str, self._paths))}: {error}")
+
     def _load(self, context: ssl.SSLContext) -> tuple[ssl.SSLContext, Expiry]:
         certificate, key, authority = self._paths
         context.minimum_version = ssl.TLSVersion.TLSv1_3
@@ -116,8 +152,7 @@ class ReloadingContext(ssl.SSLContext):
             context.load_cert_chain(certificate, key, password=_no_passphrase)
             context.load_verify_locations(authority)
         except (OSError, ValueError) as error:
-            files = f"{certificate}, {key}, {authority}"
-            raise ServiceError(f"no certificate, key and authority in {files}: {error}") from error
+            raise self._unusable(error) from error
         return context, Expiry(certificate, authority)
 
 
@@ -140,18 +175,27 @@ def names_in(certificate: object) -> frozenset[str]:
     return frozenset(value for kind, value in alternative_names if kind == "DNS")
 
 
-def _forbids(certificate: Path, usage: ssl.Purpose) -> bool:
+def _extension(certificate: Path, kind: str) -> Any:
+    """Return the extension whose class has the name `kind`, or None."""
     try:
         from cryptography import x509  # pyright: ignore[reportMissingImports]
 
         extensions = x509.load_pem_x509_certificates(certificate.read_bytes())[0].extensions
     except (ImportError, OSError, ValueError):  # OpenSSL judges such a file, and `Expiry` logs the reason.
-        return False
-    return any(
-        x509.ObjectIdentifier(usage.oid) not in extension.value
-        for extension in extensions
-        if isinstance(extension.value, x509.ExtendedKeyUsage)
-    )
+        return None
+    return next((extension.value for extension in extensions if type(extension.value).__name__ == kind), None)
+
+
+def _forbids(certificate: Path, usage: ssl.Purpose) -> bool:
+    usages = _extension(certificate, "ExtendedKeyUsage")
+    return usages is not None and usage.oid not in [allowed.dotted_string for allowed in usages]
+
+
+def _alternative_names(certificate: Path) -> set[str]:
+    """Return the names in lower case. Without a DNS name, OpenSSL tries the common name, so there are none."""
+    names = _extension(certificate, "SubjectAlternativeName") or ()
+    has_dns_name = any(type(name).__name__ == "DNSName" for name in names)
+    return {str(name.value).lower() for name in names} if has_dns_name else set()
 
 
 def _no_passphrase() -> str:

@@ -6,10 +6,10 @@
     checkpoint  "CMTCHK01"  number: u64  length: u64  CRC-32 of the file without it: u32, then the state
 
 All numbers are little-endian. One `append` writes one batch, and the next is written only once it is durable. So a
-crash can leave only the last batch incomplete, in any of its parts. A bad batch with no good one after it was torn and
-never acknowledged, and is cut off. A bad batch with a good one after it had been durable, so that is damage. Each
-segment has a random salt that marks where a batch may begin. No client knows it, so none can store bytes that look like
-a batch.
+crash can leave only the last batch incomplete, in any of its parts. A bad batch with no good one after it is taken for
+torn and never acknowledged. It is cut off with a warning, because damage looks the same. A bad batch with a good one
+after it had been durable, so that is damage. Each segment has a random salt that marks where a batch may begin. No
+client knows it, so none can store bytes that look like a batch.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..errors import StorageDamaged
+from ..logs import Log
 
 SALT_BYTES = 8
 _SEGMENT_MAGIC = b"CMTLOG01"
@@ -91,6 +92,8 @@ def read_segment(path: Path, number: int, *, is_last: bool) -> Segment:
         batch = _read_batch(data, offset, header.salt)
         if batch is None:
             if is_last and not _has_batch_after(data, offset, header.salt):
+                place = {"file": str(path), "batch": next_batch, "offset": offset, "bytes": len(data) - offset}
+                Log().warning("discarding the last write of the log, which is torn or damaged", extra=place)
                 break
             raise StorageDamaged(path, offset, f"batch {next_batch} fails its checksum, and later ones are intact")
         batch_number, payload = batch

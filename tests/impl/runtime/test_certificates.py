@@ -5,6 +5,7 @@ import shutil
 import socket
 import ssl
 import stat
+from datetime import timedelta
 
 import pytest
 from click.testing import CliRunner
@@ -150,6 +151,68 @@ def test_bad_input_changes_no_certificate(tmp_path, damage, name, message):
     code, output = certify(tmp_path / "cluster.json", name)
     assert code == 255 and message in output
     assert {path: path.read_bytes() for path in tmp_path.rglob("*") if path.is_file()} == before
+
+
+def test_one_command_gives_a_byzantine_cluster_its_keys(tmp_path, monkeypatch):
+    monkeypatch.setattr("comitia.impl.runtime.cluster.SIGNING_CLIENTS", 2)
+
+    async def main():
+        cluster = Deployment(tmp_path, "pbft", size=1)
+        await cluster.client.close()
+        shutil.rmtree(tmp_path / "keys")
+        fields = json.loads(cluster.file.read_bytes())
+        files = cluster.file, tmp_path / "outside.json"
+        for file in files:
+            file.write_text(json.dumps({name: fields[name] for name in ("cluster", "protocol", "nodes")}))
+            with pytest.raises(ServiceError, match="`comitia certificates` creates them"):
+                open_client(file)
+            code, output = certify(file)
+            assert code == 0 and output.endswith(f"{tmp_path / 'keys'}\n{file}\n")
+        assert certify(cluster.file)[1].startswith("No certificate is missing")
+        await cluster.start()
+        try:
+            async with open_client(files[1], timeout=PATIENCE_SECONDS) as client:
+                assert await client.submit(b"5") == b"5"
+        finally:
+            await cluster.stop()
+
+    run(main)
+
+
+def test_a_name_creates_no_second_authority(tmp_path):
+    create_cluster(tmp_path / "cluster.json", "raft", REMOTE, trusted_network=True)
+    code, output = certify(tmp_path / "cluster.json", "client")
+    assert code == 255 and "has no authority" in output and not (tmp_path / "certificates").exists()
+
+
+def test_the_command_lists_the_certificates_that_expire(tmp_path, monkeypatch):
+    file = tmp_path / "cluster.json"
+    create_cluster(file, "raft", REMOTE)
+    monkeypatch.setattr("comitia.impl.runtime.certificates.LIFETIME", timedelta(minutes=1))
+    certify(file, "operator")
+    code, output = certify(file)
+    assert code == 0 and output.count("is valid only until") == output.count("the certificate operator is") == 1
+
+
+def test_only_a_new_certificate_with_the_right_name_is_reloaded(tmp_path, caplog):
+    caplog.set_level("INFO")
+    file = tmp_path / "cluster.json"
+    create_cluster(file, "raft", REMOTE)
+    own = tmp_path / "certificates" / "n1.pem"
+    context = find_tls(file, ["n1"]).accepting()
+    context.require_name("n1")
+
+    def logged_after(content):
+        (tmp_path / "draft").write_bytes(content)
+        (tmp_path / "draft").replace(own)
+        caplog.clear()
+        context.refresh()
+        return caplog.text
+
+    assert not logged_after(own.read_bytes())
+    assert "is the certificate of n2" in logged_after(own.with_stem("n2").read_bytes())
+    certify(file, "n1")
+    assert "reloaded the certificate" in logged_after(own.read_bytes())
 
 
 def test_a_node_cannot_share_the_certificate_of_the_clients(tmp_path):

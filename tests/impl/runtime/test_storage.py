@@ -96,6 +96,15 @@ def test_a_torn_tail_is_cut_off_wherever_it_is_torn(tmp_path):
     assert seen == sorted(seen) and set(seen) == {0, 1, 3, 4}
 
 
+@pytest.mark.pinned
+def test_a_write_that_is_cut_off_is_logged(tmp_path, caplog):
+    segment = written(tmp_path, is_closed=False)
+    segment.write_bytes(segment.read_bytes().replace(b"four", b"fous"))
+    for _ in range(2):
+        assert b"four" not in recovered(tmp_path)
+        assert caplog.text.count("discarding the last write") == 1 and segment.name in caplog.text
+
+
 @settings(max_examples=150, deadline=None)
 @given(st.data())
 def test_a_changed_byte_is_found(tmp_path_factory, data):
