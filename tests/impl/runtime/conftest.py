@@ -1,3 +1,5 @@
+"""The setting that all tests of the runtime share."""
+
 import pytest
 
 
