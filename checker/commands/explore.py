@@ -30,7 +30,7 @@ def explore(model: NamedModel, processes: tuple[str, ...], messages: tuple[str, 
     from ..interactive.server import HOST, ExplorerServer
 
     diagram = DiagramOptions(processes, messages)
-    explorer = ReloadingExplorer(model.find, diagram)
+    explorer = ReloadingExplorer(model.to_check().find, diagram)
     try:
         server = ExplorerServer(explorer, port)
     except OSError as error:

@@ -9,8 +9,9 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
+from itertools import takewhile
 
 from ...model.diagnostics import InputError, quantity
 from ..explain.violations import why_disabled
@@ -242,7 +243,10 @@ class Explorer:
         behaviours = self._built_graph().behaviours
         if request.choice >= len(behaviours):
             raise InputError(NO_REQUEST)
-        return Reply(walk=Walk(behaviours[request.choice]))
+        walk = Walk(behaviours[request.choice])
+        pairs = zip(request.walk.rows, walk.rows, strict=False)
+        shared = sum(1 for _ in takewhile(lambda pair: pair[0].step == pair[1].step, pairs))
+        return Reply({"note": _replaced(replace(request, length=shared))}, walk)
 
     # --- files --------------------------------------------------------------------------------------------------------
 

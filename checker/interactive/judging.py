@@ -11,7 +11,7 @@ from ...model.problem import NamedExpr
 from ...model.values.steps import deadline
 from ..explain.evaluator import MAX_SECONDS, Evaluator, Scope
 from ..explain.temporal import Behaviour, conjoin, negate
-from ..explain.violations import LIMITS, explain_violation
+from ..explain.violations import LIMITS, explain_violation, why_false
 from ..results.check_result import Verdict, Violation
 from ..results.explanation import Explanation
 from ..runs.errors import verdict_of
@@ -46,6 +46,7 @@ class Judge:
         self._findings: dict[Prefix | None, tuple[Finding, ...]] = {None: ()}
         self.steps = cache(session.steps_until_error)
         self.broken_constraint = cache(self._broken_constraint)
+        self.broken_bound = cache(self._broken_bound)
         self.explanation = cache(self._explanation)
         self.temporal = cache(self._temporal)
 
@@ -80,6 +81,16 @@ class Judge:
         with suppress(SpecError):
             if constraint := self._session.broken_constraint(state):
                 return constraint.name
+        return None
+
+    def _broken_bound(self, state: Prefix) -> str | None:
+        """Return the text of the innermost FALSE conjunct of the constraint that a state breaks, if there is one."""
+        name = self.broken_constraint(state)
+        for constraint in self._session.problem.constraints:
+            if constraint.name == name:
+                for reason in why_false(self._session.program, constraint.expr, tuple(state)):
+                    if not reason.holds:
+                        return " ".join(reason.conjunct.text.split())
         return None
 
     def _extended(self, findings: tuple[Finding, ...], prefix: Prefix) -> tuple[Finding, ...]:

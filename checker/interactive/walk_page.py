@@ -9,14 +9,12 @@ from ...model.problem import Problem
 from ...model.semantics.ir import Definition, Level
 from ..page.run import Mark, ShownRun, StepTest
 from ..report.headlines import HEADLINES, broken_name
-from ..report.page import with_behaviour, with_explanation
+from ..report.page import FLAGS, with_behaviour, with_explanation
 from ..results.check_result import Counterexample, Verdict, Violation
 from ..targets.catalog import seeded_bug
 from .judging import Finding, Judge
 from .session import Session
 from .walk import Walk
-
-FLAGS = {Verdict.DEADLOCK: "deadlock", Verdict.ERROR: "error", Verdict.ASSERT: "assertion"}
 
 
 def walk_run(session: Session, judge: Judge, walk: Walk, allows: StepTest | None) -> ShownRun:
@@ -24,8 +22,10 @@ def walk_run(session: Session, judge: Judge, walk: Walk, allows: StepTest | None
     problem = session.problem
     run = ShownRun(session.name, "exploring", "open", problem, statistics=_scope(problem), warnings=problem.warnings)
     run = with_behaviour(run, walk.behaviour(), allows)
-    constraints = [judge.broken_constraint(prefix) for prefix in walk.rows]
-    frames = [replace(frame, beyond=name) for frame, name in zip(run.frames, constraints, strict=True)]
+    frames = [
+        replace(frame, beyond=judge.broken_constraint(prefix), bound=judge.broken_bound(prefix))
+        for frame, prefix in zip(run.frames, walk.rows, strict=True)
+    ]
     run = replace(run, frames=frames, notes=[] if walk.loop is None else judge.temporal(walk)[1])
 
     if findings := judge.findings(walk):

@@ -75,6 +75,7 @@ class Encoder:
             "place": self._action_place(frame.span),
             "origin": frame.origin,
             "beyond": frame.beyond,
+            "bound": frame.bound,
             "state": self.named(frame.state),
             "watched": self.named(frame.watched),
             "changes": [self._change(change) for change in changes[:MAX_CHANGES]],

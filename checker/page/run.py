@@ -45,6 +45,8 @@ class Frame:
     """The action as a predicate on two states, from which the diagram infers the messages that the step needs."""
     beyond: str | None = None
     """The name of a constraint that the step breaks."""
+    bound: str | None = None
+    """The text of that constraint's FALSE conjunct."""
 
 
 @dataclass(frozen=True, slots=True)

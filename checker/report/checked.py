@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
@@ -192,9 +193,18 @@ def scope_lines(checked: Checked, suite: str = "") -> Iterator[str]:
 
 def _sample_lines(sampled: Sequence[str], sampled_modules: Mapping[str, Sequence[str]]) -> Iterator[str]:
     if sampled:
-        yield f"  only sampled: {'; '.join(dict.fromkeys(sampled))}"
+        yield f"  only sampled: {_scope_list(sampled)}"
     for modules, scopes in sampled_modules.items():
-        yield f"  only sampled, in {modules}: {'; '.join(dict.fromkeys(scopes))}"
+        yield f"  only sampled, in {modules}: {_scope_list(scopes)}"
+    total = len(sampled) + sum(map(len, sampled_modules.values()))
+    if total > MAX_LISTED_HUNTS:
+        yield f"  sampled in all: {total} configurations"
+
+
+def _scope_list(scopes: Sequence[str]) -> str:
+    """List scopes. Configurations that differ only in constants which the scope omits share one entry."""
+    counts = Counter(scopes)
+    return "; ".join(scope if count == 1 else f"{scope} ({count} configurations)" for scope, count in counts.items())
 
 
 def _sample_summary(checked: Checked) -> Iterator[str]:

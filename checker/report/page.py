@@ -25,6 +25,8 @@ OUTCOMES: dict[Verdict, Literal["pass", "open"]] = {
     Verdict.INCOMPLETE: "open",
     Verdict.INCONCLUSIVE: "open",
 }
+FLAGS = {Verdict.DEADLOCK: "deadlock", Verdict.ERROR: "error", Verdict.ASSERT: "assertion"}
+"""The labels of the last step, for the verdicts that are no violation of a formula."""
 
 
 def check_runs(result: CheckResult, name: str, problem: Problem | None, bug: str | None = None) -> list[ShownRun]:
@@ -48,8 +50,8 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None, bug: str
         ]
 
     first = with_explanation(run, result.explanation, broken_name(result), bug)
-    if result.verdict is Verdict.DEADLOCK:
-        first = replace(first, flags={len(result.counterexample.steps) - 1: "deadlock"})
+    if result.verdict in FLAGS and result.counterexample.steps:
+        first = replace(first, flags={len(result.counterexample.steps) - 1: FLAGS[result.verdict]})
     runs = [with_behaviour(first, result.counterexample, allows)]
     for violation in result.violations:
         if violation.counterexample is not result.counterexample:

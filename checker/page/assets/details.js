@@ -73,11 +73,12 @@ function showDetails(run, index, onSelect) {
     .filter(([, value]) => valueText(values, value, SHORT_ARGUMENT + 1).length > SHORT_ARGUMENT)
     .filter(([, value]) => !traffic.received.some((message) => message.value === value));
 
+  const bound = step.bound ? `, since ${step.bound} is FALSE` : "";
   replace(
     byId("details"),
     departures.map((departure) => answerCard(run, departure, "departure", onSelect)),
     html("h2", {}, number, `${call} `, html("span", { class: "dim" }, step.origin)),
-    step.beyond && html("p", { class: "dim" }, `This step is beyond the constraint ${step.beyond}.`),
+    step.beyond && html("p", { class: "dim" }, `This step is beyond the constraint ${step.beyond}${bound}.`),
     html("div", { class: "logs" }, [...logs.values()], changes),
     titledTable("Arguments", longArguments.map(valueRow)),
     titledTable("Watched", step.watched.map(valueRow)),

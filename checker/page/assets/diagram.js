@@ -88,6 +88,6 @@ function legend({ diagram, partitions }) {
     diagram.restarts.length && html("span", {}, html("span", { class: "old" }, "◆ "), "restart"),
     partitions?.length && html("span", {}, html("i", { class: "wall" }), "partition"),
     origin && note(`Arrows are inferred from ${clipped(origin, 60)}.`),
-    origin === "" && note("No messages could be inferred: see --messages."),
+    origin === "" && diagram.actors.length > 1 && note("These steps show no messages: see --messages."),
   ];
 }

@@ -54,9 +54,12 @@ function accept(reply, record = remember) {
     setGraph(null);
     setTimeout(toggleGraph); // Draw that of the new version, once this reply is dealt with.
   }
+  // An edit leaves the selection where it is, unless that is the end of the walk, which may have grown again.
+  const keepsStep = reply.walk === explorer.shown?.walk && viewer.index < viewer.run.steps.length - 1;
+  const length = reply.length ?? (keepsStep ? selectedLength() : 0);
   explorer.shown = reply;
   replace(remark, reply.remark && finding(reply.remark, "note"));
-  showRun(reply.run, reply.length - reply.run.omitted - 1);
+  showRun(reply.run, length - reply.run.omitted - 1);
   if (!reply.run.steps.length) viewer.onSelect();
   say(reply.note);
 }
@@ -99,7 +102,7 @@ async function lookForEdits() {
   const { shown } = explorer;
   const opening = walks.current === null ? "start" : "show";
   const reply = await send(shown ? "poll" : opening, here());
-  if (running.command || shown !== explorer.shown) return; // The user has moved on meanwhile.
+  if (!reply || running.command || shown !== explorer.shown) return; // The user has cancelled, or moved on.
   if (reply.error === undefined) accept(reply);
   else showStaleness(reply.error);
 }
@@ -153,7 +156,7 @@ async function showChoices() {
   explorer.listing?.abort();
   const listing = (explorer.listing = new AbortController());
   updateControls();
-  const reply = await send("choices", here(), listing.signal);
+  const reply = (await send("choices", here(), listing)) ?? { error: "Cancelled." };
   if (listing !== explorer.listing) return;
   explorer.listing = null;
   if (reply.run) return accept(reply);

@@ -4,6 +4,8 @@
 const MAX_CLIENT_WIDTH = 140;
 const GAP = 12;
 const CHARACTER_WIDTH = 6.8;
+const NAME_CHARACTER_WIDTH = 8;
+const SHARED_SHOWN = 4; // Characters that a shortened name keeps before the first one in which it differs.
 const MAX_LABEL = 36;
 const MOMENT_WIDTH = 90;
 const NEIGHBOURS = 3;
@@ -66,11 +68,20 @@ function bar(span, classes, description, xs) {
   const attributes = { class: classes, title: description, onfocus: select, onclick: select };
   const label = html("span", {}, span.text);
   label.style.left = `${clientWidth + GAP}px`; // The label of a long bar stays in view.
+  label.style.maxWidth = `min(100%, 100vw - ${clientWidth + 3 * GAP}px)`;
   return placed(html("button", attributes, label), span, xs);
 }
 
-function lane(name, children) {
-  const label = html("div", { class: "client", title: name }, name);
+/** Shorten a name that does not fit by the start that it shares with another, so that their labels differ. */
+function clientLabel(name, names) {
+  if (name.length * NAME_CHARACTER_WIDTH + 2 * GAP <= clientWidth) return name;
+  const sharedWith = (other) => [...name].findIndex((character, index) => character !== [...other][index]);
+  const shared = Math.max(0, ...names.map(sharedWith));
+  return shared > SHARED_SHOWN ? `…${[...name].slice(shared - SHARED_SHOWN).join("")}` : name;
+}
+
+function lane(name, children, text = name) {
+  const label = html("div", { class: "client", title: name }, text);
   label.style.width = `${clientWidth}px`;
   return html("div", { class: "lane" }, label, children);
 }
@@ -105,7 +116,7 @@ function clientLanes(calls, xs) {
   const clients = [...byClient.keys()].sort(new Intl.Collator("en", { numeric: true }).compare);
   const draw = (call) =>
     bar(call, `call ${call.mark ?? call.outcome}`, `process ${call.client}: ${call.text} (${call.details})`, xs);
-  return clients.map((client) => lane(client, byClient.get(client).map(draw)));
+  return clients.map((client) => lane(client, byClient.get(client).map(draw), clientLabel(client, clients)));
 }
 
 function showView(run, { calls, isExcerpt }) {
@@ -113,7 +124,8 @@ function showView(run, { calls, isExcerpt }) {
   const last = Math.max(...calls.map((call) => (call.outcome === "info" ? call.start : call.end)));
   const faults = run.faults.filter((fault) => !isExcerpt || (fault.start < last && endOf(fault) > calls[0].start));
   const names = [...calls.map((call) => call.client), faults.length ? "faults" : ""];
-  clientWidth = Math.min(MAX_CLIENT_WIDTH, Math.max(...names.map((name) => name.length)) * 8 + 2 * GAP + 4);
+  const longest = Math.max(...names.map((name) => name.length));
+  clientWidth = Math.min(MAX_CLIENT_WIDTH, longest * NAME_CHARACTER_WIDTH + 2 * GAP + 4);
   const xs = layOut([...calls, ...faults]);
   const bands = faults.map((fault) => placed(html("div", { class: "band" }), fault, xs));
   const head = html("div", { id: "head" }, axis(run, xs), faultLanes(run, faults, xs));
@@ -133,6 +145,15 @@ function showView(run, { calls, isExcerpt }) {
   const starts = [...rows.querySelectorAll(".conflict, .unexplained")].map((call) => call.offsetLeft);
   const start = Math.min(...starts.filter((left) => end - left <= room));
   byId("chart").scrollLeft = end <= clientWidth + room ? 0 : start - clientWidth - GAP;
+  hideCoveredMoments();
+}
+
+/** Hide a time whose first digits the names cover, since the rest would read as another time. */
+function hideCoveredMoments() {
+  const edge = byId("chart").scrollLeft + clientWidth;
+  for (const moment of document.querySelectorAll(".moment")) {
+    moment.style.visibility = parseFloat(moment.style.left) < edge ? "hidden" : "";
+  }
 }
 
 function menu(label, names, choose) {
@@ -155,4 +176,5 @@ function showHistory(run) {
 const runs = JSON.parse(byId("data").textContent);
 const titles = runs.map((run) => `${run.name}: ${run.verdict}`);
 replace(byId("tools"), menu("History", titles, (index) => showHistory(runs[index])), html("span", { id: "views" }));
+byId("chart").addEventListener("scroll", hideCoveredMoments);
 showHistory(runs[0]);

@@ -2,7 +2,9 @@
 
 const SIGN_DELAY_MS = 300; // A quicker command shows no sign of work.
 const progress = html("output", { id: "progress" });
-const cancelCommand = () => running.command?.abort();
+/** The AbortControllers of the requests that show the sign of work. */
+const slowRequests = new Set();
+const cancelCommand = () => [running.command, ...slowRequests].forEach((request) => request?.abort());
 const workSign = html(
   "div",
   { id: "work", hidden: "" },
@@ -14,7 +16,7 @@ const workSign = html(
 const running = { command: null };
 
 /** Send a request, and return the reply. Any failure is a reply with an `error`, and a cancelled request has none. */
-async function send(command, request, signal, onProgress = () => {}) {
+async function fetchReply(command, request, signal, onProgress) {
   try {
     const options = { method: "POST", body: JSON.stringify(request), signal };
     const response = await fetch(`/${command}${location.search}`, options);
@@ -25,7 +27,7 @@ async function send(command, request, signal, onProgress = () => {}) {
       const lines = (pending + chunk.value).split("\n");
       pending = lines.pop();
       if (lines.length) last = JSON.parse(lines.at(-1));
-      if (last?.progress) onProgress(last.progress);
+      if (last && "progress" in last) onProgress(last.progress);
     }
     if (!last || "progress" in last) throw new Error("its reply ends early");
     return last;
@@ -34,14 +36,27 @@ async function send(command, request, signal, onProgress = () => {}) {
   }
 }
 
-/** Send a command of the user, with a sign of work and a way to cancel it. */
+/** Send a request that can be cancelled. One that the user has not asked for shows a sign only if the server works. */
+async function send(command, request, controller = new AbortController()) {
+  const began = performance.now();
+  const showSign = (status) => {
+    slowRequests.add(controller);
+    replace(progress, status || "Working…");
+    workSign.hidden = false;
+  };
+  const onProgress = (status) => performance.now() - began >= SIGN_DELAY_MS && showSign(status);
+  const sign = controller === running.command && setTimeout(showSign, SIGN_DELAY_MS);
+  const reply = await fetchReply(command, request, controller.signal, onProgress);
+  clearTimeout(sign);
+  slowRequests.delete(controller);
+  workSign.hidden = !slowRequests.size;
+  return reply;
+}
+
+/** Send a command of the user. */
 async function sendCommand(command, request) {
   running.command = new AbortController();
-  replace(progress, "Working…");
-  const sign = setTimeout(() => (workSign.hidden = false), SIGN_DELAY_MS);
-  const reply = await send(command, request, running.command.signal, (status) => replace(progress, status));
-  clearTimeout(sign);
-  workSign.hidden = true;
+  const reply = await send(command, request, running.command);
   running.command = null;
   return reply;
 }

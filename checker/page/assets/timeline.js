@@ -11,6 +11,12 @@ function stepTitle(run, index) {
   return step.action ?? (index || run.omitted ? "stuttering" : "initial state");
 }
 
+/** Name the constraint that a step breaks, and its bound. */
+function beyondTag({ beyond, bound }) {
+  const text = bound ? `beyond ${beyond}: ${bound}` : `beyond ${beyond}`;
+  return html("span", { class: "tag beyond", title: text }, text);
+}
+
 /** Map each message that is too long for a row to a label such as `‹VoteRequest s1→s2›`. */
 function messageLabels({ diagram }) {
   const long = (diagram?.messages ?? []).filter(({ label }) => label !== null);
@@ -69,7 +75,7 @@ function stepRows(run, layout, onSelect) {
     const title = html("b", {}, clipped(stepTitle(run, index), 100));
     const tags = [
       flag && html("span", { class: "flag" }, flag.label),
-      step.beyond && html("span", { class: "tag beyond" }, `beyond ${step.beyond}`),
+      step.beyond && beyondTag(step),
       step.line && html("span", { class: "tag line" }, step.line),
     ];
     return html(

@@ -112,6 +112,10 @@ document.addEventListener("keydown", (event) => {
   const { key, target } = event;
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (key === "Tab") hasTabbed = true;
+  if (key === "Escape" && target.id === "search") {
+    target.value = "";
+    search();
+  }
   if (key === "Escape") document.querySelector(".rows")?.focus({ preventScroll: true });
   if (key === "Enter" && target.id === "search") selectMatch(event.shiftKey);
   if (target.matches("input, select")) return;

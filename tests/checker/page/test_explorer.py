@@ -219,7 +219,7 @@ def test_a_vote_beyond_the_bounds_is_offered_and_marked(explore, page, expect):
     expect(explorer.choice("HandleVoteRequest")).to_contain_text("beyond Bounds")
     expect(explorer.choice("Lose")).not_to_contain_text("beyond")
     explorer.take("HandleVoteRequest", "HandleVoteResponse", "BecomeLeader", "SendAppendEntries")
-    expect(page.locator("#step-2")).to_contain_text("beyond Bounds")
+    expect(page.locator("#step-2")).to_contain_text("beyond Bounds: Cardinality(messages) <= MaxMessages")
     expect(explorer.verdict).to_have_text("exploring")
 
 
@@ -281,3 +281,52 @@ def test_a_click_does_not_apply_to_the_choices_of_another_state(explore, page, e
     expect(explorer.choice("Up")).to_be_enabled()
     expect(page.locator("#position")).to_have_text("Step 1")
     explorer.expect_length(3)
+
+
+ENDLESS = r"\A i, j, k \in 1..9999 : i + j + k > x"
+
+
+def test_an_endless_edit_shows_work_and_ends_with_its_undoing_or_with_cancel(explore, page, expect):
+    explorer = explore("INVARIANT NotOne")
+    write_counter("x # 1", ENDLESS)
+    expect(explorer.button("Cancel")).to_be_visible()
+    write_counter()
+    expect(explorer.button("Cancel")).to_be_hidden()
+    explorer.take("Up")
+
+    write_counter("x # 1", ENDLESS)
+    expect(explorer.button("Cancel")).to_be_visible()
+    explorer.choice("Up").click()
+    explorer.button("Cancel").click()
+    expect(page.locator("#stale")).to_contain_text("was cancelled")
+    explorer.take("Up")
+    expect(explorer.verdict).to_have_text("invariant NotOne is violated")
+    write_counter("x # 1", "TRUE")
+    expect(explorer.verdict).to_have_text("exploring")
+    expect(page.locator("#stale")).to_be_empty()
+
+
+def test_a_new_tab_and_an_edit_keep_the_steps_and_the_selection(explore, page, expect):
+    explorer = explore()
+    explorer.take("Up", "Up", "Up")
+    page.evaluate("sessionStorage.clear()")
+    page.reload()
+    explorer.expect_length(4)
+    page.locator("#step-1").click()
+    write_counter("x < 4", "x < 5")
+    expect(explorer.answer).to_contain_text("reloaded")
+    expect(page.locator("#position")).to_have_text("Step 2")
+
+    page.locator("#search").fill("Up")
+    expect(page.locator(".row.match")).to_have_count(3)
+    page.locator("#search").press("Escape")
+    expect(page.locator(".row.match")).to_have_count(0)
+
+
+def test_a_node_of_the_graph_says_what_it_replaces(explore, page, expect):
+    explorer = explore()
+    explorer.load(counting(0, 1, 2) | {"loop": 0})
+    explorer.expect_length(4)
+    explorer.button("Graph").click()
+    page.locator("#graph .node").nth(1).click()
+    expect(explorer.answer).to_contain_text("removed 2 later steps")
