@@ -11,10 +11,10 @@ function stepTitle(run, index) {
   return step.action ?? (index || run.omitted ? "stuttering" : "initial state");
 }
 
-/** Name the constraint that a step breaks, and its bound. */
+/** Name the bound that a step breaks, or else its constraint. */
 function beyondTag({ beyond, bound }) {
-  const text = bound ? `beyond ${beyond}: ${bound}` : `beyond ${beyond}`;
-  return html("span", { class: "tag beyond", title: text }, text);
+  const title = bound ? `${beyond}: ${bound}` : beyond;
+  return html("span", { class: "tag beyond", title }, `beyond ${bound ?? beyond}`);
 }
 
 /** Map each message that is too long for a row to a label such as `‹VoteRequest s1→s2›`. */

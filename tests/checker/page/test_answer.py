@@ -69,3 +69,11 @@ Spec == log = <<"x", "">> /\ leader = 1 /\ [][leader' = 2 /\ UNCHANGED log]_<<lo
         {"name": "log[leader]", "text": '""', "since": "2"},
         {"name": "leader", "text": "2", "since": "2"},
     ]
+
+
+def test_an_error_marks_the_state_in_which_it_occurs(tmp_path):
+    module = tmp_path / "Count.tla"
+    module.write_text(MODULE.replace("n[i] < 5", r"1 \div (1 - n[i]) > 0"))
+    module.with_suffix(".cfg").write_text("SPECIFICATION Spec")
+    _, (run,) = write_page(tmp_path / "page.html", "check", module, "--engine", "interpreted")
+    assert [step["flag"] for step in run["steps"]] == [None, "error"]

@@ -219,7 +219,7 @@ def test_a_vote_beyond_the_bounds_is_offered_and_marked(explore, page, expect):
     expect(explorer.choice("HandleVoteRequest")).to_contain_text("beyond Bounds")
     expect(explorer.choice("Lose")).not_to_contain_text("beyond")
     explorer.take("HandleVoteRequest", "HandleVoteResponse", "BecomeLeader", "SendAppendEntries")
-    expect(page.locator("#step-2")).to_contain_text("beyond Bounds: Cardinality(messages) <= MaxMessages")
+    expect(page.locator("#step-2")).to_contain_text("beyond Cardinality(messages) <= MaxMessages")
     expect(explorer.verdict).to_have_text("exploring")
 
 
@@ -330,3 +330,13 @@ def test_a_node_of_the_graph_says_what_it_replaces(explore, page, expect):
     explorer.button("Graph").click()
     page.locator("#graph .node").nth(1).click()
     expect(explorer.answer).to_contain_text("removed 2 later steps")
+
+
+def test_a_suite_opens_the_model_that_a_check_takes(monkeypatch):
+    def note_name(server):
+        names.append(server.explorer.answer("start", {})["run"]["name"])
+
+    names = []
+    monkeypatch.setattr("comitia.checker.interactive.server.ExplorerServer.serve_forever", note_name)
+    assert run("explore", "paxos").exit_code == 0
+    assert names == ["paxos/standard"]

@@ -179,3 +179,13 @@ def test_only_the_full_pass_mentions_a_proved_symmetry():
     checked = Checked("M.tla", "M.cfg", {}, ("Safe",), (), (), (), True, (), (), "3 nodes", symmetry_proved=("Node",))
     assert "  symmetry: proved for Node" in checked_lines(checked)
     assert not any("symmetry" in line for line in checked_lines(checked, is_short=True))
+
+
+def test_the_long_form_counts_each_sampled_configuration():
+    checked = Checked("M.tla", "M.cfg", {}, ("Safe",), (), (), (), True, (), ())
+    checked = replace(checked, sampled=("5 nodes", "5 nodes"), sampled_modules={"Detail": ("4 nodes",)})
+    assert list(checked_lines(checked))[:3] == [
+        "  only sampled: 5 nodes (2 configurations)",
+        "  only sampled, in Detail: 4 nodes",
+        "  sampled in all: 3 configurations",
+    ]
