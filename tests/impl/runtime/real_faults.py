@@ -6,7 +6,7 @@ from contextlib import ExitStack
 
 import comitia
 from comitia.impl.protocols import BYZANTINE
-from comitia.impl.runtime import NotLeader, connect, create_cluster
+from comitia.impl.runtime import NotLeader, ServiceError, connect, create_cluster
 from comitia.impl.runtime.traces.tracing import merge
 
 from ..service_commands import COMMAND
@@ -37,7 +37,10 @@ def check_service(protocol, seed, **options):
         A PBFT client asks all replicas, so its answer says nothing about one of them.
         """
         furthest = max(applied.copy().values(), default=0)
-        status = client.store.blocking(client.store._inner.client.status)(node.name, 2)
+        try:
+            status = client.store.blocking(client.store._inner.client.status)(node.name, 2)
+        except ServiceError as error:
+            raise OSError(error) from error
         applied[node.name] = status["applied"]
         # A stranded replica waits for a view change, which only the next fault brings.
         if status["applied"] < furthest - MAX_LAG and not status.get("stranded"):
