@@ -437,11 +437,13 @@ def validate(
     max_steps: int | None = None,
     waivers: Mapping[str, str] | None = None,
     draw: bool = False,
+    order: str | None = None,
 ) -> Validation:
     """Replay one recorded run against a specification, as `comitia validate` does. Errors are in the result.
 
     `trace` is a file, or a `TraceRecorder`. `waivers` maps each rule that the run may break to the reason. With
     `draw`, the result has the `page` of `--html`, and a notebook shows it. `accept` lists the accepted doubts.
+    `order` is "lines", or the field that holds the time of one clock.
     """
     from .conformance.batch import Judge
     from .conformance.recorded import judge_recorded
@@ -451,6 +453,7 @@ def validate(
     judge = Judge(os.fspath(spec), _optional_path(mapping), _folders(library), max_steps, strict)
     judge.accepted = read_labels(accept)
     judge.waivers = dict(waivers or {})
+    judge.order = order
     judge.reuses_bundled = True
     judge.diagram = DiagramOptions() if draw else None
     with isolated(), keeping_interrupts():
@@ -484,10 +487,12 @@ def linearize(
     strict: bool = False,
     accept: Iterable[str] = (),
     max_steps: int | None = None,
+    order: str | None = None,
 ) -> HistoryResult:
     """Check a history file for linearizability, as `comitia linearize` does. The result is truthy only if it is.
 
-    The values of `constants` are JSON data. Raise SpecError if the history, specification or mapping is invalid.
+    `order` is "lines", or the field that holds the time of one clock. The values of `constants` are JSON data.
+    Raise SpecError if the history, specification or mapping is invalid.
     """
     from .histories.checking import MAX_STEPS, HistoryChecker
 
@@ -497,6 +502,7 @@ def linearize(
     with isolated(), keeping_interrupts():
         checker = HistoryChecker(os.fspath(spec), file, folders, dict(constants or {}), independent, strict, limit)
         checker.accepted = read_labels(accept)
+        checker.order = order
         result = checker.check(Path(history))
     warn_of(result.history, result.decision.advice)
     return result

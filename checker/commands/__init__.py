@@ -9,7 +9,7 @@ These files are shared:
 - `conventions`, `help`: what every command gets without declaring it, such as `--json` and reports after an error.
 - `target_options`: TARGET and the options that change the model. A command receives them as `model`.
 - `verdict_options`, `ci_options`: `--stop-after`, `--strict` and the reports. A command receives them as `shared`.
-- `check_options`, `page_options`, `workers_option`, `expectation`: further groups of options.
+- `check_options`, `page_options`, `workers_option`, `order_option`, `expectation`: further groups of options.
 - `output`, `streams`: writing to files and to the standard streams.
 - `variants`, `variant_checks`: the series of checks that `sweep` and `kills` run.
 

@@ -19,12 +19,12 @@ from ..control.interrupts import Stopped
 from ..control.notices import warn, warn_of
 from ..histories.checking import MAX_STEPS, HistoryChecker
 from ..histories.page import history_data, unchecked_data
-from ..histories.siblings import SiblingWatch
 from ..report.styled import echo
 from ..results.decision import INCONCLUSIVE, by_option
 from ..results.outcome import Outcome
 from .ci_options import write_ci_reports
 from .conventions import OUT_OF_TIME, most_severe, print_command_hint
+from .order_option import order_option
 from .output import require_distinct, require_report, write_output
 from .page_options import html_option
 from .stale_page import clear_page
@@ -70,6 +70,7 @@ def _parse_constants(_context: click.Context, _option: click.Parameter, texts: S
     "--constant", "constants", multiple=True, callback=_parse_constants, metavar="NAME=JSON", help="Set a constant."
 )
 @click.option("--independent", is_flag=True, help="Each value is a pair [key value], and each key is its own object.")
+@order_option("the `index` of the entries, or else their `time`")
 @verdict_options()
 @click.option(
     "--max-steps",
@@ -89,6 +90,7 @@ def linearize(
     library: tuple[Path, ...],
     constants: dict[str, Any],
     independent: bool,
+    order: str | None,
     shared: VerdictOptions,
     max_steps: int,
     html_file: str | None,
@@ -110,16 +112,14 @@ def linearize(
     checker = HistoryChecker(target, mapping, library, constants, independent, shared.is_strict, max_steps)
     checker.accepted = shared.accepted
     checker.acceptance = by_option
+    checker.order = order
 
     checked: list[_Checked] = []
-    siblings = SiblingWatch() if len(histories) > 1 else None
     try:
         with shared.time_limit():
             for path in histories:
                 checked.append(
-                    _check_history(
-                        checker, path, siblings, draws=html_file is not None, is_quiet=not shared.prints_text
-                    )
+                    _check_history(checker, path, draws=html_file is not None, is_quiet=not shared.prints_text)
                 )
                 _drop_pages(checked)
     except Stopped as stop:
@@ -170,14 +170,10 @@ def _out_of_time(path: Path) -> _Checked:
     return _Checked(exit_codes.UNDECIDED, data, outcome, unchecked_data(str(path), INCONCLUSIVE, OUT_OF_TIME))
 
 
-def _check_history(
-    checker: HistoryChecker, path: Path, siblings: SiblingWatch | None, *, draws: bool, is_quiet: bool
-) -> _Checked:
+def _check_history(checker: HistoryChecker, path: Path, *, draws: bool, is_quiet: bool) -> _Checked:
     """Check one history, and print its report. An error affects only this history."""
     try:
         history = checker.read(path)
-        if siblings is not None:
-            history.warnings += siblings.doubts(history)
         result = checker.judge(history)
     except SpecError as error:
         return _report_error(path, error)

@@ -27,7 +27,6 @@ ORDER_LINES = {
     "logs": 'order = "nodes"',
     "lines": 'order = "file"',
     "skew": f"skew = {SKEW}",
-    "whole seconds": "skew = 1",
 }
 
 

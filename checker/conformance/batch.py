@@ -65,6 +65,8 @@ from .workers import follow_in_processes, validate_all
 
 MAX_PAGE_TRACES = 10
 """The number of traces that the HTML page shows. Failing ones come first."""
+GO_JOB_RUNS = "raftcheck/runs/seed-*.ndjson"
+"""The files in which a generated Go job records all nodes. The mappings of older jobs do not state that order."""
 CHOSEN_SPEC = "specification: {}, chosen because this is the log of another implementation"
 
 
@@ -112,6 +114,10 @@ class Judge:
     """Says how to accept a doubt for which a mapping has no key."""
     aliases: dict[Path, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
     """A run → further names by which a waiver's `runs` can match it, such as that of its test."""
+    order: str | None = field(default=None, kw_only=True)
+    """The value of `--order`."""
+    shared_files: set[Path] = field(default_factory=set, kw_only=True)
+    """The files that Comitia has given to all nodes to append to, so that their lines are in order."""
     reuses_bundled: bool = field(default=False, kw_only=True)
     """True to share the validators of bundled specifications with other judges; see `bundled_validators.py`."""
     _pages: Counter[int] = field(default_factory=Counter)
@@ -219,8 +225,14 @@ class Judge:
             path = self.mapping
             if path is None and module is not None:
                 path = mapping_beside(module)
-            self._mapping = Mapping() if path is None else read_mapping(path)
+            self._mapping = self._with_order(Mapping() if path is None else read_mapping(path))
         return self._mapping
+
+    def _with_order(self, mapping: Mapping) -> Mapping:
+        """Apply `--order`. Raises InputError if it does not fit."""
+        if not self.order or mapping.log is None:
+            return mapping
+        return replace(mapping, log=mapping.log.with_order(self.order))
 
     def _catch_errors(self, path: Path, validate: Callable[[Path], Judgement]) -> Judgement:
         """Call `validate`, and turn any error except one of I/O into a judgement."""
@@ -262,6 +274,8 @@ class Judge:
         # A trace names its module in its header, so it is read first. A log names none, and can be read only when
         # the module's actions are known.
         if log is None or log.format == "trace":
+            if self.order:
+                Log(format="trace").with_order(self.order)  # refuses a field
             run = Run(path, partial(read_batches, path, self._read_mapping(), "", (), strays))
             validator = self._validator(run.first.header.spec)
         else:
@@ -336,6 +350,8 @@ class Judge:
         return self._judgement(path, follow(lambda _: validator, traces))
 
     def _judgement(self, path: Path, result: Result) -> Judgement:
+        if (path in self.shared_files and path.is_file()) or Path(os.path.abspath(path)).match(GO_JOB_RUNS):
+            result = replace(result, trace=replace(result.trace, assumes_line_order=False))
         if result.excuses:
             result = result.with_excuses([Path(os.path.abspath(path)), *map(Path, self.aliases.get(path, ()))])
         if missing := self._missing_runs.get(path.absolute()):
@@ -394,14 +410,14 @@ class Judge:
         def load() -> Validator:
             validator = load_validator(module, self.mapping, self.max_steps, self.library)
             validator.hint_seconds = self.hint_seconds
-            mapping = with_configured_invariants(validator.module, validator.mapping)
+            mapping = self._with_order(with_configured_invariants(validator.module, validator.mapping))
             validator.mapping = replace(mapping.waiving(self.waivers), overrides=self.constants)
             return validator
 
         is_bundled = self.mapping is None and not self.library and module.resolve().is_relative_to(SPECS.resolve())
         if not (self.reuses_bundled and is_bundled):
             return load()
-        settings = module, self.max_steps, self.hint_seconds, tuple(self.waivers.items()), self.constants
+        settings = module, self.max_steps, self.hint_seconds, tuple(self.waivers.items()), self.constants, self.order
         return bundled_validators.kept(settings, load)
 
 

@@ -378,6 +378,7 @@ class _Recorded:
         item = self.item
         judge = _judge(item.config, _settings(item.config, item, item.path.parent))
         judge.aliases[self.path] = (item.name, getattr(item, "originalname", item.name))
+        judge.shared_files.add(self.path)
         return judge
 
     def validate(self) -> Judgement:

@@ -162,10 +162,8 @@ class Trace:
     has_log_per_node: bool = False
     lacks_order: bool = False
     """True if the run has several logs, and its mapping says nothing about the order between them."""
-    is_grouped: bool = False
-    """True if the events are taken in the order of their lines, and these list one node after another."""
-    has_lines_in_time_order: bool = False
-    """True if the run is one log, whose times never go back."""
+    assumes_line_order: bool = False
+    """True if the events, which may be of several nodes, are taken in the order of their lines without a statement."""
     settled: int | None = None
     """For a batch: the number of the run's first events that precede all events of later batches. None: all so far."""
     upcoming: tuple[tuple[int, ...], ...] = ()

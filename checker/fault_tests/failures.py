@@ -137,5 +137,4 @@ def moment_text(path: Path, seconds: float) -> str:
 def _check(history: History, spec: str) -> tuple[HistoryChecker, HistoryResult]:
     with isolated():
         checker = HistoryChecker(spec)
-        checker.accepted = ("order time",)  # A recorder writes its lines in order, even while its clock stands still.
         return checker, replace(checker.judge(history), history=HISTORY)

@@ -30,6 +30,7 @@ from . import zones
 from .effects import Effects
 from .history import History, Operation, read_history
 from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
+from .ordering import UNSTATED
 from .pruning import is_prunable, merge_unseen_writes, unseen_writes
 from .result import EXIT_CODES, LINEARIZABLE, MAX_STATES_SHOWN, NOT_LINEARIZABLE, HistoryResult
 from .search import Call, Outcome, Search
@@ -47,8 +48,6 @@ MERGED_STEPS = 50_000
 """After its first turn, an undecided key gets one search of this length with merged writes (`pruning.py`)."""
 EXPLAINING_STEPS = 5
 """If `zones.py` has refuted a key, the search gets this many steps for each call, to find all possible states."""
-ANY_ORDER_STEPS = 100_000
-"""If the order is in doubt, the searches for a violation that holds in any order get this many steps together."""
 
 ObjectCalls = list[tuple[Operation, Call]]
 """The operations on one object, each with the call that the search sees."""
@@ -80,13 +79,15 @@ class HistoryChecker:
         self.accepted: tuple[str, ...] = ()
         """The labels of the doubts and the advice that the user accepts."""
         self.acceptance: Acceptance = by_argument
+        self.order: str | None = None
+        """LINES, or the field that holds the time. It overrides the order that the mapping or a history states."""
 
     def check(self, path: Path) -> HistoryResult:
         return self.judge(self.read(path))
 
     def read(self, path: Path) -> History:
         with gc_paused():
-            return read_history(path, has_key_pairs=self._has_key_pairs)
+            return read_history(path, has_key_pairs=self._has_key_pairs, order=self.order or self.rules.order)
 
     def judge(self, history: History) -> HistoryResult:
         started = time.perf_counter()
@@ -107,70 +108,15 @@ class HistoryChecker:
             warnings=(*history.warnings, *unused_for_histories(self.rules.mapping)),
             steps=0,
             seconds=0.0,
+            order=history.order,
         )
         with prepared_interpreter():
-            result = self._search_in_own_order(history, result)
-            if result and not result.withholds_violation:
-                doubts = (*self._unanswered_reads(history), *self._refuted_rivals(history, result))
+            result = self._search(history, result)
+            if result:
+                doubts = (*self._unanswered_reads(history), *self._order_doubts(history, result))
                 result = replace(result, warnings=(*result.warnings, *doubts))
         result = self._decided(result)
         return replace(result, seconds=round(time.perf_counter() - started, 6))
-
-    def _search_in_own_order(self, history: History, result: HistoryResult) -> HistoryResult:
-        """Search, but report no violation that a doubtful order may cause. Accepting the doubt shows it."""
-        doubt = history.order_doubt
-        if doubt is None:
-            return self._search_with_rivals(history, result)
-        certain = replace(result, warnings=tuple(warning for warning in result.warnings if warning is not doubt))
-        uses = {(self._object(operation), history.piece(operation)) for operation in history.operations}
-        if history.joints and len(uses) == len({key for key, _ in uses}):  # no two files share an object
-            return self._search(history, certain)
-
-        searched = self._search(history, result)
-        if searched.operation is None or doubt.label in self.accepted:
-            return searched
-        if (refuted := self._refute_in_any_order(history, certain, searched.operation["position"])) is not None:
-            return refuted
-        text = f"in the order of its lines, the history is {searched.verdict} (line {searched.operation['end_line']})"
-        warnings = (*result.warnings, Notice(WarningKind.ORDER, text, "time"))
-        return replace(result, warnings=warnings, steps=searched.steps, withholds_violation=True)
-
-    def _search_with_rivals(self, history: History, result: HistoryResult) -> HistoryResult:
-        """Search, but withhold a violation that another likely order may not have, unless that doubt is accepted."""
-        searched = self._search(history, result)
-        for rival, reordered in history.rivals:
-            if searched.operation is None or not rival.excuses:
-                continue
-            text = f"sorted by its times, the history is {searched.verdict} (line {searched.operation['end_line']})"
-            doubt = Notice(WarningKind.ORDER, text, "time", cure=rival.cure)
-            if doubt.label in self.accepted or (other := self._search(reordered, result)).operation is not None:
-                continue
-            doubt = doubt.reworded(f"{text}, but {rival.description}, it is {other.verdict}")
-            return replace(result, warnings=(*result.warnings, doubt), steps=searched.steps, withholds_violation=True)
-        return searched
-
-    def _refute_in_any_order(self, history: History, result: HistoryResult, suspect: int) -> HistoryResult | None:
-        """Look for a piece that is not linearizable, even if each other call may take effect at any time, or never.
-
-        The search begins with the piece of the call at the position `suspect`, on the object of that call.
-        """
-        effects = Effects(self._module, self.rules, history, self._constants)
-        result = replace(result, warnings=(*result.warnings, *effects.warnings))
-        objects = self._calls_by_key(history, effects)
-        operations = [operation for pairs in objects.values() for operation, _ in pairs]
-        operations.sort(key=lambda operation: operation.called != suspect)
-        budget = min(self._max_steps, ANY_ORDER_STEPS)
-        for key, piece in dict.fromkeys((self._object(one), history.piece(one)) for one in operations):
-            pairs = [(one, call if history.piece(one) == piece else _floating(call)) for one, call in objects[key]]
-            pairs = self._pruned(pairs, effects)
-            limit = min(budget, TURN_STEPS + EXPLAINING_STEPS * len(pairs))
-            outcome = Search([call for _, call in pairs], effects.initial, effects.step, is_frugal=True).run(limit)
-            if outcome.is_linearizable is False:
-                return self._explain(replace(result, steps=outcome.steps), history, pairs, outcome, effects)
-            budget -= outcome.steps + len(objects[key])
-            if budget <= 0:
-                break
-        return None
 
     def _unanswered_reads(self, history: History) -> Iterator[Notice]:
         """Yield a doubt if the mapping checks outputs, but none of them depends on a write.
@@ -202,13 +148,15 @@ class HistoryChecker:
         text = f"{text if answered else 'no read was answered'}, so a store that loses every write would pass too"
         yield Notice(WarningKind.EMPTY, text, "reads", cure="Let the clients read, and find out why calls fail.")
 
-    def _refuted_rivals(self, history: History, result: HistoryResult) -> Iterator[Notice]:
-        """Yield a doubt for each other order that the entries suggest, unless the history is linearizable in it too."""
-        for rival, reordered in history.rivals:
-            if not (other := self._search(reordered, replace(result, warnings=()))):
-                place = "" if other.operation is None else f" (line {other.operation['end_line']})"
-                text = f"{rival.description}, the history is {other.verdict}{place}"
-                yield Notice(WarningKind.ORDER, text, "time", cure=rival.cure)
+    def _order_doubts(self, history: History, result: HistoryResult) -> Iterator[Notice]:
+        """Yield a doubt if a pass rests on an order that is not stated, or on calls of one client that overlap."""
+        if history.order is None:
+            yield UNSTATED
+        if history.strict is not None and not (strict := self._search(history.strict, replace(result, warnings=()))):
+            place = "" if strict.operation is None else f" (line {strict.operation['end_line']})"
+            text = f"if each client's calls keep their order where their times are equal, it is {strict.verdict}{place}"
+            cure = "Log finer times. If all clients append to this file, add `--order lines`."
+            yield Notice(WarningKind.ORDER, text, "time", cure=cure)
 
     def _decided(self, result: HistoryResult) -> HistoryResult:
         decision = decide(EXIT_CODES[result.verdict], result.warnings, self.accepted, is_strict=self._is_strict)
@@ -366,8 +314,6 @@ class HistoryChecker:
         earlier = [(operation, call) for operation, call in pairs if operation.called < (stuck.returned or 0)]
         unknown = [(operation, call.effect) for operation, call in earlier if call.returned is None]
         hints = [*effects.inputs_outside_constants(stuck), *effects.outputs_outside_constants(unknown, outcome.states)]
-        if history.is_sorted:
-            hints.append("the entries were sorted by their times; if the clients' clocks differ, leave the times out")
 
         def search(calls: list[Call]) -> Search:
             unseen = unseen_writes(calls, effects) if self._is_prunable else ()
@@ -384,10 +330,6 @@ class HistoryChecker:
             given=len(part.given),
             is_minimal=part.is_minimal,
         )
-
-
-def _floating(call: Call) -> Call:
-    return Call(call.effect, called=-1, returned=None)
 
 
 def _without_repeated_forms(history: History, accepted: set[str]) -> list[Operation]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import sys
-from bisect import bisect
 from collections import Counter
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -15,9 +14,10 @@ from ...model.files import MAX_FILE_BYTES
 from ...model.source import Source, Span
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.logs.files import Recording, cut_line, read_recording
+from ..conformance.logs.table import LINES
 from .faults import Fault, faults_text, read_faults
 from .formats import TYPES, Entry, is_nemesis, line_place, read_entries
-from .ordering import Rival, index_gaps, orders_by_time, states_order
+from .ordering import index_gaps, orders_by_time, own_order
 from .recorder import NEMESIS
 from .values import canonical
 from .wording import name_text
@@ -58,22 +58,14 @@ class History:
     """The last line of a text log, if it has no newline and ends in a value that may be truncated."""
     entries: list[Entry] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
-    rivals: tuple[tuple[Rival, History], ...] = ()
-    """The other orders that the entries suggest, each with the same calls in that order."""
-    is_sorted: bool = False
-    """True if the times have changed the order of the lines."""
-    order_doubt: Notice | None = None
-    """Why the order of the lines, which the operations have, may not be the real one."""
-    joints: tuple[int, ...] = ()
-    """If that doubt is only about how joined files interleave: the position at which each file ends."""
+    order: str | None = None
+    """The order that is stated: LINES or a field. If it is None, that of the lines is assumed."""
+    strict: History | None = None
+    """The same calls in the strict order (see `ordering.py`), if that differs."""
 
     @property
     def has_success(self) -> bool:
         return any(operation.outcome == "ok" for operation in self.operations)
-
-    def piece(self, operation: Operation) -> int:
-        """Identify the calls whose order with `operation` is known despite `order_doubt`: its file, or itself."""
-        return bisect(self.joints, operation.called) if self.joints else operation.called
 
     def place(self, line: int) -> Span:
         return line_place(self.source, line)
@@ -97,9 +89,10 @@ class History:
         return ", ".join(filter(None, parts))
 
 
-def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
+def read_history(path: Path, *, has_key_pairs: bool = False, order: str | None = None) -> History:
     """Read the history at `path`. With `has_key_pairs`, each value is `[key value]`, as in `jepsen.independent`.
 
+    `order` is LINES or the field that holds the time. It overrides the order that the entries state.
     Raises InputError if the file cannot be read, and TraceError if it is malformed.
     """
     recording = read_recording(path, MAX_FILE_BYTES)
@@ -121,15 +114,15 @@ def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
         history.doubtful_line = recording.last_line
         text = f"line {recording.last_line} has no newline, so its value may be truncated"
         history.warnings.append(Notice(WarningKind.RECORDING, text, "last line"))
-    history.warnings += index_gaps(recording.source, entries)
 
-    orders = orders_by_time(entries)
-    history.warnings += orders.doubts
-    rivals = tuple((rival, _reordered(history, rival.order)) for rival in orders.rivals)
-    if orders.order is None:
-        doubt = orders.doubts[0] if orders.doubts and not states_order(entries) else None
-        return replace(history, rivals=rivals, order_doubt=doubt, joints=orders.joints)
-    return replace(_reordered(history, orders.order), rivals=rivals, is_sorted=True)
+    history.order = order or own_order(entries)
+    if history.order is None or history.order == LINES:
+        history.warnings += index_gaps(recording.source, entries)
+        return history
+    overlapping, strict = orders_by_time(recording.source, entries, history.order)
+    return replace(
+        _reordered(history, overlapping), strict=None if strict == overlapping else _reordered(history, strict)
+    )
 
 
 def _whole_entries(recording: Recording, history: History) -> list[Entry]:

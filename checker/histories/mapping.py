@@ -43,6 +43,8 @@ class HistoryMapping:
     """Constant → parameter names. The constant is the set of all values that the history gives to these parameters."""
     concatenating: list[str]
     """The functions whose inputs the specification concatenates, so that values of their type cannot be opaque."""
+    order: str | None
+    """`lines`, or the field that holds the time."""
 
 
 def find_specification(target: str, mapping: Path | None) -> tuple[Path, Path]:
@@ -86,6 +88,7 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
         is_independent=table["independent"],
         collected=collected,
         concatenating=concatenating,
+        order=table["order"],
     )
 
 
@@ -111,12 +114,15 @@ def _reject_unsupported(mapping: Mapping) -> None:
 def _history_table(mapping: Mapping) -> dict[str, Any]:
     """Return the `[history]` table with its defaults."""
     table: dict[str, Any] = {"nil": None, "opaque": False, "independent": False, "constants": {}, "concatenate": []}
+    table["order"] = None
     for key in mapping.history.keys() - table.keys():
         raise MappingError(f"[history] has an unknown key `{key}`", mapping.place(key), expected=", ".join(table))
     table |= mapping.history
     for key in ("opaque", "independent"):
         if not isinstance(table[key], bool):
             raise MappingError(f"`{key}` is malformed", mapping.place(key), expected="true or false")
+    if table["order"] is not None and not (isinstance(table["order"], str) and table["order"]):
+        raise MappingError("`order` is malformed", mapping.place("order"), expected='"lines", or the name of a field')
     return table
 
 

@@ -22,6 +22,7 @@ class Recorder:
         self._lock = threading.RLock()
         self._pending: dict[str, Invocation] = {}
         self._is_closed = False
+        self._index = 0
 
     def invoke(self, client: str, node: str, f: str, value: object = None, key: str | None = None) -> Invocation:
         """Record a call before it is sent. A client makes one call at a time."""
@@ -62,6 +63,8 @@ class Recorder:
     def _write(self, entry: dict[str, Any]) -> None:
         with self._lock:
             if not self._is_closed:
-                line = json.dumps(entry | {"seconds": round(self._clock(), 6)}, allow_nan=False)
+                # The index states the order of the lines, which holds even while a virtual clock stands still.
+                line = json.dumps(entry | {"seconds": round(self._clock(), 6), "index": self._index}, allow_nan=False)
+                self._index += 1
                 self._file.write(line.encode() + b"\n")
                 self._file.flush()

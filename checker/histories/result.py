@@ -8,7 +8,10 @@ from typing import Any, Literal
 
 from ...model import exit_codes
 from ...model.warning_kinds import Notice
+from ..conformance.logs.table import LINES
 from ..results.decision import INCONCLUSIVE, Decision
+from ..results.escaping import printable
+from .ordering import HOW_TO_STATE
 from .wording import MAX_VALUE_CHARACTERS, call_text, shortened, value_text
 
 MAX_STATES_SHOWN = 5
@@ -53,8 +56,8 @@ class HistoryResult:
     """True if `states` has a single possible state, and others were not looked for."""
     search_reason: str | None = field(default=None, kw_only=True)
     """Why a key whose search has reached the limit needed one, although the object is built in."""
-    withholds_violation: bool = field(default=False, kw_only=True)
-    """True if the history is not linearizable in an order that is in doubt."""
+    order: str | None = field(default=None, kw_only=True)
+    """The order that is stated, as in `History`."""
 
     @property
     def exit_code(self) -> int:
@@ -92,10 +95,7 @@ def _report(result: HistoryResult) -> Iterator[str]:
     if result.decision.verdict is not None:
         yield f"{result.history}: {result.decision.summary}"
         yield from (f"  {line}" for line in result.explanation)
-        if result.withholds_violation:
-            yield f"  If that is the real order, accept the doubt to see the violation ({counts})."
-        else:
-            yield f"  An order of the calls explains what was checked ({counts})."
+        yield f"  An order of the calls explains what was checked ({counts})."
         return
     if result.operation is None:
         limit = f" after {result.steps:,} steps; raise --max-steps" if result.verdict == INCONCLUSIVE else ""
@@ -120,6 +120,11 @@ def _report(result: HistoryResult) -> Iterator[str]:
     yield from (f"    {shortened(state, 2 * MAX_VALUE_CHARACTERS)}" for state in result.states[:MAX_STATES_SHOWN])
     if len(result.states) > MAX_STATES_SHOWN:
         yield "    and others"
+    if result.order is None:
+        yield "\n  This assumes that the lines are in their true order, which nothing states."
+        yield f"  {HOW_TO_STATE}"
+    elif result.order != LINES:
+        yield f"\n  This takes `{printable(result.order)}` for the time of one clock. Otherwise, add `--order lines`."
 
 
 def _title(operation: dict[str, Any]) -> str:

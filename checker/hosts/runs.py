@@ -97,6 +97,7 @@ class Runner:
             findings.append(Finding(*record.failure))
         # `times` has an entry for each line of the trace, so it is empty if there is no trace.
         if self.judge is not None and record.times:
+            self.judge.shared_files.add(self.folder / TRACE)
             with isolated():
                 judgement = self.judge(self.folder / TRACE)
             prefix = f"{self.folder}{os.sep}"
@@ -165,6 +166,7 @@ class Runner:
         finding = run.finding
         is_about_states = finding is not None and finding.rule in map(_name, self.invariants)
         if self.judge is not None and run.record.times and not is_about_states:
+            self.judge.shared_files.add(folder / TRACE)
             page = replace(self.judge, diagram=DiagramOptions(), hint_seconds=0)(folder / TRACE).page
             if page is not None and finding is not None and page["outcome"] != "fail":
                 # The trace does not show everything that is checked, such as the answers.

@@ -98,6 +98,7 @@ def _judge_log(settings: Processes, run: Run, judge: Judge, result: RunResult) -
         result.gaps.append(Finding(TOO_LITTLE, problem))
         return
 
+    judge.shared_files.add(run.folder / TRACE)
     with isolated():
         judgement = judge(log)
     result.exercised = judgement.exercised

@@ -287,7 +287,7 @@ def _history(inputs: Inputs, clients: int, keys: int = 1, *, is_stale: bool = Fa
         read = random.choice([entry for entry in returns[len(returns) // 2 :] if entry["f"] == "read"])
         writes = (entry for entry in returns if entry["f"] == "write" and entry.get("key") == read.get("key"))
         read["value"] = next(writes)["value"]
-    inputs.write_lines("history.ndjson", entries)
+    inputs.write_lines("history.ndjson", (entry | {"index": index} for index, entry in enumerate(entries)))
     traits = [f"{clients} clients", f"{keys} keys" * (keys > 1), "few values" * bool(more), "a stale read" * is_stale]
     name = ", ".join(filter(None, ["linearize", *traits]))
     return [Step(name, "comitia linearize history.ndjson --spec register", int(is_stale), "porcupine history.ndjson")]

@@ -111,8 +111,8 @@ def _own_pbft(events: int, file: TextIO) -> None:
                     yield "executed", nodes, ballot
 
     lines = ({"event": name, "node": node, **fields} for name, senders, fields in steps() for node in senders)
-    for line in islice(lines, events):
-        print(json.dumps(line), file=file)
+    for number, line in enumerate(islice(lines, events)):
+        print(json.dumps(line | {"comitia_seq": number}), file=file)
 
 
 STORE = r"""---- MODULE Store ----
@@ -131,6 +131,7 @@ TypeOK == s.orders \in Seq(Nat) /\ \A key \in DOMAIN s.table : s.table[key] \in 
 STORE_MAPPING = """unobserved = ["s"]
 invariants = ["TypeOK"]
 [log]
+order = "file"
 [events]
 put = "Put"
 order = "Order"

@@ -32,8 +32,10 @@ IsFree == holder = ""
 ====
 """
 TOP = 'unobserved = ["holder", "uses"]\nat_end = ["IsFree"]'
-LOGFMT = 'format = "logfmt"\nignore = []'
+IN_ORDER = 'order = "file"'
+LOGFMT = f'{IN_ORDER}\nformat = "logfmt"\nignore = []'
 FOLDER = 'run = "folder"\nfiles = "*.log"'
+TIMED = f'{FOLDER}\ntime = "ts"'
 
 
 def log(script):
@@ -47,7 +49,7 @@ class Case(NamedTuple):
 
     label: str | None
     files: dict[str, str]
-    log: str = ""
+    log: str = IN_ORDER
     top: str = TOP
     run: str = "run"
     is_advice: bool = False
@@ -76,18 +78,19 @@ LOGS = {
     "renamed event": Case("left_out event acquire", {"run": log("take a; acquire b; give a")}),
     "lost name": Case("left_out lines like take", {"run": GOOD + '{"n": "a", "ts": 2}\n'}),
     "torn line": Case("left_out torn lines", {"run": '{"n": "b", "eve\n' + GOOD}),
-    "empty log": Case("left_out node y", {"run/x.log": GOOD, "run/y.log": ""}, FOLDER),
-    "unread log": Case("left_out file y.out", {"run/x.log": GOOD, "run/y.out": GOOD}, FOLDER),
+    "empty log": Case("left_out node y", {"run/x.log": GOOD, "run/y.log": ""}, TIMED),
+    "unread log": Case("left_out file y.out", {"run/x.log": GOOD, "run/y.out": GOOD}, TIMED),
     "missing log": Case("left_out node b", {"run/a.log": A}, FOLDER, f'{TOP}\nnode_is = "n"'),
-    "missing run": Case("left_out run 2", {"run/1/x.log": GOOD, "run/2/stderr": ""}, FOLDER),
+    "missing run": Case("left_out run 2", {"run/1/x.log": GOOD, "run/2/stderr": ""}, TIMED),
     "variable": Case("left_out variable uses", {"run": GOOD}, top='unobserved = ["holder"]'),
     "early end": Case("empty IsFree", {"run": log("take a; give a; take b")}),
     "no order": Case("order logs", {"run/a.log": A, "run/b.log": B}, FOLDER),
     "skew": Case("order skew", {"run/a.log": A, "run/b.log": B}, f'{FOLDER}\ntime = "ts"'),
     "skew in one file": Case("order skew", {"run": A + B}, 'time = "ts"'),
-    "grouped by node": Case("order lines", {"run": A + B}),
+    "no statement": Case("order lines", {"run": A + B}, ""),
+    "one node": Case(None, {"run": A}, ""),
     "whole seconds in one file": Case(
-        "order lines", {"run": log("take a 1; give a 1; take b 1; give b 1")}, 'time = "ts"'
+        "order whole seconds", {"run": log("take a 1; give a 1; take b 1; give b 1")}, 'time = "ts"'
     ),
     "whole seconds": Case(
         "order whole seconds",
@@ -120,17 +123,13 @@ HISTORIES = {
     "an open call": Case(None, {"run": history(f"{WRITE}; {READ}; p invoke write 2 5")}),
     "joined files": Case(None, {"run": history(f"{READ}; {WRITE}")}),
     "no answered read": Case("empty reads", {"run": history(f"{WRITE}; q invoke read null 3; q fail read null 4")}),
-    "index against time": Case("order time", {"run": history(f"{STALE_READ}; {WRITE}; {LATE_READ}", index=range(6))}),
     "a client's own instant": Case(
         "order time",
         {"run": history(f"q invoke write 2 9; {WRITE}; p invoke read null 2; p ok read null 2; {LATE_READ}")},
     ),
-    "a shared file and two clocks": Case(
-        "order time",
-        {"run": history(f"p invoke write 1 5; p ok write 1 6; {STALE_READ}; p invoke read null 7; p ok read 1 8")},
-    ),
-    "joined files without times": Case("order time", {"run": history(f"{WRITE}; {WRITE}; {READ}; {READ}", "size")}),
-    "an unknown name of the time": Case("order time", {"run": history(f"{STALE_READ}; {WRITE}; {LATE_READ}", "ts")}),
+    "no statement": Case("order lines", {"run": history(f"{WRITE}; {READ}", "ts")}),
+    "one process for all clients": Case("order lines", {"run": history(f"{WRITE}; {READ}".replace("q", "p"), "ts")}),
+    "index against time": Case(None, {"run": history(f"{WRITE}; {READ}", time=[3, 4, 1, 2], index=range(4))}),
     "cut last line": Case("recording last line", {"run": history(f"{WRITE}; {READ}") + '{"pro'}, is_advice=True),
     "missing entries": Case("left_out entries", {"run": history(f"{WRITE}; {READ}", index=[0, 1, 4, 5])}),
 }
@@ -207,7 +206,7 @@ def test_pytest_gives_each_log_the_same_outcome(pytester, monkeypatch):
                 f'@pytest.mark.comitia("{number}/run", {settings})\ndef test_{number}_{mode}(comitia_trace): ...'
             )
             expected[f"test_{number}_{mode}"] = verdict
-            if "run" in case.files:
+            if "run" in case.files and case.label != "order lines":  # The fixture's own file is in order.
                 body = f'shutil.copy("{number}/run", comitia_run.path)'
                 tests.append(f"@pytest.mark.comitia({settings})\ndef test_own_{number}_{mode}(comitia_run): {body}")
                 expected[f"test_own_{number}_{mode}"] = verdict
@@ -222,6 +221,13 @@ def test_pytest_gives_each_log_the_same_outcome(pytester, monkeypatch):
             assert found[name] == "warnings" or ": inconclusive (" in report.longreprtext
         found.setdefault(name, "pass")
     assert found == expected
+
+
+def test_the_file_of_the_pytest_fixture_needs_no_statement_of_order(pytester):
+    LOGS["no statement"].write()
+    marker = '@pytest.mark.comitia(spec="Lock.tla", strict=True)'
+    pytester.makepyfile(f'import pytest, shutil\n{marker}\ndef test(comitia_run): shutil.copy("run", comitia_run.path)')
+    pytester.inline_run().assertoutcome(passed=1)
 
 
 @pytest.mark.parametrize("name", [name for name, case in LOGS.items() if case.label and not case.is_advice])
@@ -257,86 +263,61 @@ def test_the_line_to_paste_hides_nothing_and_breaks_nothing():
 
 
 @pytest.mark.parametrize(
-    "form",
+    ("lines", "unstated", "by_lines", "by_time"),
     [
-        "2026-05-01 12:00:0{0},250 INFO {{{1}}}",
-        "a-1  | 2026-05-01T12:00:0{0}.123456789Z {{{1}}}",
-        '{{"timeMillis": 178000000{0}000, {1}}}',
-        '{{"@t": "2026-05-01T14:00:0{0}+02:00", {1}}}',
-        '{{"ts": {0}.5, {1}}}',
-        '{{"ts": "178000000{0}.5", {1}}}',
-        '{{"logged_at": "2026-05-01T12:00:0{0}Z", {1}}}',
-        '{{"instant": {{"epochSecond": 178000000{0}, "nanoOfSecond": 5}}, {1}}}',
-        '{{"record": {{"time": {{"timestamp": 178000000{0}.5}}}}, {1}}}',
-        "178000000{0}.5 {{{1}}}",
-        "178000000{0}500000000 {{{1}}}",
-        '2026-05-01T12:00:0{0}.5Z {{"at": "hall", {1}}}',
+        (A + B, 3, 0, 1),
+        (log("take a 1.1; take b 1.3; give a 1.2; give b 1.4"), 1, 1, 0),
+        (log("take a 1.1; take b 1.2; give a 1.2; give b 1.4"), 1, 1, 0),
     ],
+    ids=["joined", "late line", "equal times"],
 )
-def test_a_time_that_the_mapping_does_not_name_casts_a_doubt_if_it_contradicts_the_lines(form):
-    events = [f'"event": "{event}", "n": "{node}"' for node in "aba" for event in ("take", "give")]
-    for seconds, doubts in (("142356", ("order lines",)), ("1423", ("order lines",)), ("123456", ())):
-        Case(None, {"run": "".join(form.format(*line) + "\n" for line in zip(seconds, events, strict=False))}).write()
-        assert comitia.validate("run", "Lock.tla").doubts == doubts
-
-
-def test_the_line_that_accepts_whole_seconds_in_one_file_hides_no_race():
-    Case(None, {"run": log("take a 1; give a 1; take b 1; give b 1")}, 'time = "ts"').write()
-    assert 'of the mapping: order = "file"' in comitia.validate("run", "Lock.tla").report
-    files = {
-        "run": log("take a 1; give a 1; take b 1; give b 1"),
-        "race": log("take a 1; take b 1; give a 1; give b 1"),
-    }
-    Case(None, files, 'time = "ts"\norder = "file"').write()
-    assert [comitia.validate(name, "Lock.tla").exit_code for name in files] == [0, 1]
-
-
-def test_the_jitter_of_a_shared_file_is_no_doubt():
-    Case(None, {"run": log("take a 1.1; give a 1.3; take b 1.2; give b 1.4; take a 1.5; give a 1.6")}).write()
-    assert comitia.validate("run", "Lock.tla", strict=True)
+def test_a_log_is_judged_in_the_order_that_is_stated(lines, unstated, by_lines, by_time):
+    Case(None, {"run": lines}, "").write()
+    for order, code in ((None, unstated), ("lines", by_lines), ("ts", by_time)):
+        result = invoke("validate", "run", "--spec", "Lock.tla", *(["--order", order] if order else []))
+        assert result.exit_code == comitia.validate("run", "Lock.tla", order=order).exit_code == code
+        assert ("add `--order lines`" in result.stdout) == (order is None)
 
 
 @pytest.mark.parametrize(
-    ("clock", "times", "doubts"),
+    ("name", "numbers", "code"),
     [
-        ("time_ns", [3, 4, 1, 2], ("order time",)),
-        ("time", [1780000003, 1780000004, 1780000001000, 1780000002000], ("order time",)),
-        ("time", [1780000002, 1780000002, 1780000001, 1780000002], ("order time",)),
-        ("time", [1780000001000, 1780000004000, 1780000002000, 1780000003000], ()),
+        ("run", [1, 2, 3, 4], 0),
+        ("run", [1, 2, 1, 2], 3),
+        ("run", [1, 2, 3, None], 3),
+        ("raftcheck/runs/seed-7.ndjson", [None] * 4, 0),
     ],
-    ids=["another name", "two units", "whole seconds", "milliseconds"],
+    ids=["one recorder", "two recorders", "another writer", "the Go job of 0.10.0"],
 )
-def test_times_that_cannot_order_joined_histories_cast_a_doubt(clock, times, doubts):
-    Path("run").write_text(history(f"{STALE_READ}; {WRITE}", clock, **{clock: times}))
-    assert comitia.linearize("run", "register", accept=["empty reads"]).doubts == doubts
+def test_a_recorder_states_the_order_of_its_lines(name, numbers, code):
+    lines = (json.loads(line) | {"comitia_seq": n} for line, n in zip(GOOD.splitlines(), numbers, strict=True))
+    Case(None, {name: "".join(f"{json.dumps(line)}\n" for line in lines)}, "").write()
+    assert comitia.validate(name, "Lock.tla").exit_code == code
 
 
-def test_a_refused_history_that_was_sorted_is_named_as_such():
-    Path("run").write_text(history(f"{STALE_READ}; {WRITE}"))
-    assert "sorted by their times" in str(comitia.linearize("run", "register").warnings[0])
+def test_the_lines_do_not_order_the_logs_of_a_folder():
+    LOGS["no order"].write()
+    assert "does not order the logs of a folder" in comitia.validate("run", "Lock.tla", order="lines").report
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
-    ("script", "clock"),
+    ("script", "unstated", "by_lines", "by_time"),
     [
-        (f"{READ}; {READ}; {WRITE}; {WRITE}", "size"),
-        (f"{READ}; {WRITE}", "ts"),
-        (f"{READ}; {WRITE}".replace("q", "p"), "time"),
+        (f"{STALE_READ}; {WRITE}; {LATE_READ}", 3, 0, 1),
+        (f"{READ}; {WRITE}", 1, 1, 0),
+        (f"{WRITE}; q invoke read null 2; q ok read null 3; {LATE_READ}", 1, 1, 0),
     ],
-    ids=["no times", "another name", "one process for all clients"],
+    ids=["joined and stale", "joined and correct", "equal times"],
 )
-def test_a_violation_in_a_doubtful_order_is_inconclusive_and_never_passes(script, clock):
-    Path("run").write_text(history(script, clock))
-    result = comitia.linearize("run", "register")
-    assert (result.verdict, result.doubts) == ("inconclusive", ("order time",))
-    assert "not linearizable (line 2)" in result.report and "not linearizable (line 2)" in str(result.data()["doubts"])
-    for options, code in [((), 3), (("--strict",), 1), (("--accept", "order time"), 1)]:
-        assert invoke("linearize", "run", "--spec", "register", *options).exit_code == code
-    assert comitia.linearize("run", "register", accept=["order time"]).verdict == "not linearizable"
-
-    Path("run").write_text(history(script, clock, index=range(8)))
-    assert comitia.linearize("run", "register").verdict == "not linearizable"
+def test_a_history_is_judged_in_the_order_that_is_stated(script, unstated, by_lines, by_time):
+    Path("run").write_text(history(script, "ts"))
+    for order, code in ((None, unstated), ("lines", by_lines), ("ts", by_time)):
+        result = invoke("linearize", "run", "--spec", "register", *(["--order", order] if order else []))
+        assert result.exit_code == comitia.linearize("run", "register", order=order).exit_code == code
+        assert ("`--order FIELD`" in result.stdout) == (order is None)
+    mapping = (Path(__file__).parents[2] / "specs/objects/Register.history.toml").read_text()
+    Path("own.toml").write_text(mapping.replace("[history]", '[history]\norder = "ts"'))
+    assert comitia.linearize("run", "register", mapping="own.toml").exit_code == by_time
 
 
 def test_the_page_of_a_job_that_misses_a_requirement_is_not_green():
@@ -359,11 +340,6 @@ def test_the_times_of_joined_histories_show_a_stale_read(clock):
     Path("run").write_text(history(f"{STALE_READ}; {WRITE}", clock))
     result = comitia.linearize("run", "register")
     assert result.verdict == "not linearizable" and result.operation["end_line"] == 2
-
-
-def test_calls_that_touch_at_one_instant_overlap_in_a_joined_history():
-    Path("run").write_text(history(f"r invoke write 2 9; {WRITE}; q invoke read null 2; q ok read null 3; {LATE_READ}"))
-    assert comitia.linearize("run", "register", strict=True)
 
 
 def test_a_cluster_gives_the_same_outcome():
@@ -471,7 +447,7 @@ EVENTS = [
 
 def raft(lines, write=json.dumps, spec="raft"):
     Path("run").write_text("".join(f"{write(line)}\n" for line in lines))
-    return comitia.validate("run", spec, strict=True)
+    return comitia.validate("run", spec, strict=True, order="lines")
 
 
 def test_null_fields_leave_a_raft_log_unchanged():
@@ -510,4 +486,4 @@ def test_only_a_read_of_a_written_key_tests_a_store(tmp_path, key, output, doubt
         {"process": 0, "type": "ok", "f": "read", "key": key, "value": output},
     ]
     (tmp_path / "history.jsonl").write_text("".join(f"{json.dumps(entry)}\n" for entry in entries))
-    assert comitia.linearize(tmp_path / "history.jsonl", "kv").doubts == doubts
+    assert comitia.linearize(tmp_path / "history.jsonl", "kv", order="lines").doubts == doubts

@@ -158,7 +158,7 @@ def test_only_a_run_without_faulty_replicas_is_told_to_list_twins(judge, faulty)
 def test_nobody_is_advised_to_ignore_a_torn_line(tmp_path):
     path = written(tmp_path / "run.ndjson", log(FIRST))
     path.write_text(path.read_text().replace("\n", '\n{"event": "prep\n', 1))
-    result = Judge(SPEC)(path)
+    result = Judge(SPEC, order="lines")(path)
     assert result.exit_code == 2 and "truncated event" in result.text and "`ignore`" not in result.text
 
 
@@ -185,7 +185,7 @@ def test_an_edited_copy_passes_although_a_later_situation_does_not_fit_it(tmp_pa
     module = tmp_path / "PBFTGeneral.tla"
     module.write_text((SPECS / f"{SPEC}.tla").read_text().replace("Arrived", "Present"))
     (tmp_path / "PBFTGeneral.trace.toml").write_text(f'extends = "{SPEC}"')
-    result = Judge(str(module), is_strict=True)(written(tmp_path / "run.ndjson", log(FIRST)))
+    result = Judge(str(module), is_strict=True, order="lines")(written(tmp_path / "run.ndjson", log(FIRST)))
     assert (result.exit_code, result.warnings) == (0, ()), result.text
     assert "`Arrived`" in result.exercised.situations["NewViewOneShort"].obstacle
 
@@ -194,7 +194,7 @@ def test_an_edited_copy_passes_although_a_later_situation_does_not_fit_it(tmp_pa
     "lines", [log(FIRST) + log(FIRST, seq=2)[1:], [fields | {"digest": ""} for fields in log(FIRST)]]
 )
 def test_a_constant_digest_checks_too_little(tmp_path, lines):
-    result = comitia.validate(written(tmp_path / "run.ndjson", lines), SPEC)
+    result = comitia.validate(written(tmp_path / "run.ndjson", lines), SPEC, order="lines")
     assert result.doubts == ("empty DigestsDiffer",)
 
 
@@ -221,7 +221,9 @@ def test_separate_files_are_no_evidence_of_a_quorum(tmp_path):
 
 @pytest.mark.parametrize("rule", FORKS)
 def test_replicas_disagree_without_the_rule(tmp_path, rule):
-    result = comitia.validate(written(tmp_path / "run.ndjson", FORKS[rule]), SPEC, waivers={rule: "a test"})
+    result = comitia.validate(
+        written(tmp_path / "run.ndjson", FORKS[rule]), SPEC, waivers={rule: "a test"}, order="lines"
+    )
     assert not result and "Agreement" in result.report.splitlines()[1], result.report
 
 

@@ -228,14 +228,14 @@ def test_the_proof_needs_no_other_rule(tmp_path: Path) -> None:
 def test_a_copy_of_the_mapping_gets_no_unobserved_variables_added(tmp_path: Path) -> None:
     text = (ROOT / "specs" / "raft" / "RaftGeneral.trace.toml").read_text(encoding="utf-8")
     (tmp_path / "copy.toml").write_text(text.replace('"promise", "termLog", ', ""), encoding="utf-8")
-    judge = Judge("raft/RaftGeneral", tmp_path / "copy.toml")
+    judge = Judge("raft/RaftGeneral", tmp_path / "copy.toml", order="lines")
     result = play(judge, COMMITTED.rstrip(";"), tmp_path)
     assert result.exit_code == 3
     assert "no event observes `promise`" in result.text
 
 
 def test_coverage_counts_the_actions_although_next_is_infinite(tmp_path: Path) -> None:
-    judge = Judge("raft/RaftGeneral", covering=True)
+    judge = Judge("raft/RaftGeneral", covering=True, order="lines")
     actions = play(judge, COMMITTED.rstrip(";"), tmp_path).coverage["RaftGeneral"]["actions"]
     assert (actions["PutEntry"], actions["WinElection"], actions["PutSnapshot"]) == (2, 1, 0)
 
@@ -259,7 +259,7 @@ def test_a_suggested_waiver_fits_other_nodes_and_roles(judge: Judge, tmp_path: P
     refused = play(judge, OVERTAKEN + '3 appended 2 3 3 "z"', tmp_path)
     (waiver,) = re.findall(r"NoEntryOfLaterTerm = \{.*", refused.text)
     (tmp_path / "m.toml").write_text(f'extends = "raft/RaftGeneral"\n[waivers]\n{waiver}\n', encoding="utf-8")
-    waiving = Judge("raft/RaftGeneral", tmp_path / "m.toml", hint_seconds=0)
+    waiving = Judge("raft/RaftGeneral", tmp_path / "m.toml", hint_seconds=0, order="lines")
     assert "judged up to line 10" in play(waiving, COMMITTED + '2 appended 1 2 2 "y"', tmp_path).title
     assert "judged up to line 10" in play(waiving, COMMITTED + '1 appended 1 2 2 "y"', tmp_path).title
 
@@ -284,6 +284,6 @@ def test_the_bundled_mapping_fits_a_copy_that_lacks_the_later_check(tmp_path: Pa
     text = re.sub(r"(?m)^(ReportWriter|NoEntryOfLaterTerm)\(.*\n.*\n|^.*: ReportWriter.*\n", "", text)
     (tmp_path / "RaftGeneral.tla").write_text(text, encoding="utf-8")
     (tmp_path / "m.toml").write_text('extends = "raft/RaftGeneral"', encoding="utf-8")
-    judge = Judge(str(tmp_path / "RaftGeneral.tla"), tmp_path / "m.toml", hint_seconds=0)
+    judge = Judge(str(tmp_path / "RaftGeneral.tla"), tmp_path / "m.toml", hint_seconds=0, order="lines")
     assert play(judge, COMMITTED.rstrip(";"), tmp_path).exit_code == 0
     assert play(judge, COMMITTED + '1 appended 1 2 2 "y"', tmp_path).rules == ["KeepEntryTerm"]

@@ -60,7 +60,7 @@ def test_a_commit_in_a_later_block_is_found_and_a_copy_that_lacks_its_event_blam
     text = (SPECS / f"{SPEC}.trace.toml").read_text()
     (tmp_path / "copy.toml").write_text(text[: text.index("[[events.unlogged_")])
     path = written(tmp_path / "all.ndjson", with_starts(CONFORMING["its own COMMIT"]))
-    result = Judge(SPEC, tmp_path / "copy.toml")(path)
+    result = Judge(SPEC, tmp_path / "copy.toml", order="lines")(path)
     assert result.exit_code == 2 and "may need the event `unlogged_" in result.text, result.text
-    result = Judge(SPEC, is_strict=True)(path)
+    result = Judge(SPEC, is_strict=True, order="lines")(path)
     assert (result.exit_code, result.warnings) == (0, ()), result.text

@@ -64,7 +64,7 @@ def test_a_malformed_line_long_after_a_refusal_is_still_an_error(tmp_path):
     wrong = _state("a", 1, "leader", vote="b")
     rest = [_state("b", term, "candidate", 1, vote="b") for term in range(2, 60)]
     path = _write(tmp_path / "run.ndjson", [*START, wrong, *rest, _state("b", "late", "follower")])
-    expected = comitia.validate(path, "raft")
+    expected = comitia.validate(path, "raft", order="lines")
     with short_segments(4):
-        assert comitia.validate(path, "raft").report == expected.report
+        assert comitia.validate(path, "raft", order="lines").report == expected.report
     assert expected.verdict == "malformed"

@@ -87,12 +87,12 @@ LOGGING = {
 
 @pytest.fixture(scope="module")
 def judge():
-    return Judge("raft/RaftGeneral", is_strict=True)
+    return Judge("raft/RaftGeneral", is_strict=True, order="lines")
 
 
 @pytest.fixture(scope="module")
 def lenient_judge():
-    return Judge("raft/RaftGeneral", waivers={rule: "" for _, rule in BUGS.values()})
+    return Judge("raft/RaftGeneral", waivers={rule: "" for _, rule in BUGS.values()}, order="lines")
 
 
 @pytest.mark.pinned
@@ -224,7 +224,7 @@ def test_an_omitted_vote_is_told_from_an_erased_one(judge, tmp_path):
 def test_a_copied_mapping_that_lacks_an_implied_event_is_refused_at_its_line(tmp_path):
     module = shutil.copytree(SPECS / "raft", tmp_path, dirs_exist_ok=True) / "RaftGeneral.tla"
     (tmp_path / "RaftGeneral.trace.toml").write_text(MAPPING[: MAPPING.index("vote_erased")], encoding="utf-8")
-    result = Judge(str(module))(record_states(BUGS["erased vote"][0], tmp_path / "run.ndjson"))
+    result = Judge(str(module), order="lines")(record_states(BUGS["erased vote"][0], tmp_path / "run.ndjson"))
     assert result.exit_code == 2 and "the event `vote_erased`, which the mapping lacks" in result.text
     assert "run.ndjson:" in result.text
 

@@ -121,7 +121,7 @@ REFUSED = {
 
 @pytest.fixture(scope="module")
 def judge():
-    return Judge("raft/RaftGeneral", is_strict=True, hint_seconds=0)
+    return Judge("raft/RaftGeneral", is_strict=True, hint_seconds=0, order="lines")
 
 
 @pytest.mark.parametrize("name", CONFORMING)
@@ -194,14 +194,14 @@ def test_an_initial_entry_comes_back_unchanged(loaded, rules, tmp_path):
         watcher = RaftWatcher(file, lambda log: RaftState(1, None, "follower", log, 0), "abc")
         watcher.observe("a", [(1, None, "ab"), (1, None, "abc")])
         watcher.observe("a", [loaded, (1, None, "abc")], restarted=True)
-    result = Judge("raft/RaftGeneral", hint_seconds=0)(tmp_path / "run.ndjson")
+    result = Judge("raft/RaftGeneral", hint_seconds=0, order="lines")(tmp_path / "run.ndjson")
     assert (result.has_matched, result.rules) == (not rules, rules), result.text
 
 
 def test_a_rule_that_ties_an_event_to_the_log_ends_the_run_if_waived(tmp_path):
     path = record_states(REFUSED["another command"][0], tmp_path / "run.ndjson")
-    assert "judged up to line" in Judge("raft/RaftGeneral", waivers={"CopyValueExactly": ""})(path).text
-    result = Judge("raft/RaftGeneral", continues=True, hint_seconds=0)(path)
+    assert "judged up to line" in Judge("raft/RaftGeneral", waivers={"CopyValueExactly": ""}, order="lines")(path).text
+    result = Judge("raft/RaftGeneral", continues=True, hint_seconds=0, order="lines")(path)
     assert result.text.endswith("cannot go on without CopyValueExactly, so the rest is not checked.")
 
 
@@ -238,8 +238,10 @@ def test_the_reference_lists_every_event_and_its_example_conforms(judge, tmp_pat
 def test_following_needs_the_nodes_in_advance(tmp_path, monkeypatch):
     with record_states(COMMITTED, tmp_path / "run.ndjson").open() as file:
         monkeypatch.setattr("sys.stdin", file)
-        assert "--constant 'Server=" in Judge("raft/RaftGeneral").follow(Path("-")).text
-        result = Judge("raft/RaftGeneral", is_strict=True, constants=('Server={"a", "b", "c"}',)).follow(Path("-"))
+        assert "--constant 'Server=" in Judge("raft/RaftGeneral", order="lines").follow(Path("-")).text
+        result = Judge("raft/RaftGeneral", is_strict=True, constants=('Server={"a", "b", "c"}',), order="lines").follow(
+            Path("-")
+        )
     assert result.exit_code == 0, result.text
 
 

@@ -6,7 +6,6 @@ Doubts about the order become gaps in the run's account (`conformance/account.py
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Hashable, Iterable
 
 from ....model.diagnostics import TraceError, did_you_mean
@@ -16,9 +15,8 @@ from .docker import DockerLines
 from .files import uncoloured
 from .formats import ABSENT, field_at
 from .merging import Line
-from .table import Log
+from .table import SEQUENCE, Log
 from .times import SECOND, Times
-from .unnamed_times import IN_TEXT, JITTER_SECONDS, ClockWatch, Setback, seeming_times, setback
 
 
 class LogState(Struct, frozen=False):
@@ -31,52 +29,7 @@ class LogState(Struct, frozen=False):
     latest: int | None = None
     disorder: int = 0
     """The most nanoseconds by which an event is older than one of another node before it."""
-    line_counts: Counter[Hashable] = field(default_factory=Counter)
-    last_line: Line | None = None
-    is_interleaved: bool = False
-    """True once a node has logged again after another one."""
-    unnamed_time: tuple[Setback, Line] | None = None
-    """The largest step back of what seems to be a time, from one node's line to another's, with the later line."""
-    may_have_times: bool = True
-    clocks: ClockWatch[Line] = field(default_factory=ClockWatch)
     docker: DockerLines = field(default_factory=DockerLines)
-
-    def count(self, line: Line, *, watches_times: bool) -> None:
-        last = self.last_line
-        if watches_times:
-            self.clocks.add(line.fields, line.chain, line)
-        if last is not None and last.chain != line.chain:
-            self.is_interleaved = self.is_interleaved or line.chain in self.line_counts
-            if watches_times and self.may_have_times:
-                self._compare_times(last, line)
-        self.last_line = line
-        self.line_counts[line.chain] += 1
-
-    def _compare_times(self, last: Line, line: Line) -> None:
-        earlier, later = (seeming_times(one.fields, one.source.line(one.number)) for one in (last, line))
-        self.may_have_times = bool(earlier or later)
-        back = setback(earlier, later)
-        if back is not None and (self.unnamed_time is None or back.seconds > self.unnamed_time[0].seconds):
-            self.unnamed_time = back, line
-
-    @property
-    def is_grouped(self) -> bool:
-        """Return True if the log lists one node after another. Nodes with one line each would always seem to."""
-        return not self.is_interleaved and sum(count > 1 for count in self.line_counts.values()) > 1
-
-
-def _enter_unnamed_time(account: Account, state: LogState) -> None:
-    setbacks = [found for found in (state.unnamed_time, state.clocks.largest_setback) if found]
-    if not setbacks:
-        return
-    (name, seconds), line = max(setbacks, key=lambda found: found[0].seconds)
-    if state.is_grouped or seconds >= JITTER_SECONDS:
-        title = "a timestamp" if name == IN_TEXT else f"`{name}`"
-        text = f"{title} goes back in {line.where}, but the events were taken in the order of their lines"
-        cure = f'If that is their time, set `time = "{name}"` under [log].'
-        if name == IN_TEXT:
-            cure = "If that is their time, read it with a group of `pattern`, and name that as `time` under [log]."
-        account.expect("times", "(unnamed)", unordered("lines", text, cure))
 
 
 class Placement:
@@ -94,6 +47,15 @@ class Placement:
         """(field, event name) → the location of the first such event without that field."""
         self.with_message: set[str] = set()
         """The names of the events that have had a message id."""
+        self._sequence: int | None = -1
+        """The latest number in the field SEQUENCE, or None once a line has failed to raise it."""
+
+    def assumes_line_order(self, logs: Iterable[LogState]) -> bool:
+        """Test whether the lines order events that may be of several nodes, although nothing states that."""
+        if self.order != "file" or self.log.order or self.log.time or self._sequence is not None:
+            return False
+        chains = {chain for state in logs for chain in state.chains}
+        return len(chains) > 1 or not all(isinstance(chain, str) for chain in chains)
 
     def place(self, line: Line, state: LogState) -> Line:
         """Add the node, message id, time and clock, which place an event in its run."""
@@ -111,7 +73,9 @@ class Placement:
         if log.clock is not None:
             line.clock = self._read_clock(line, log.clock)
         state.chains[line.chain] = line.time
-        state.count(line, watches_times=log.time is None and log.order is None and self.order == "file")
+        if self._sequence is not None:
+            number = line.fields.get(SEQUENCE)
+            self._sequence = number if type(number) is int and number > self._sequence else None
         return line
 
     def _read_text(self, line: Line, name: str) -> str | None:
@@ -182,8 +146,6 @@ class Placement:
     def enter_times(self, account: Account, logs: Iterable[LogState], event_count: int) -> None:
         """Enter whether the times are used, and whether their range suggests a wrong unit or zone."""
         log = self.log
-        for state in logs:
-            _enter_unnamed_time(account, state)
         if log.time is not None:
             if self.order != "time" and (log.order or log.clock):
                 # The mapping itself has chosen another way to order events, so the times are ignored on purpose.

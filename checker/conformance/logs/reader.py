@@ -126,8 +126,7 @@ class LogReader:
             account=account,
             has_log_per_node=self._has_log_per_node(),
             lacks_order=self._lacks_order(),
-            is_grouped=self._is_grouped(),
-            has_lines_in_time_order=[state.disorder for state in self.logs.values() if state.chains] == [0],
+            assumes_line_order=self.placement.assumes_line_order(self.logs.values()),
         )
 
     def _current_account(self) -> Account:
@@ -190,9 +189,6 @@ class LogReader:
     def _lacks_order(self) -> bool:
         """Test whether nothing orders the events of different logs, although the mapping does not ask for that."""
         return self.placement.order == "nodes" and self.log.order is None and not self.log.sending
-
-    def _is_grouped(self) -> bool:
-        return self.placement.order == "file" and any(state.is_grouped for state in self.logs.values())
 
     def _has_log_per_node(self) -> bool:
         """Test whether the nodes seem to log separately, so that a node without events means a missing log."""

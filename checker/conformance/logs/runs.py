@@ -215,22 +215,12 @@ class _Run:
         log = self.log
         if log.order is not None or log.clock is not None:
             return log.order or "clocks"
+        if log.time is not None:
+            return "time"
         with_events = self.logs
         if len(with_events) > 1:
             with_events = [parts for parts in self.logs if any(self._lines(self._lookahead_reader(), parts))]
-        if len(with_events) != 1:
-            return "nodes" if log.time is None else "time"
-        # Lines that agree with their times say more than these do, since they also order the events of one instant.
-        return "time" if log.time is not None and (log.skew or self._is_out_of_order(with_events[0])) else "file"
-
-    def _is_out_of_order(self, parts: list[Path]) -> bool:
-        """Test whether the times in a log contradict the order of its lines, or these list one node after another."""
-        self._hold_pipe()
-        if self._has_one_node(parts):
-            return False
-        lookahead = self._lookahead_reader()
-        state = lookahead.logs[parts[-1]]
-        return any(state.disorder for _ in self._lines(lookahead, parts)) or bool(state.disorder) or state.is_grouped
+        return "file" if len(with_events) == 1 else "nodes"
 
     def _hold_pipe(self) -> None:
         if not (self._piped or os.path.isfile(self.logs[0][0])):

@@ -6,17 +6,21 @@ import json
 import re
 from collections.abc import Callable, Iterator
 from collections.abc import Mapping as MappingType
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase
 from typing import Any
 
-from ....model.diagnostics import TraceError, did_you_mean
+from ....model.diagnostics import InputError, TraceError, did_you_mean
 from .times import UNITS
 
 FILE = "$file"
 """With `node = "$file"`, the node of an event is the name of its log file, without the extension."""
 FOLDER = "$folder"
 """With `node = "$folder"`, it is the name of the folder that holds the log."""
+LINES = "lines"
+"""The value of `--order` that states the order of the lines. Any other names a field."""
+SEQUENCE = "comitia_seq"
+"""The field in which a recorder numbers its lines. If it rises from each line to the next, it states their order."""
 FORMATS = ("json", "logfmt", "text", "trace")
 ORDERS = ("file", "time", "clocks", "nodes")
 RUNS = ("file", "folder")
@@ -70,8 +74,8 @@ class Log:
     order: str | None = None
     """The way to order log events: by line in the `file`, by `time`, by vector `clocks`, or only within `nodes`.
 
-    The default is `clocks` if events have a vector clock, and `time` if they have a timestamp. Otherwise it is `file`
-    for a single log, and `nodes` for several.
+    The default is `clocks` if events have a vector clock, and `time` if they have a timestamp. Otherwise nothing
+    states the order. It is then taken to be `file` for a single log, and `nodes` for several, with a doubt.
     """
     skew: float | None = None
     """The largest difference between two nodes' clocks, in seconds, if the mapping states it."""
@@ -105,6 +109,17 @@ class Log:
 
     def may_be_idle(self, node: str) -> bool:
         return any(fnmatchcase(node, pattern) for pattern in self.idle_nodes)
+
+    def with_order(self, order: str) -> Log:
+        """Apply the value of `--order`. Raises InputError if it does not fit."""
+        if order == LINES and self.is_folder:
+            raise InputError("`--order lines` does not order the logs of a folder", hint="name the field with the time")
+        if order == LINES:
+            return replace(self, order="file")
+        if self.format == "trace":
+            raise InputError(f"`--order {order}` does not apply to a trace, whose `seq` states its order")
+        time_format = self.time_format if order == self.time else None
+        return replace(self, order="time", time=order, time_format=time_format, skew=self.skew or 0)
 
     @property
     def tolerance(self) -> float:

@@ -9,6 +9,8 @@ import json
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple, TextIO
 
+from ..logs.table import SEQUENCE
+
 Name = str | int
 
 
@@ -61,6 +63,7 @@ class RaftWatcher:
         self._voters = list(voters)
         self._deferred = deferred
         self._last: dict[Name, _Observation] = {}
+        self._lines = 0
 
     def observe(self, name: Name, node: Any, *, restarted: bool = False) -> None:
         """Record the state of `node`, unless it is unchanged.
@@ -109,7 +112,8 @@ class RaftWatcher:
         self._write({"event": "applied", "node": name, "term": fields["term"], "index": index, "value": _text(command)})
 
     def _write(self, line: dict[str, Any]) -> None:
-        self._file.write(json.dumps(line) + "\n")
+        self._lines += 1
+        self._file.write(json.dumps(line | {SEQUENCE: self._lines}) + "\n")
         self._file.flush()
 
 

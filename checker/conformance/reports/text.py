@@ -49,6 +49,7 @@ MAX_SILENT_STEPS = 10
 STATE_HEADING = "The state before event"
 OTHER_ORDER = ", but not in the order of its timestamps"
 SHARED_CLOCK = "This is a bug, unless the clocks differ. If the nodes share a clock, set `skew = 0` under [log]."
+HOW_TO_STATE = "If all nodes append to this file, add `--order lines`. For times from one clock, add `--order FIELD`."
 HOW_TO_STOP = "give its waiver `stop = true`"
 WIDTH = 110
 """The values of a rule share a line up to this length."""
@@ -65,7 +66,7 @@ def brief_report(result: Result) -> str:
     if result.verdict is not Verdict.DOES_NOT_CONFORM or result.violation or not result.rule or event is None:
         return ""
     reasons = (*_unknown_order_lines(result), *_rule_lines(result), *_hint_lines(result))
-    lines = (_refusal_title(event), *reasons, *_waiver_lines(result))
+    lines = (_refusal_title(event), *reasons, *_assumed_line_order(result), *_waiver_lines(result))
     return "\n".join(map(printable, filter(None, lines)))
 
 
@@ -106,9 +107,13 @@ def order_doubts(result: Result) -> Iterator[Notice]:
     if result.coarse_tie is not None:
         first, second = result.coarse_tie
         text = f"the timestamps are whole seconds, too coarse to order {first.where} and {second.where}"
-        cure = 'Log milliseconds or finer. For the ticks of a simulator, set `time_format = "ms"` and `skew = 0`.'
-        # A skew would free the events of each second from the order of the lines, and so hide a race.
-        yield unordered("lines" if result.trace.has_lines_in_time_order else "whole seconds", text, cure)
+        cure = (
+            "Log milliseconds or finer. If all nodes append to one file, add `--order lines`."
+            ' For the ticks of a simulator, set `time_format = "ms"` and `skew = 0`.'
+        )
+        yield unordered("whole seconds", text, cure)
+    if result.trace.assumes_line_order and result.verdict is Verdict.CONFORMS:
+        yield unordered("lines", "nothing states the order of different nodes' events", HOW_TO_STATE)
     if result.unordered is not None:
         text = (
             "the logs have no timestamps, so any order of different nodes' events may be chosen, which can hide a bug"
@@ -117,9 +122,6 @@ def order_doubts(result: Result) -> Iterator[Notice]:
 
 
 def _unknown_order_lines(result: Result) -> Iterator[str]:
-    if result.trace.is_grouped:
-        yield f"{INDENT}The likely cause is the order of the lines: they are grouped by node, one node after another."
-        yield f"{INDENT}`docker compose logs` and `cat` do that. Log a time in each line, and set `time` under [log]."
     if result.other_dead_ends is None:
         return
     yield f"{INDENT}The order of different nodes' events is unknown, so another step may be at fault."
@@ -216,14 +218,25 @@ def _extent(result: Result) -> str:
     return f"judged up to {place}, which breaks {result.end.rule}"
 
 
+def _assumed_line_order(result: Result) -> Iterator[str]:
+    if result.trace.assumes_line_order:
+        yield ""
+        yield f"{INDENT}This assumes that the lines are in their true order, which nothing states."
+        yield f"{INDENT}{HOW_TO_STATE}"
+
+
 def _clock_lines(result: Result) -> Iterator[str]:
-    """Name the assumption on the clocks under which a run was refused, if the user has not made it."""
+    """Name the assumption on the order under which a run was refused, if the user has not made it."""
     event, log = result.refused, result.mapping.log
     if result.verdict is not Verdict.DOES_NOT_CONFORM or event is None or log is None:
         return
+    yield from _assumed_line_order(result)
     if event.time is None and log.is_timed_by_default:
         yield ""
-        yield f'{INDENT}The lines have ordered events of equal times. For a merged log, set `order = "time"`.'
+        yield f"{INDENT}The lines have ordered events of equal times. If they were merged, leave out `--follow`."
+    elif event.time is not None and log.node is None and not log.is_folder:
+        yield ""
+        yield f"{INDENT}The lines have ordered events of equal times. If they were merged, set `node` under [log]."
     elif event.time is not None and result.skew is None:
         yield ""
         yield f"{INDENT}Times have ordered the events. If clocks differ by over {SKEW:g} s, set `skew` under [log]."

@@ -9,6 +9,7 @@
 //
 // The environment variable RAFT_LOGS names the folder. Without it, nothing is recorded.
 // If each node has its own process, skip steps 4 and 5, and call JoinRecording before StartRecording.
+// Then validate with `--order lines`.
 
 package raft
 
@@ -55,7 +56,8 @@ type RecordingMutex struct {
 
 type recordingFile struct {
 	sync.Mutex
-	file *os.File
+	file  *os.File
+	lines int
 	// A killed instance may run on, so only this one speaks for a node. It is nil while the node is down.
 	instances map[int]*RecordingMutex
 }
@@ -81,6 +83,7 @@ type recordedLine struct {
 	NamesLeader bool            `json:"vote_names_leader,omitempty"`
 	First       int             `json:"first"`
 	Entries     []recordedEntry `json:"entries"`
+	Sequence    int             `json:"comitia_seq"` // If it rises, it states that the lines are in order.
 }
 
 type recordedEntry struct {
@@ -197,6 +200,8 @@ func (m *RecordingMutex) write(line recordedLine) {
 	m.recording.Lock()
 	defer m.recording.Unlock()
 	if m.recording.instances[m.node] == m {
+		m.recording.lines++
+		line.Sequence = m.recording.lines
 		checkRecording(json.NewEncoder(m.recording.file).Encode(line))
 	}
 }

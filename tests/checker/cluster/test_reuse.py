@@ -77,7 +77,7 @@ def test_a_users_mapping_is_read_again(tmp_path):
 @pytest.mark.pinned
 def test_a_users_module_is_read_again(tmp_path):
     (tmp_path / "run.ndjson").write_text('{"event": "step"}\n')
-    (tmp_path / "Own.trace.toml").write_text('unobserved = ["x"]\n[log]\n[events]\nstep = "Step"\n')
+    (tmp_path / "Own.trace.toml").write_text('unobserved = ["x"]\n[log]\norder = "file"\n[events]\nstep = "Step"\n')
     verdicts = []
     for first in (0, 1):
         module = f"---- MODULE Own ----\nVARIABLE x\nInit == x = {first}\nStep == x = 0 /\\ x' = 1\nNext == Step\n===="

@@ -49,6 +49,7 @@ pay = "Pay"
 take = "Take"
 close = "Close"
 [log]
+order = "file"
 node = "node"
 """
 OVERDRAWN = "ann open; ann pay 3; bob open; ann take 5"

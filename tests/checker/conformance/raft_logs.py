@@ -17,6 +17,7 @@ NoOp = "no-op"
 Lossy = false
 DroppedGuards = { "#set" = [] }
 [log]
+order = "file"
 node = "node"
 [log.observe]
 "currentTerm[$node]" = "term"

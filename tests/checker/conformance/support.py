@@ -28,8 +28,8 @@ COURIER = TESTDATA / "Courier.tla"
 CONSTANTS: dict[str, Any] = {"Client": {"#set": ["ann", "bob"]}, "Weight": {"#set": [1, 2, 5]}, "Room": 1}
 UNOBSERVED = 'unobserved = ["way", "door", "stock"]\n'
 """A mapping for Courier.tla with which a trace need not observe any variable."""
-SHORT_RUNS = ("empty HasCommitted", "empty HasDecided", "empty DigestsDiffer", "left_out node *")
-"""The doubts about the first few lines of a Raft or a PBFT."""
+SHORT_RUNS = ("empty HasCommitted", "empty HasDecided", "empty DigestsDiffer", "left_out node *", "order lines")
+"""The doubts about the first few lines of a Raft or a PBFT, which a test has written in their order."""
 
 
 def header(constants: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:

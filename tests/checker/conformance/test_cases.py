@@ -161,9 +161,8 @@ Init == at = {start}
 Pass(i) == at = i /\\ Version # "" /\\ at' = {step}
 Next == \\E i \\in {nodes} : Pass(i)
 ===="""
-    mapping = (
-        'unobserved = ["at"]\n[log]\nnode = "node"\n[events]\npassed = { action = "Pass", args = { i = "$node" } }'
-    )
+    mapping = 'unobserved = ["at"]\n[log]\norder = "file"\nnode = "node"\n'
+    mapping += '[events]\npassed = { action = "Pass", args = { i = "$node" } }'
     enter("ring", {"Ring.tla": module, "Ring.trace.toml": mapping})
     assert run("good.log --spec Ring.tla").exit_code == 0
 

@@ -30,6 +30,7 @@ Few == sent < 20
 MAPPING = """unobserved = ["net", "sent"]
 invariants = ["Few"]
 [log]
+order = "file"
 [events]
 send = "Send"
 idle = "Idle"

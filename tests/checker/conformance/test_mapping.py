@@ -218,7 +218,9 @@ def test_stuttering_may_have_a_condition(form: str, old: int, exit_code: int, tm
         "Step(n) == n = x + 1 /\\ x' = n\nNext == \\E n \\in 0..9 : Step(n)\n===="
     )
     stale = form % '{ stutter = true, where = "n < x", from_spec = ["x"] }'
-    (tmp_path / "Count.trace.toml").write_text(f'unobserved = ["x"]\n[log]\n[events]\nstep = "Step"\nstale = {stale}')
+    (tmp_path / "Count.trace.toml").write_text(
+        f'unobserved = ["x"]\n[log]\norder = "file"\n[events]\nstep = "Step"\nstale = {stale}'
+    )
     lines = [{"event": "step", "n": 1}, {"event": "stale", "n": old}, {"event": "step", "n": 2}]
     (tmp_path / "run.log").write_text("".join(json.dumps(line) + "\n" for line in lines))
     result = Judge(str(tmp_path / "Count.tla"), is_strict=True, covering=True, mutations=3)(tmp_path / "run.log")

@@ -66,5 +66,6 @@ def test_the_histories_of_porcupine(request: pytest.FixtureRequest) -> None:
     }
     assert len(expected) > 100
     for (name, spec), verdict in expected.items():
-        result = comitia.linearize(folder / "test_data" / name, spec, constants={"Initial": ""} if spec == "kv" else {})
+        constants = {"Initial": ""} if spec == "kv" else {}
+        result = comitia.linearize(folder / "test_data" / name, spec, constants=constants, order="lines")
         assert result.exit_code == (0 if verdict == "true" else 1), name

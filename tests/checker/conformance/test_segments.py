@@ -293,7 +293,7 @@ def test_work_is_linear_with_model_values(nodes: tuple[str, str], tmp_path: Path
     (tmp_path / "Votes.tla").write_text(VOTES)
     (tmp_path / "Votes.cfg").write_text(f"CONSTANT Node = {{{', '.join(nodes)}}}")
     (tmp_path / "Votes.trace.toml").write_text(
-        'unobserved = ["sent"]\ninvariants = ["One"]\n[log]\n[events]\nvote = "Vote"'
+        'unobserved = ["sent"]\ninvariants = ["One"]\n[log]\norder = "file"\n[events]\nvote = "Vote"'
     )
     judge = Judge(str(tmp_path / "Votes.tla"))
     votes = [{"event": "vote", "i": nodes[term % 2], "t": term} for term in range(300)]

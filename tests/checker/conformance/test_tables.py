@@ -163,6 +163,7 @@ TypeOK == s.data \in [DOMAIN s.data -> Nat] /\ DOMAIN s.data \subseteq STRING /\
 """
 MAPPING = """invariants = ["Small", "TypeOK"]
 [log]
+order = "file"
 [events]
 put = { action = "Put", observe = { "s.data[$key]" = "seen" } }
 edit = { action = "Edit" }
@@ -208,7 +209,7 @@ Put(n) == t' = (Key(n) :> 1) @@ t /\ s' = s \cup {{{member}}}
 Next == \E n \in Nat : Put(n)
 Same == DOMAIN t = s /\ s = DOMAIN t
 ====""")
-    mapping = 'invariants = ["Same"]\nunobserved = ["t", "s"]\n[log]\n[events]\nPut = "Put"\n'
+    mapping = 'invariants = ["Same"]\nunobserved = ["t", "s"]\n[log]\norder = "file"\n[events]\nPut = "Put"\n'
     (folder / "Grow.trace.toml").write_text(mapping)
     (folder / "run.ndjson").write_text("".join(json.dumps({"event": "Put", "n": n}) + "\n" for n in range(300)))
     return comitia.validate(folder / "run.ndjson", folder / "Grow.tla")

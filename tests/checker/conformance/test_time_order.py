@@ -155,9 +155,8 @@ def test_each_note_is_an_annotation(monkeypatch):
     [
         ("a put 901; b take 101", 1, 0),
         ("b take 101; b take 301; a put 1; a put 201", 0, 1),
-        ("b take 5; a put 5", 1, 1),
     ],
-    ids=["a late line hides a bug", "grouped by node", "the lines order one instant"],
+    ids=["a late line hides a bug", "grouped by node"],
 )
 def test_the_times_order_a_single_file(script, by_time, by_line, node, segments):
     mapping = MAPPING.replace('node = "node"', node).removesuffix('order = "time"\n')
@@ -175,18 +174,3 @@ def test_a_followed_log_whose_times_contradict_its_lines_is_inconclusive():
     arguments = ["-", "--follow", "--spec", "Stock.tla", "--mapping", "m.toml"]
     result = CliRunner().invoke(command, arguments, input=write_run("a put 3; b take 1").read_bytes())
     assert result.exit_code == 3 and "inconclusive (order time)" in result.stdout
-
-
-@pytest.mark.parametrize(
-    ("script", "is_grouped"),
-    [
-        ("b take 0; b take 0; a put 0; a put 0", True),
-        ("b take 0; b take 0; a put 0; a put 0; b put 0", False),
-        ("b take 0; a put 0", False),
-    ],
-)
-def test_a_refused_log_that_lists_one_node_after_another_is_named_as_such(script, is_grouped):
-    Path("m.toml").write_text(MAPPING.partition('time = "ts"')[0])
-    judgement = Judge("Stock.tla", Path("m.toml"), hint_seconds=0)(write_run(script))
-    assert judgement.exit_code == 1
-    assert ("grouped by node" in judgement.text) == ("grouped by node" in judgement.brief_text) == is_grouped

@@ -197,7 +197,9 @@ def test_a_compiled_search_leaves_ctrl_c_to_its_parent(tmp_path):
 
 @pytest.mark.parametrize("children_too", [False, True])
 def test_a_validation_does_not_wait_for_the_traces_of_its_workers(tmp_path, children_too):
-    (tmp_path / "M.trace.toml").write_text('invariants = ["Slow"]\n[log]\n[events]\nstep = { action = "Next" }\n')
+    (tmp_path / "M.trace.toml").write_text(
+        'invariants = ["Slow"]\n[log]\norder = "file"\n[events]\nstep = { action = "Next" }\n'
+    )
     for name in ("1.log", "2.log"):
         (tmp_path / name).write_text('{"event": "step"}\n')
     line = "validate 1.log 2.log --spec M.tla --workers 2"

@@ -22,7 +22,9 @@ def folder(tmp_path, monkeypatch):
 
 def run(history, *options, spec="register"):
     Path("h").write_bytes(history if isinstance(history, bytes) else history.encode())
-    return CliRunner().invoke(main, ["linearize", "h", "--spec", spec, *options], catch_exceptions=False)
+    return CliRunner().invoke(
+        main, ["linearize", "h", "--spec", spec, "--order", "lines", *options], catch_exceptions=False
+    )
 
 
 def text(*lines):
@@ -121,14 +123,9 @@ def test_a_malformed_history_is_refused(history, message):
     assert result.exit_code == 2 and message in result.stderr
 
 
-@pytest.mark.parametrize(
-    ("history", "warning"),
-    [
-        (MAPS[0][:-1] + " :index 0}\n" + MAPS[1][:-1] + " :index 3}", "entries are missing, first before line 2"),
-        (MAPS[0][:-1] + " :time 7}\n" + MAPS[1][:-1] + " :time 3}", "`time` goes back within one process in line 2"),
-    ],
-)
-def test_entries_that_contradict_their_lines_cast_a_doubt(history, warning):
+def test_an_index_with_a_gap_casts_a_doubt():
+    history = MAPS[0][:-1] + " :index 0}\n" + MAPS[1][:-1] + " :index 3}"
+    warning = "entries are missing, first before line 2"
     result = run(history)
     assert result.exit_code == 3 and warning in result.stdout
 
@@ -239,7 +236,7 @@ def test_each_of_several_histories_gets_a_verdict():
 def test_from_python():
     Path("good").write_text(WRITE + READ)
     Path("stale").write_text(STALE)
-    assert comitia.linearize("good", "register")
+    assert comitia.linearize("good", "register", order="lines")
     result = comitia.linearize(Path("stale"), "register", constants={"Initial": None})
     assert not result and result.operation["end_line"] == 4 and "not linearizable" in repr(result)
     with pytest.raises(comitia.SpecError, match="did you mean `register`"):

@@ -28,7 +28,8 @@ def linearize(folder, mapping, output, start=(0,)):
     (folder / "Counter.history.toml").write_text(f"[events]\n{mapping}")
     entries = [{"process": 0, "f": "call", "type": kind, "value": output} for kind in ("invoke", "ok")]
     (folder / "history").write_text("".join(json.dumps(entry) + "\n" for entry in entries))
-    return comitia.linearize(folder / "history", folder / "Counter.tla", constants={"Start": {"#set": list(start)}})
+    constants = {"Start": {"#set": list(start)}}
+    return comitia.linearize(folder / "history", folder / "Counter.tla", constants=constants, order="lines")
 
 
 @pytest.mark.parametrize(

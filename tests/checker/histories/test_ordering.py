@@ -1,17 +1,19 @@
 """Tests each rule by which a history gets its order, and the doubts about that order and about its reads."""
 
 import json
+import re
 
 import pytest
-from comitia.checker.conformance.logs.docker import DOCKER
 from comitia.checker.histories.checking import HistoryChecker
 from comitia.checker.histories.formats import Entry
 from comitia.checker.histories.history import read_history
-from comitia.checker.histories.ordering import index_gaps, orders_by_time
+from comitia.checker.histories.ordering import index_gaps, orders_by_time, own_order
+from comitia.checker.histories.recorder import Recorder
 from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
 EPOCH = 1_780_000_000
+SOURCE = Source("run", "\n" * 9)
 TYPES = {"(": "invoke", ")": "ok", "!": "info"}
 
 
@@ -30,71 +32,63 @@ def clock(*seconds):
 
 
 @pytest.mark.parametrize(
-    ("script", "columns", "order", "rival"),
+    ("columns", "order"),
     [
-        ("p( p) q( q)", {}, None, None),
-        ("p( p) q( q)", {"time": [1, 2, 2, 3]}, None, None),
-        ("p( p) q( q)", {"time": [1, -1, None, 3]}, None, None),
-        ("p( p) q( q)", {"time": [3, 4, 1, 2]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": [-7, -6, -9, -8]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": ["30", "40", "9", "10.5"]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": clock(3, 4, 1, 2)}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": [{"_value": time} for time in clock(3, 4, 1, 2)]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": [-1] * 4, "seconds": [3, 4, 1, 2]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": [1, 2, 3, 4], "seconds": [3, 4, 1, 2]}, None, None),
-        ("p( p) q( q)", {"time": [2, 3, 1, 2]}, [2, 0, 3, 1], None),
-        ("p( p) q( q!", {"time": [2, 3, 1, 2]}, [2, 0, 3, 1], None),
-        ("p( p) q( q)", {"time": [str(EPOCH * 10**9 + n) for n in (3, 4, 1, 2)]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": [1, 3, 2, 4]}, [0, 2, 1, 3], None),
-        ("p( p) p( p) q( q)", {"time": [3, 4, 4, 5, 1, 2]}, [4, 5, 0, 2, 1, 3], [4, 5, 0, 1, 2, 3]),
-        ("p( p) q( q)", {"time": [3, 4, 1, 2], "index": [0, 1, 2, 3]}, None, [2, 3, 0, 1]),
-        ("p( p) q( q)", {"time": [3, 4, 1, 2], "index": [0, 1, 2, -1]}, [2, 3, 0, 1], None),
-        ("p( nemesis! p)", {"time": [2, 1, 3]}, None, None),
-        ("p( nemesis! p) q( q)", {"time": [3, None, 4, 1, 2]}, [3, 4, 0, 1, 2], None),
-        ("p( p) q( q)", {"time": [EPOCH + second for second in (3, 4, 1, 2)]}, [2, 3, 0, 1], None),
-        ("p( p) q( q)", {"time": [EPOCH + second for second in (2, 3, 1.5, 2)]}, [2, 0, 3, 1], None),
-        ("p( q( p) q)", {"time": [3, 1, 4, 2]}, [1, 3, 0, 2], [0, 1, 2, 3]),
-        ("p( q( p) q) r( r)", {"time": [3, 4, 5, 6, 1, 2]}, [4, 5, 0, 1, 2, 3], None),
-        ("p( q( p) q) r( r)", {"time": [4, 3, 5, 6, 1, 2]}, [4, 5, 1, 0, 2, 3], [4, 5, 0, 1, 2, 3]),
-        ("p( p) q( q) p( p)", {"time": [1, 4, 2, 6, 5, 7]}, [0, 2, 1, 4, 3, 5], None),
-        ("p( p) q( q) p( p)", {"time": [3, 4, 1, 2, 5, 6]}, [2, 3, 0, 1, 4, 5], [0, 1, 2, 3, 4, 5]),
-        ("p( p) q( q)", {"expires": [EPOCH + second for second in (30, 31, 12, 13)]}, None, None),
-        ("p( q( p) q)", {"wall": [EPOCH + second for second in (0.2, 0.1, 0.3, 0.4)]}, None, None),
-        ("p( p) q( q)", {"time": [1, 2, 3000, 4000]}, None, None),
-        ("p( p) p( p) q( q)", {"call": [1, 1, 2, 2, 1, 1], "entry": [1, 2, 3, 4, 1, 2]}, None, None),
-        ("p( p) p( p) q( q)", {"latency": [0, 7, 0, 5, 0, 9]}, None, None),
-        ("p( p) q( q)", {"ts": [1, 2, 2, 3], "size": [4, 3, 2, 1]}, None, None),
+        ({}, None),
+        ({"ts": [1, 2, 3, 4]}, None),
+        ({"time": [1, -1, None, 3]}, None),
+        ({"index": [0, 1, 2, -1]}, None),
+        ({"index": [0, 5, 7, 9], "time": [3, 4, 1, 2]}, "lines"),
+        ({"time": [1, 2, 3, 4], "seconds": [3, 4, 1, 2]}, "time"),
+        ({"time": [-1] * 4, "seconds": [3, 4, 1, 2]}, "seconds"),
     ],
 )
-def test_times_decide_the_order_only_where_they_contradict_the_lines(script, columns, order, rival):
-    orders = orders_by_time(entries(script, **columns))
-    assert (orders.order, orders.doubts) == (order, ())
-    assert [found.order for found in orders.rivals] == ([] if rival is None else [rival])
+def test_only_an_index_or_a_time_in_every_call_states_an_order(columns, order):
+    assert own_order(entries("p( p) q( q)", **columns)) == order
 
 
 @pytest.mark.parametrize(
-    ("columns", "cause"),
+    ("script", "times", "order", "strict"),
     [
-        ({"time": [1, 2, "soon", 4]}, "cannot be read"),
-        ({"time": [1, 2, *clock(3, 4)]}, "another form"),
-        ({"time": [EPOCH, EPOCH + 1, EPOCH * 1000, EPOCH * 1000 + 1]}, "different units"),
-        ({"time": [3, 4, 1, None]}, "none to sort by"),
-        ({"time": [1, 2, 4, 3]}, "within one process"),
-        ({"time": [EPOCH + second for second in (2, 3, 1, 2)]}, "whole seconds"),
-        ({DOCKER: [{"time": time} for time in clock(3, 4, 1, 2)]}, "goes back"),
-        ({"wall": [EPOCH + second for second in (0.3, 0.4, 0.1, 0.2)]}, "`wall` goes back"),
-        ({"timestamp": [3, 4, 1, 2]}, "`timestamp` goes back"),
-        ({"nanos": [30, 40, 10, 50]}, "`nanos` goes back"),
+        ("p( p) q( q)", [3, 4, 1, 2], [2, 3, 0, 1], None),
+        ("p( p) q( q)", [-7, -6, -9, -8], [2, 3, 0, 1], None),
+        ("p( p) q( q)", ["30", "40", "9", "10.5"], [2, 3, 0, 1], None),
+        ("p( p) q( q)", clock(3, 4, 1, 2), [2, 3, 0, 1], None),
+        ("p( p) q( q)", [{"_value": time} for time in clock(3, 4, 1, 2)], [2, 3, 0, 1], None),
+        ("p( p) q( q)", [str(EPOCH * 10**9 + n) for n in (3, 4, 1, 2)], [2, 3, 0, 1], None),
+        ("p( p) q( q)", [1, 2, 2, 3], [0, 2, 1, 3], None),
+        ("p( p) q( q!", [2, 3, 1, 2], [2, 0, 3, 1], None),
+        ("p( p) p( p) q( q)", [3, 4, 4, 5, 1, 2], [4, 5, 0, 2, 1, 3], [4, 5, 0, 1, 2, 3]),
+        ("p( nemesis! p) q( q)", [3, None, 4, 1, 2], [3, 4, 0, 1, 2], None),
     ],
 )
-def test_times_that_cannot_be_trusted_cast_a_doubt(columns, cause):
-    (doubt,) = orders_by_time(entries("p( p) q( q)", **columns)).doubts
-    assert doubt.label == "order time" and cause in doubt.text
+def test_times_sort_the_entries_and_calls_with_equal_times_overlap(script, times, order, strict):
+    assert orders_by_time(SOURCE, entries(script, ts=times), "ts") == (order, strict or order)
 
 
-def test_the_start_of_a_call_that_is_written_whole_casts_a_doubt_if_it_goes_back():
-    (doubt,) = orders_by_time(entries("q( q) p( p) q( q)", start=[0.2, 0.2, 0.1, 0.1, 0.5, 0.5])).doubts
-    assert "`start` goes back in line 3" in doubt.text
+@pytest.mark.parametrize(
+    ("times", "cause"),
+    [
+        ([1, 2, "soon", 4], "is not a time"),
+        ([1, 2, float("nan"), 4], "is not a time"),
+        ([1, 2, *clock(3, 4)], "another form"),
+        ([3, 4, None, 2], "is missing"),
+        ([1, 2, 4, 3], "within one `process`"),
+    ],
+)
+def test_a_field_that_is_no_clock_is_refused(times, cause):
+    with pytest.raises(TraceError, match=cause):
+        orders_by_time(SOURCE, entries("p( p) q( q)", ts=times), "ts")
+
+
+@pytest.mark.pinned
+def test_the_lines_of_a_recorder_are_in_order_while_its_clock_stands_still(tmp_path):
+    with (tmp_path / "new").open("wb") as file:
+        recorder = Recorder(file, lambda: 0.5)
+        recorder.complete(recorder.invoke("p", "n1", "write", 1, "x"), "ok", 1)
+        recorder.complete(recorder.invoke("q", "n2", "read", None, "x"), "ok", None)
+    (tmp_path / "old").write_text(re.sub(r', "index": \d', "", (tmp_path / "new").read_text()))
+    assert [HistoryChecker("kv").check(tmp_path / name).exit_code for name in ("new", "old")] == [1, 1]
 
 
 @pytest.mark.parametrize(
@@ -109,38 +103,6 @@ def test_a_single_missing_index_is_a_gap(indexes, labels):
 def test_an_index_must_rise(indexes):
     with pytest.raises(TraceError, match="out of order"):
         list(index_gaps(Source("run", "a\nb\n"), entries("p( p)", index=indexes)))
-
-
-@pytest.mark.parametrize(
-    ("script", "columns", "expected"),
-    [
-        ("p( p) p( p) q( q) q( q)", {}, True),
-        ("p( p) p( p) q( q) q( q)", {"time": [0] * 8}, True),
-        ("p( p) p( p) q( q) q( q)", {"time": [None] * 8}, True),
-        ("p( p) p( p) q( q) q( q)", {"time": [1] * 4 + [2] * 4}, True),
-        ("p( p) p( p) q( q) q( q)", {"time": [1] + [None] * 7}, True),
-        ("s( s) p( p) p( p) q( q) q( q) s( s)", {}, True),
-        ("p( p) p( p) q( q) q( q)", {"time": ["2027-01-08"] * 8}, True),
-        ("p( p) p( p) q( q) q( q)", {"ts": [EPOCH] * 8}, True),
-        ("p( p) p( p) q( q) q( q)", {"time": range(8)}, False),
-        ("p( p) p( p) q( q) q( q)", {"ts": range(8)}, False),
-        ("p( p) p( p) q( q) q( q)", {"index": range(8)}, False),
-        ("p( p) p( p) q( q)", {}, False),
-        ("p( p) p( q( q) q( q) p)", {}, False),
-        ("p( p) p( q( p) q) q( q)", {}, False),
-        ("p( q( p) q) p( p) r( s( r) s) r( r)", {}, True),
-        ("p( q( p) q) r( s( r) s)", {}, False),
-        ("p( p) p( p) q( q) q( q)", {"time": [1, 2, 3, 4] + [None] * 4}, True),
-        ("0( 0) 0( 0! 1( 1) 1( 1!", {}, True),
-        ("0( 1( 0) 0( 0! 1! 2( 3( 2) 2( 2! 3!", {}, True),
-        ("0( 1( 0) 0( 0! 1! 2( 3( 2) 2( 2! 4( 4) 3)", {}, False),
-        ("0( 1( 0) 0( 0! 1) 2( 3( 2) 2( 2! 4( 4) 3)", {}, True),
-        ("0( 0) 0( 2( 0! 3( 2) 3) 1( 1) 1( 1)", {}, True),
-    ],
-)
-def test_the_order_is_in_doubt_if_two_busy_clients_never_alternate_and_no_time_passes(script, columns, expected):
-    doubts = orders_by_time(entries(script, **columns)).doubts
-    assert [doubt.label for doubt in doubts] == ["order time"] * expected
 
 
 CALL = '{"process": 0, "type": "invoke", "f": "read", "value": null}'
@@ -173,7 +135,9 @@ def test_only_a_last_line_that_a_crash_has_cut_is_skipped(tmp_path, text, is_rea
 
 @pytest.fixture(scope="module")
 def store():
-    return HistoryChecker("kv")
+    checker = HistoryChecker("kv")
+    checker.order = "lines"
+    return checker
 
 
 @pytest.mark.pinned

@@ -22,7 +22,7 @@ BATCH = 50
 
 def saved(folder, entries):
     path = folder / "history.jsonl"
-    path.write_text("".join(json.dumps(entry) + "\n" for entry in entries))
+    path.write_text("".join(json.dumps(entry | {"index": index}) + "\n" for index, entry in enumerate(entries)))
     return path
 
 

@@ -268,7 +268,7 @@ def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
             (tmp_path / "history").write_text("".join(written(entry, seed % 4) + "\n" for entry in entries))
             expected = brute_force(calls, [(("x", initial), ("y", initial))], partial(step, apply))
             checker = HistoryChecker(name, constants=constants, has_key_pairs=True)
-            checker.accepted = ("order time",)  # So few calls may look like joined files by chance.
+            checker.order = "lines"
             result = checker.check(tmp_path / "history")
             assert (result.exit_code, result.doubts) in ([(0, ()), (3, ("empty reads",))] if expected else [(1, ())]), (
                 seed

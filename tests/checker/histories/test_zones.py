@@ -67,7 +67,7 @@ def _spoil(entries, random):
 
 
 def _write(path, entries):
-    path.write_text("".join(json.dumps(entry) + "\n" for entry in entries))
+    path.write_text("".join(json.dumps(entry | {"index": index}) + "\n" for index, entry in enumerate(entries)))
     return path
 
 

@@ -71,7 +71,7 @@ def test_the_recursion_limit_is_restored(tmp_path):
     before = sys.getrecursionlimit()
     sys.setrecursionlimit(1_500)
     try:
-        assert comitia.linearize(tmp_path / "history.edn", "register", accept=["empty reads"])
+        assert comitia.linearize(tmp_path / "history.edn", "register", accept=["empty reads"], order="lines")
         assert sys.getrecursionlimit() == 1_500
     finally:
         sys.setrecursionlimit(before)

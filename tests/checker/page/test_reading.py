@@ -120,8 +120,8 @@ def test_a_malformed_history_is_named_and_leaves_no_green_page(page, expect):
     Path("cut.edn").write_text(WRITE + READ[:-9])
     Path("bad.edn").write_text(READ[:-9] + "\n" + WRITE)
     for files in (["good.edn", "cut.edn"], ["cut.edn"], ["good.edn", "bad.edn"], ["bad.edn"]):
-        assert show(page, "linearize", "good.edn", "--spec", "register").exit_code == 0
-        assert show(page, "linearize", *files, "--spec", "register").exit_code
+        assert show(page, "linearize", "good.edn", "--spec", "register", "--order", "lines").exit_code == 0
+        assert show(page, "linearize", *files, "--spec", "register", "--order", "lines").exit_code
         expect(page.locator("#name")).to_have_text(files[-1])
         expect(page.locator("#verdict")).to_have_class(re.compile("fail|open"))
 

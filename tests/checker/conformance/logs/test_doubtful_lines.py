@@ -53,15 +53,6 @@ def test_a_skipped_line_casts_a_doubt_if_it_may_be_an_event(doubts, text, settin
 @pytest.mark.parametrize(
     ("nodes", "times", "settings", "labels"),
     [
-        ("aba", [2.5, 1.5, 3.5], "", ["order lines"]),
-        ("aba", [2.5, 1.75, 3.5], "", []),
-        ("aba", [2.5, 1.5, 3.5], 'order = "file"', []),
-        ("ababa", [2.5, 2.25, 5.5, 3.5, 3.25], "", ["order lines"]),
-        ("ababa", [1.5, 2.5, 3.5, 4.5, 1.5], "", ["order lines"]),
-        ("aabb", [1.5, 1.75, 1.625, 2.5], "", ["order lines"]),
-        ("aabb", [1.5, 1.75, 2.25, 2.5], "", []),
-        ("aab", [1.5, 1.75, 1.625], "", []),
-        ("aaba", [5.5, 1.5, 6.5, 7.5], "", []),
         ("aba", [5.5, 6.5, 1.5], 'time = "ts"', ["order time"]),
         ("aba", [5.5, 6.5, 1.5], 'time = "ts"\norder = "file"', []),
         ("aba", [5.5, 6.5, 5.25], 'time = "ts"\nskew = 0.25', []),
@@ -69,7 +60,7 @@ def test_a_skipped_line_casts_a_doubt_if_it_may_be_an_event(doubts, text, settin
         ("aba", [5.5, 1.5, 6.5], 'time = "ts"', []),
     ],
 )
-def test_a_time_that_goes_back_casts_a_doubt_beyond_the_jitter_or_skew(doubts, nodes, times, settings, labels):
+def test_a_time_that_goes_back_casts_a_doubt_beyond_the_skew(doubts, nodes, times, settings, labels):
     lines = ({"event": "take", "n": node, "ts": time} for node, time in zip(nodes, times, strict=True))
     assert doubts("".join(f"{json.dumps(line)}\n" for line in lines), settings) == labels
 

@@ -140,7 +140,7 @@ def test_text_fields_keep_the_digits_of_any_specification():
         events = 'put = "Put"\nread = { stutter = true, observe = { hash = "h" } }'
         Path("Store.trace.toml").write_text(f"[events]\n{events}\n[log]\n{settings}")
         Path("a.log").write_text(f"{line}\n")
-        return Judge("Store.tla", hint_seconds=0)(Path("a.log"))
+        return Judge("Store.tla", hint_seconds=0, order="lines")(Path("a.log"))
 
     for settings in ('format = "logfmt"', "format = 'text'\npattern = 'event=(?P<event>.*) h=(?P<h>.*)'"):
         for line in ("event=put h=12", "event=read h=12"):
