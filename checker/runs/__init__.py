@@ -56,6 +56,7 @@ child_graph, sampled_steps: give `temporal.py` the graph of a compiled search, o
 subscripts: the action properties that only stuttering steps have satisfied.
 renamings, reductions: SYMMETRY in temporal checks; the second search, for a violation that a VIEW or SYMMETRY hides.
 doubts: the doubts that the text of a model shows, and a search without a step.
+input_doubts: the doubts about a log that the model has read.
 fairness, growth, processes: warnings about impossible fairness, unbounded variables and PlusCal's identifiers.
 reachability: the further searches of `--reachable`.
 object_graph: hashing and pickling for `translation_cache.py`.

@@ -229,6 +229,11 @@ def _complete(run: Run, result: CheckResult, *, may_evaluate: bool) -> CheckResu
     result = run.hunted.apply(result, is_complete=is_complete, may_replay=may_evaluate)
     if may_evaluate and result.verdict is Verdict.INCOMPLETE:
         result = run.with_missing_steps(result)
+    files = vars(run.program.registers).get("files")  # Few models read a file, so these operators load on demand.
+    if files is not None and run.options.seeks_doubts and result.verdict in (Verdict.PASS, Verdict.INCOMPLETE):
+        from .input_doubts import input_doubts
+
+        result = replace(result, warnings=(*result.warnings, *input_doubts(run.problem, files)))
     if may_evaluate:
         result = with_display_states(run.program, result, names_inner_actions=run.options.names_inner_actions)
     return result

@@ -188,9 +188,7 @@ class TemporalCheck:
             # A checkpoint does not record where steps were cut, so all its states count.
             is_resumed = run.checkpointing is not None and run.checkpointing.resume is not None
             cuts = "may have cut a step before the checkpoint, or later," if is_resumed else "cuts a step"
-            text = (
-                f"{constraints} {cuts} while {' or '.join(waiting)} is still waiting, so it may hide a livelock"
-            )
+            text = f"{constraints} {cuts} while {' or '.join(waiting)} is still waiting, so it may hide a livelock"
             yield Notice(WarningKind.CUT_FAIRNESS, text, constraints, cure=CUT_CURE)
 
     def _why_untested(self, obligation: Obligation, graph: GraphQueries) -> str | None:

@@ -100,6 +100,10 @@ class Files:
         self.folder = folder
         self.hashes = {} if hashes is None else hashes
         self._programs = set() if programs is None else programs
+        self.fractions: dict[str | None, str] = {}
+        """The JSON numbers that have lost their fraction, as `json_text.value_of` notes them."""
+        self.has_read_array = False
+        """True once JSON lines or a JSON array have been read, which may be a log."""
         self._written: set[str] = set()
         self._reads_csv_beside = reads_csv_beside
         self._csv_beside: set[Path] = set()
@@ -188,13 +192,18 @@ class Files:
 
     @_reading
     def json_deserialize(self, path: Value) -> Value:
-        return json_text.value_of("\n".join(self.lines("JsonDeserialize", path)), path)
+        text = "\n".join(self.lines("JsonDeserialize", path))
+        self.has_read_array |= text.lstrip().startswith("[")
+        return json_text.value_of(text, path, self.fractions)
 
     @_reading
     def nd_json_deserialize(self, path: Value) -> Value:
         lines = self.lines("ndJsonDeserialize", path)
+        self.has_read_array = True
         return sequence(
-            json_text.value_of(line, f"line {number} of {path}") for number, line in enumerate(lines, 1) if line.strip()
+            json_text.value_of(line, f"line {number} of {path}", self.fractions)
+            for number, line in enumerate(lines, 1)
+            if line.strip()
         )
 
     def json_serialize(self, path: Value, value: Value) -> Value:

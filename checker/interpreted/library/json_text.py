@@ -60,10 +60,17 @@ def _to_data(value: Value) -> Any:
     return {key if type(key) is str else show(key): _to_data(entry) for key, entry in pairs}
 
 
-def value_of(text: str, where: str) -> Value:
-    """Parse JSON text into a value. `where` names the input in error messages."""
+class _Cut(int):
+    """A number that has lost its fraction."""
+
+
+def value_of(text: str, where: str, fractions: dict[str | None, str]) -> Value:
+    """Parse JSON text into a value. `where` names the input in error messages.
+
+    If a number loses its fraction, `fractions` gets `where` for the outermost key above it, or for None without one.
+    """
     try:
-        return _from_data(json.loads(text, parse_float=_truncate, parse_constant=_no_number), where)
+        return _from_data(json.loads(text, parse_float=_truncate, parse_constant=_no_number), where, fractions, None)
     except json.JSONDecodeError as error:
         raise EvaluationError(
             f"{where} is not JSON: {error.msg}", got=f"line {error.lineno}, column {error.colno}"
@@ -81,22 +88,27 @@ def _truncate(text: str) -> int:
     number = Decimal(text)
     if number.adjusted() >= MAX_DIGITS:
         raise OverflowError
-    return int(number)
+    return int(number) if number == int(number) else _Cut(number)
 
 
 def _no_number(name: str) -> None:
     raise json.JSONDecodeError(f"{name} is not a number", name, 0)
 
 
-def _from_data(data: Any, where: str) -> Value:
+def _from_data(data: Any, where: str, fractions: dict[str | None, str], outermost: str | None) -> Value:
     if isinstance(data, bool):
         return boolean(data)
     if isinstance(data, str):
         return ranked(data)
+    if isinstance(data, _Cut):
+        fractions.setdefault(outermost, where)
+        return int(data)
     if isinstance(data, int):
         return data
     if isinstance(data, list):
-        return sequence(_from_data(element, where) for element in data)
+        return sequence(_from_data(element, where, fractions, outermost) for element in data)
     if isinstance(data, dict):
-        return function({ranked(key): _from_data(entry, where) for key, entry in data.items()})
+        return function(
+            {ranked(key): _from_data(entry, where, fractions, outermost or key) for key, entry in data.items()}
+        )
     raise EvaluationError(f"{where} holds {json.dumps(data)}, which is not a TLA+ value")

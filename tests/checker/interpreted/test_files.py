@@ -39,17 +39,17 @@ def test_json_text() -> None:
 def test_json_values() -> None:
     text = '{"a": [1, true, {"b": "c"}], "empty": {}}'
     expected = record({"a": sequence((1, TRUE, record({"b": "c"}))), "empty": sequence(())})
-    assert value_of(text, "text") == expected
+    assert value_of(text, "text", {}) == expected
 
 
 def test_a_json_number_loses_its_fraction() -> None:
-    assert value_of("[1712329729.6024537, -1.9, 2.0, 15e-1, 3E2]", "text") == sequence((1712329729, -1, 2, 1, 300))
+    assert value_of("[1712329729.6024537, -1.9, 2.0, 15e-1, 3E2]", "text", {}) == sequence((1712329729, -1, 2, 1, 300))
 
 
 @pytest.mark.parametrize("text", ["null", "NaN", "1e999999999", "9" * 5000, "[" * 30_000, "{", ""])
 def test_unconvertible_json_is_an_error(text: str) -> None:
     with pytest.raises(EvaluationError, match="trace"):
-        value_of(text, "trace.json")
+        value_of(text, "trace.json", {})
 
 
 def test_json_files(tmp_path: Path) -> None:
