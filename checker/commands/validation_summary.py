@@ -203,6 +203,11 @@ class Summary(Struct, frozen=False):
         self._absent = absent if self._absent is None else [name for name in self._absent if name in absent]
         if data["checked"]:
             self._checks[f"checked: {', '.join(data['checked'])}"] = None
+        if data["liveness_not_checked"]:
+            names = _join_names(data["liveness_not_checked"])
+            self._checks[f"not checked: the liveness of {names}, which no finite run decides"] = None
+        if data["collected"]:
+            self._checks[f"collected from the log: {_join_names(data['collected'])}"] = None
         if data["not_checked"]:
             names = f"{_join_names(data['not_checked'])} of {data['configuration']}"
             self._checks[f"not checked: {names} ({HOW_TO_CHECK})"] = None

@@ -65,7 +65,7 @@ def _by_mapping(reason: Notice, decision: Decision, mapping: Mapping, run_name: 
     if reason.doubt is Doubt.LEFT_OUT and kind in LISTS and name:
         key = LISTS[kind]
         warnings = (*reasons, *decision.advice, *decision.accepted)
-        has_other_lines = any(warning.subject.startswith(("other output", "lines like")) for warning in warnings)
+        has_other_lines = any(warning.subject.startswith(("other lines", "lines like")) for warning in warnings)
         if key == "ignore" and log.is_read_by_patterns and has_other_lines:
             return None  # The list would make those lines malformed.
         alike = [other for other in _left_out(reasons) if LISTS.get(other.subject.partition(" ")[0]) == key]

@@ -30,8 +30,9 @@ from ..results.decision import Acceptance, by_argument, decide
 from ..results.escaping import printable
 from . import bundled_validators
 from .acceptance import explanation
-from .binding.configured_invariants import with_configured_invariants
+from .binding.configured_checks import with_configured_checks
 from .binding.expectations import unobserved
+from .binding.logged_sets import with_logged_sets
 from .early_end import UNJUDGED, has_judged_enough
 from .judgement import Judgement, error_judgement
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
@@ -172,6 +173,11 @@ class Judge:
         searched = self._last_search
         self._last_search = None
 
+        if judgement.if_settled is not None:
+            judgement = replace(judgement, if_settled=self._with_page(judgement.if_settled, searched))
+        return self._with_page(judgement, searched)
+
+    def _with_page(self, judgement: Judgement, searched: tuple[Result, Search] | None) -> Judgement:
         if self.diagram is None or self._pages[judgement.page_rank] >= MAX_PAGE_TRACES:
             return judgement
         self._pages[judgement.page_rank] += 1
@@ -310,6 +316,11 @@ class Judge:
             judgement = self._continue_with_waivers(judgement, validator, run, result)
         if self.mutations and result.verdict is Verdict.CONFORMS:
             judgement.data["mutations"] = mutation_score(validator, joined(iter(run)), self.mutations)
+        if labels := _open_to_job(judgement):
+            settled = replace(self, accepted=(*self.accepted, *labels))._judgement(path, result)
+            if "mutations" in judgement.data:
+                settled.data["mutations"] = judgement.data["mutations"]
+            judgement = replace(judgement, if_settled=settled)
         return judgement
 
     def _keep_unfinished(self, path: Path, result: Result) -> None:
@@ -410,8 +421,9 @@ class Judge:
         def load() -> Validator:
             validator = load_validator(module, self.mapping, self.max_steps, self.library)
             validator.hint_seconds = self.hint_seconds
-            mapping = self._with_order(with_configured_invariants(validator.module, validator.mapping))
-            validator.mapping = replace(mapping.waiving(self.waivers), overrides=self.constants)
+            mapping = self._with_order(with_configured_checks(validator.module, validator.mapping))
+            mapping = replace(mapping.waiving(self.waivers), overrides=self.constants)
+            validator.mapping = with_logged_sets(validator.module, mapping)
             return validator
 
         is_bundled = self.mapping is None and not self.library and module.resolve().is_relative_to(SPECS.resolve())
@@ -427,7 +439,8 @@ def _with_choice(judgement: Judgement, target: str) -> Judgement:
     page = judgement.page
     if page is not None:
         page = page | {"statistics": f"{page['statistics']} ({target})"}
-    return replace(judgement, text=text, page=page, data=judgement.data | {"chosen_spec": target})
+    settled = judgement.if_settled and _with_choice(judgement.if_settled, target)
+    return replace(judgement, text=text, page=page, data=judgement.data | {"chosen_spec": target}, if_settled=settled)
 
 
 def _page_data(judgement: Judgement, searched: tuple[Result, Search] | None, diagram: DiagramOptions) -> dict[str, Any]:
@@ -510,21 +523,28 @@ def judgements(
     validate = partial(judge, announce=announce) if len(paths) == 1 else judge
     singly = validate_all(validate, paths, workers, judge.unfinished, warms_up=warms_up)
     with closing(singly):
-        yield from _as_one_job(judge, singly)
+        yield from _as_one_job(singly)
 
 
-def _as_one_job(judge: Judge, singly: Iterable[Judgement]) -> Iterator[Judgement]:
+def _open_to_job(judgement: Judgement) -> list[str]:
+    """Return the labels of the doubts that the other runs of a job can settle."""
+    doubts = (reason for reason in judgement.decision.reasons if reason.doubt)
+    return [doubt.label for doubt in doubts if doubt.subject.startswith(("variable ", UNJUDGED.subject))]
+
+
+def _as_one_job(singly: Iterable[Judgement]) -> Iterator[Judgement]:
     """Settle a run's doubts by the other runs: about a variable that it does not observe, and about its early end."""
     job = []
     observed: set[str] = set()
     held: list[Judgement] = []
+    unjudged_runs = 0
     try:
         for judgement in singly:
             variables = judgement.data.get("account", {}).get("variables", ())
             observed.update(unobserved(entry["name"]).label for entry in variables if entry["used"])
             job.append(replace(judgement.exercised, situations={}))
-            subjects = [reason.subject for reason in judgement.decision.reasons]
-            if held or any(subject.startswith(("variable ", UNJUDGED.subject)) for subject in subjects):
+            unjudged_runs += UNJUDGED.label in judgement.decision.doubts
+            if held or judgement.if_settled is not None:
                 held.append(judgement)
             else:
                 yield judgement
@@ -532,12 +552,11 @@ def _as_one_job(judge: Judge, singly: Iterable[Judgement]) -> Iterator[Judgement
         yield from held
         raise
 
-    if has_judged_enough(job, sum(UNJUDGED.label in judgement.decision.doubts for judgement in held)):
+    if has_judged_enough(job, unjudged_runs):
         observed.add(UNJUDGED.label)
-    lenient = replace(judge, accepted=(*judge.accepted, *observed), _pages=Counter())
     for judgement in held:
-        is_settled = any(reason.label in observed for reason in judgement.decision.reasons)
-        yield lenient(Path(judgement.name)) if is_settled else judgement
+        settled = judgement.if_settled
+        yield settled if settled is not None and observed.issuperset(_open_to_job(judgement)) else judgement
 
 
 def followed(judge: Judge, paths: Sequence[Path]) -> Generator[Judgement]:

@@ -45,6 +45,8 @@ class Judgement:
     """The note on a run that needs the `skew` of its mapping."""
     brief: str = ""
     """A shorter report, if a named rule explains the failure."""
+    if_settled: Judgement | None = None
+    """The judgement without the doubts that the other runs of a job can settle, if it has any."""
 
     @property
     def has_matched(self) -> bool:

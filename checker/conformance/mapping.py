@@ -26,7 +26,7 @@ from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from functools import cached_property, partial
 from pathlib import Path, PurePosixPath
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.files import is_file, read_source
@@ -52,6 +52,7 @@ STUTTER = "(no step)"
 EVENT_FORMS = ("action", "sequence", "any", "stutter")
 PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 """Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
+CHECKS = ("invariants", "properties")
 UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "constants_from", "at_end", "unwaivable")
 """Top-level keys that are unlikely to be meant as an entry of a table."""
 SITUATION_NAME = re.compile(r"\w[\w-]*")
@@ -79,8 +80,9 @@ DERIVED_SETTINGS = (
     "waiver_conditions",
     "stops",
     "excuses",
-    "names_invariants",
+    "named_checks",
     "configured",
+    "logged_sets",
 )
 """The fields of `Mapping` that are no keys of its file."""
 
@@ -222,6 +224,25 @@ class Legacy:
         return advice("legacy", f"the mapping's [legacy] switch sets {', '.join(self.constants)}: {self.reason}")
 
 
+class Argument(NamedTuple):
+    """The field of an event that supplies a parameter. With `may_be_node`, the node does if the event lacks it."""
+
+    event: str
+    field: str
+    may_be_node: bool
+
+
+@dataclass(frozen=True, slots=True)
+class LoggedSet:
+    """A constant set that logged arguments range over (see `binding/logged_sets.py`)."""
+
+    arguments: tuple[Argument, ...]
+    configured: frozenset[object] | None
+    """Its elements in the `.cfg` file, as a log would write them."""
+    needs_all_elements: bool
+    """True if a step may depend on elements that no event names, as a quorum does."""
+
+
 @dataclass(frozen=True, slots=True)
 class Mapping:
     """A parsed mapping, which relates the names in a trace to a specification.
@@ -236,10 +257,12 @@ class Mapping:
     next: str = "Next"
     specification: str | None = None
     invariants: tuple[str, ...] = ()
-    names_invariants: bool = field(default=False, compare=False)
-    """True if the mapping or its base has the key `invariants`, even with an empty list."""
+    named_checks: tuple[str, ...] = field(default=(), compare=False)
+    """Those of CHECKS that the mapping or its base has as a key, even with an empty list."""
     configured: tuple[str, ...] = ()
-    """The invariants that validation has taken from the `.cfg` file instead."""
+    """The invariants and properties that validation has taken from the `.cfg` file instead."""
+    logged_sets: dict[str, LoggedSet] = field(default_factory=dict)
+    """The sets that are collected from a log although the mapping does not ask for it."""
     unobserved: tuple[str, ...] = ()
     """The variables that the traces leave out on purpose."""
     node_is: tuple[str, ...] | None = None
@@ -407,7 +430,7 @@ class _Reader:
             next=self._text(data.get("next", "Next"), "next"),
             specification=self._optional_text(data, "specification"),
             invariants=tuple(self._texts(data.get("invariants", []), "invariants")),
-            names_invariants="invariants" in data,
+            named_checks=tuple(key for key in CHECKS if key in data),
             properties=tuple(self._texts(data.get("properties", []), "properties")),
             unobserved=tuple(self._texts(data.get("unobserved", []), "unobserved")),
             node_is=self._node_is(data["node_is"]) if "node_is" in data else None,

@@ -212,7 +212,9 @@ class Result:
     def waivable(self) -> str | None:
         """Return the name of the rule or invariant that the run breaks, if there is one."""
         violation = self.violation
-        return violation.invariant if violation is not None and violation.kind == "invariant" else self.rule
+        if violation is not None and violation.kind == "invariant":
+            return None if violation.invariant in self.mapping.properties else violation.invariant
+        return self.rule
 
     @property
     def refused(self) -> Event | None:

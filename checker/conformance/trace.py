@@ -164,6 +164,8 @@ class Trace:
     """True if the run has several logs, and its mapping says nothing about the order between them."""
     assumes_line_order: bool = False
     """True if the events, which may be of several nodes, are taken in the order of their lines without a statement."""
+    collected: tuple[str, ...] = ()
+    """Those of the mapping's `logged_sets` whose values come from this log."""
     settled: int | None = None
     """For a batch: the number of the run's first events that precede all events of later batches. None: all so far."""
     upcoming: tuple[tuple[int, ...], ...] = ()

@@ -52,6 +52,8 @@ LIKE_AN_ENTRY = re.compile("|".join(_ENTRY_FRAGMENTS), re.IGNORECASE)
 STACK_FRAME = re.compile(r"\s+at \S+\(")
 ANALYSIS = re.compile(r"jepsen\.core\W+Analyzing")
 """Matches the log line after which Jepsen prints its own analysis, which quotes operations."""
+TEST_MAP = re.compile(r"jepsen\.\w+\W+(?:Running test|Test options):")
+"""Matches the log line after which Jepsen prints its test as an indented map, whose generator quotes operations."""
 
 
 class Entry(NamedTuple):
@@ -123,11 +125,12 @@ def _read_maps(source: Source, notation: str, parse: Callable[[str, int], tuple[
 
 def _read_text_log(source: Source, ignored: Counter[str]) -> Iterator[Entry]:
     """Yield the entries, and count the other lines. Raise TraceError at a damaged entry before Jepsen's analysis."""
-    is_analysis = False
+    is_analysis = is_test_map = False
     for line, text in enumerate(source.lines, 1):
         text = COLOUR.sub("", text)
         match = TEXT_ENTRY.search(text)
-        if not is_analysis and _has_entry_fragment(text, match):
+        is_test_map = (is_test_map and match is None and text.startswith((" ", "{"))) or bool(TEST_MAP.search(text))
+        if not (is_analysis or is_test_map) and _has_entry_fragment(text, match):
             if text.lstrip().startswith("{") and 0 < ignored[NOT_AN_OPERATION] == line - 1:
                 hint = "a history in JSON or EDN holds only its entries, so remove the program's other output"
                 raise TraceError("this line precedes the entries", line_place(source, 1), hint=hint)

@@ -7,6 +7,7 @@ from functools import partial
 
 from ....model.config import Assignment, ConfigName, ModelConfig
 from ....model.diagnostics import TraceError, did_you_mean
+from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Span
@@ -54,6 +55,13 @@ def build_config(
     config.invariants = [resolve(name) for name in mapping.invariants]
     config.properties = [resolve(name) for name in mapping.properties]
     return config
+
+
+def name_parts_by_property(problem: Problem, config: ModelConfig) -> None:
+    """Give each conjunct of a property the name of that property, by which the mapping and the account know it."""
+    for part in (*problem.invariants, *problem.initial_properties, *problem.action_properties):
+        # Each name has a span of its own, which its parts share.
+        part.name = next((name.name for name in config.properties if name.span is part.span), part.name)
 
 
 def _convert_constants(mapping: Mapping, trace: Trace, constants: Constants, reading: Reading) -> list[Assignment]:

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
 
-from ....model.semantics import ir
 from ....model.values import Value, show
 from ....model.warning_kinds import Notice, WarningKind
 from ...analysis.reachable import formula_nodes
@@ -15,9 +13,11 @@ from ...explain.quoting import comment_above
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES, iterate
 from ..account import Account, advice, left_out
-from ..mapping import NODE
+from ..conditions import references
+from ..mapping import NODE, PLACEHOLDER
 from ..trace import Trace
 from .actions import mapped_action
+from .logged_sets import parameter_ranges
 from .monitor import needs_start
 from .subject import Subject
 
@@ -38,7 +38,7 @@ def enter_variables(account: Account, subject: Subject, observed: set[str], decl
     """
     mapping = subject.mapping
     paths = [path for rule in mapping.events.values() for path in (*rule.observe, *rule.before)]
-    words = [*declared, *re.findall(r"\w+", " ".join(paths))]
+    words = [*declared, *(name for path in paths for name in references(PLACEHOLDER.sub("0", path)))]
     provided = {mapping.variables.get(word, word) for word in words}
     for name in subject.variables:
         reason = unobserved(name)
@@ -56,7 +56,14 @@ def enter_properties(account: Account, subject: Subject) -> None:
     checked_in_steps = {
         check.name for check in (*problem.invariants, *problem.action_properties, *problem.temporal_properties)
     }
-    unchecked = dict(subject.unchecked_parts)
+    liveness = subject.checks.liveness
+    # A mapping that names a liveness property asks for too much. A configuration has it for the model's sake.
+    unchecked = {
+        name: f"the liveness part of `{name}` cannot be checked on a finite trace"
+        for name in liveness
+        if name not in mapping.configured
+    }
+    unchecked |= subject.unchecked_parts
     for name in (check.name for check in problem.initial_properties):
         if name not in checked_in_steps:
             unchecked[name] = f"the property `{name}` is checked only in the initial state; list it under `invariants`"
@@ -68,9 +75,11 @@ def enter_properties(account: Account, subject: Subject) -> None:
         account.expect("properties", name, left_out(f"property {name}", reason))
         if name in subject.checks.checked and name not in unchecked:
             account.use("properties", name)
+        elif name in liveness and name not in unchecked:
+            account.exclude("properties", name)
     for name in mapping.configured:
-        reason = f"the invariant `{name}` of {subject.checks.config} was not checked, since the module lacks it"
-        cure = "Validate against the module that defines it, or list the others under `invariants` in the mapping."
+        reason = f"`{name}` of {subject.checks.config} was not checked, since the module lacks it"
+        cure = "Validate against the module that defines it, or list the others under `invariants` or `properties`."
         account.expect("properties", name, left_out(f"property {name}", reason, cure))
 
 
@@ -101,7 +110,7 @@ def enter_nodes(account: Account, subject: Subject, trace: Trace) -> None:
     absent = sorted(node if isinstance(node, str) else show(node) for node in expected - logged)
     # The run seems to be one node's log: it has events of one node, or it names no node and has one file.
     is_alone = len(logged) < 2 and (bool(logged) or len(trace.account.used("files")) < 2)
-    if is_alone and not absent and (not expected or log.collect):
+    if is_alone and not absent and (not expected or log.collect or trace.collected):
         # No node is known to be missing, but the set of nodes is unknown, or may come from this very log. So expect
         # one further node, of any name.
         absent = [ANY_NODE]
@@ -133,26 +142,9 @@ def _node_parameters(subject: Subject) -> set[tuple[str, str]]:
 
 def _nodes(subject: Subject) -> Iterator[Value]:
     """Yield the elements of the constant sets from which Next chooses the parameters that take an event's node."""
-    wanted = _node_parameters(subject)
-    sets: dict[ir.Local, ir.Expr] = {}  # the range of each bound variable
-    passed: dict[ir.Local, list[ir.Local]] = {}  # the names that calls pass to each parameter
-    pending: list[ir.Local] = []
-    for node in formula_nodes(subject.problem):
-        if isinstance(node, ir.Quantifier):
-            sets |= {local: bound.set for bound in node.bounds if not bound.is_tuple for local in bound.locals}
-        elif isinstance(node, ir.Call) and isinstance(node.target, ir.Definition):
-            for param, arg in zip(node.target.params, node.args, strict=False):
-                if isinstance(arg, ir.LocalRef):
-                    passed.setdefault(param, []).append(arg.local)
-                if (node.target.name, param.name) in wanted:
-                    pending.append(param)
-
-    # Follow each parameter back through the calls, to the quantifiers that choose it.
-    for local in pending:
-        pending += passed.pop(local, ())
-        if local not in sets:
-            continue
-        value = subject.program.constant_value(sets.pop(local))
+    ranges = parameter_ranges(formula_nodes(subject.problem))
+    for nodes in (nodes for parameter in _node_parameters(subject) for nodes in ranges.get(parameter, ())):
+        value = subject.program.constant_value(nodes)
         if value is not None:
             with suppress(*EVALUATION_FAILURES):  # an infinite set names no particular nodes
                 yield from islice(iterate(value), MAX_NODES)

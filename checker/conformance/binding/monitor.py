@@ -57,7 +57,9 @@ class Monitor:
     def __init__(self, program: Program, *, begins_anywhere: bool) -> None:
         self.names: list[str] = []
         self.unchecked: dict[str, str] = {}
-        """Property → the reason why a part of it is not checked."""
+        """Property → the reason why a safety part of it is not checked."""
+        self.liveness: dict[str, None] = {}
+        """The properties that have a liveness part."""
         self._program = program
         self._formulas: list[Obligation] = []
         self._tests: dict[tuple[object, ...], Callable[..., bool]] = {}
@@ -70,12 +72,12 @@ class Monitor:
                 self.unchecked[prop.name] = f"`{prop.name}` cannot be checked: {error.message}"
                 continue
             # Leave out a property of which nothing can be checked, so that no report lists it as checked.
-            if safety is not True or prop.name not in self.unchecked:
+            if safety is not True or not (prop.name in self.unchecked or prop.name in self.liveness):
                 self.names.append(prop.name)
                 self._formulas.append(safety)
 
     def _safety_part(self, name: str, formula: f.Formula, lacks_start: bool) -> Obligation:
-        """Return the obligation for a formula. An uncheckable part becomes TRUE, and is noted in `unchecked`.
+        """Return the obligation for a formula. An uncheckable part becomes TRUE, and is noted.
 
         `lacks_start` is True if the formula speaks of the initial state, and the trace begins later.
         """
@@ -87,7 +89,7 @@ class Monitor:
                 body = self._safety_part(name, formula.body, lacks_start=False)
                 return body if isinstance(body, bool) else (ALWAYS, body)
             case f.Eventually():
-                self.unchecked[name] = f"the liveness part of `{name}` cannot be checked on a finite trace"
+                self.liveness[name] = None
             case f.Literal():
                 if not lacks_start:
                     return (formula.atom, formula.is_positive)

@@ -14,7 +14,7 @@ from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics import ir
 from ....model.values import Value
 from ..account import Account, left_out
-from ..mapping import OPEN, MappingError
+from ..mapping import NODE, OPEN, MappingError
 from ..trace import Event
 from .node_guess import NodeGuess, called_actions, guess_node_parameter
 from .selection import Given
@@ -49,6 +49,8 @@ class Nodes:
             guessed = guess_node_parameter(subject)
             if guessed is not None:
                 self._guess = NodeGuess(guessed)
+
+        self._is_untied = self.declared is None and self._guess is None and _is_untied(subject)
 
         for text in self.declared or ():
             name = text.partition(".")[0]
@@ -125,6 +127,10 @@ class Nodes:
         if self._guess is not None:
             for reason in self._guess.check():
                 account.expect("fields", f"node_is {self._guess.parameter}", left_out("node_is", reason))
+        if self._is_untied:
+            cure = 'Name the parameter that is the acting node, as in `node_is = "i"`, or else set `node_is = "*"`.'
+            reason = left_out("node_is", "no parameter is tied to the node, so any node may log another's step", cure)
+            account.expect("fields", "node_is", reason)
         for text, is_found in self._has_field.items():
             reason = f"no argument has the field `{text}` that `node_is` names, so the node was not checked"
             account.expect("fields", f"node_is {text}", left_out("node_is", reason))
@@ -142,6 +148,19 @@ class Nodes:
             expected=expected,
             got=event.node,
         )
+
+
+def _is_untied(subject: Subject) -> bool:
+    """Test whether a log names its nodes and its actions have parameters, but no step reads the node."""
+    log = subject.mapping.log
+    if log is None or log.node is None or log.format == "trace":
+        return False
+    read: set[str] = set()
+    for member in (member for rule in subject.mapping.events.values() for member in rule.members):
+        action = subject.module.definitions.get(member.action)
+        if action is not None and action.params:
+            read.update(member.names, (member.args.get(param.name, param.name) for param in action.params))
+    return bool(read) and read.isdisjoint((NODE, log.node, log.node.partition(".")[0]))
 
 
 def _first_applicable(entries: Iterable[str], action: ir.Definition) -> NodeParameter | None:

@@ -51,6 +51,7 @@ from .configuration import (
     check_spec,
     check_waivers,
     misplaced_formulas,
+    name_parts_by_property,
     state_predicate,
 )
 from .constants import constants_of, model_config, unused_replacements
@@ -67,7 +68,7 @@ from .waivers import Waiver
 
 Rules = frozenset[str]
 """Names of guards."""
-HOW_TO_CHECK = "name them in the mapping's `invariants` or `properties`, except for liveness, which no run can show"
+HOW_TO_CHECK = "name them in the mapping's `invariants` or `properties`"
 
 
 class Checks(NamedTuple):
@@ -77,7 +78,9 @@ class Checks(NamedTuple):
     unchecked: tuple[str, ...] = ()
     config: str = ""
     configured: tuple[str, ...] = ()
-    """The checked invariants that come from `config`, and not from the mapping."""
+    """The checked invariants and properties that come from `config`, and not from the mapping."""
+    liveness: tuple[str, ...] = ()
+    """The properties whose liveness part is not checked, since no finite run decides it."""
 
 
 class Subject(OpenModel):
@@ -108,7 +111,9 @@ class Subject(OpenModel):
         self.reading = Reading(mapping, constants.model_values)
         self._names = frozenset(constants.identifiers)
         """The strings and model values that occur in the constants, such as names of nodes and clients."""
-        problem = build_problem(module, build_config(module, mapping, trace, constants, self.reading))
+        own_config = build_config(module, mapping, trace, constants, self.reading)
+        problem = build_problem(module, own_config)
+        name_parts_by_property(problem, own_config)
         super().__init__(problem, TraceProgram, order)
         self.start()
         check_assumptions(self.program, trace)
@@ -151,7 +156,7 @@ class Subject(OpenModel):
         mapped = (*self.mapping.invariants, *self.mapping.properties)
         unchecked = [check.name for check in (*config.invariants, *config.properties) if check.name not in mapped]
         configured = tuple(name for name in self.mapping.configured if name in mapped)
-        return Checks(tuple(dict.fromkeys(checked)), tuple(unchecked), config_name, configured)
+        return Checks(tuple(dict.fromkeys(checked)), tuple(unchecked), config_name, configured, tuple(monitor.liveness))
 
     def _waived_invariants(self) -> Rules:
         """Return the waived names that are invariants, and no rules. Raises MappingError if one is neither."""

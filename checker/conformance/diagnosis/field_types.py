@@ -112,6 +112,9 @@ def _value_errors(subject: Subject, event: Event, name: str, value: Value, sets:
     elif all(_is_of_other_type(value, allowed) for _, allowed in sets):
         place = event.place(("args", name))
         hint = _type_hint(event, name, list if isinstance(sets[0].allowed, Sequences) else None)
+        if elements_of(sets[0].allowed) is not None and isinstance(sets[0].expr, ir.Call):
+            small = f"if `{sets[0].expr.target.name}` is the set of a small model, list the real one under [constants]"
+            hint = small if hint is None else f"{hint}; {small}"
         yield TraceError(
             f"`{name}` has the wrong type", place, expected=_describe(sets[0]), got=_json(value), hint=hint
         )

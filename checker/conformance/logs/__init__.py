@@ -12,7 +12,7 @@ files. The data passes through these stages:
              `duplicates.py` handles a key with two values.
   Line       A line that is an event, with its name (`recognition.py`), node and time (`placement.py`, `times.py`).
              `reader.py` drives this stage, and `ignored.py` counts the other lines.
-             `mixed_types.py` checks the fields that are collected into constants.
+             `collecting.py` collects fields into constants, and `mixed_types.py` checks them.
   order      The predecessors of each line: by time (`merging.py`), or by nodes, clocks and messages (`causality.py`).
   Event      Gets its arguments and observations from its fields (`mapped.py`, `placeholders.py`).
 

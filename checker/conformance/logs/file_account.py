@@ -77,13 +77,14 @@ class LogFiles(Struct, frozen=False):
     log: Log
     new_reader: Callable[[], LogReader]
     """Returns a reader for looking into a file that is not selected."""
+    collects_constants: bool
 
     def enter(self, account: Account, others: list[Path], *, begins_anywhere: bool) -> None:
         """Enter the logs, the files that seem to be missing, and the unread `others` in the account."""
         self._enter_logs(account)
         for path in others:
             self._enter_unread(account, path)
-        if names_folder(self.path) and self.log.collect:  # No fixed constant would reveal the missing node.
+        if names_folder(self.path) and self.collects_constants:  # No fixed constant would reveal a missing node.
             for folder in folders_without_log(self.path, chain.from_iterable(self.logs), self.log):
                 account.expect("files", str(folder), left_out(f"node {folder.name}", f"{folder} has no log", MISSING))
         if not names_folder(self.path) and not begins_anywhere:

@@ -11,7 +11,7 @@ from ....model.values.base import PYTHON_DIGITS
 from .duplicates import EACH, HAS_DUPLICATES, ambiguous_keys, marked, merged_pairs
 from .files import Recording
 from .ignored import IgnoredLines, line_place
-from .json_lines import LENIENT_DECODER, JsonLines, object_ranges, read_number
+from .json_lines import FRAGMENT, LENIENT_DECODER, JsonLines, object_ranges, read_number
 from .json_places import OBJECT_START
 from .table import Log
 
@@ -107,7 +107,9 @@ class Lines:
         return None
 
     def _skip(self, number: int, text: str) -> None:
-        self.ignored.add_line(text, self.recording.source, number)
+        """Count a line that gives no fields. It is still in the log's format if it has a piece of one."""
+        is_in_format = (PAIR if self.log.format == "logfmt" else FRAGMENT).search(text) is not None
+        self.ignored.add_line(text, self.recording.source, number, is_in_format=is_in_format)
 
 
 def _joined(prefix: dict[str, Any], data: dict[str, Any]) -> dict[str, Any]:

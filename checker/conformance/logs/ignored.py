@@ -4,8 +4,9 @@ A line that matches the mapping's `ignore` is excluded. Any other is one of thes
 
 - An event with another name, or a line that resembles an event, such as a torn one. It is a doubt, since it may be the
   very line that shows a bug. It is an error if the mapping has an `ignore` list, which then claims to be complete.
-- Other output of the program, which only gets advice. In a text log, it cannot be told from a reworded event, so there
-  an `ignore` list must cover it too.
+- Any other line in the log's format. It is a doubt too, since it may be a reworded event. Every line is in the format
+  of a text log, and there an `ignore` list must cover it.
+- Text that is not in that format, such as a banner among JSON. It only gets advice.
 
 Lines are counted under their event name, or under a label such as NO_EVENT.
 """
@@ -30,8 +31,10 @@ from .table import Log
 NO_EVENT = "(no event name)"
 EXCLUDED = "(excluded by `only`)"
 FAULTY = "(of faulty replicas)"
+BLANKED = "(blanked)"
 OTHERS = "(other names)"
 TORN = ""
+UNREAD = "(unread)"
 MAX_NAMES = 200
 """Number of distinct event names that are counted separately. Free text can have a new name in every line."""
 MAX_NAME_LENGTH = 60
@@ -86,10 +89,12 @@ class IgnoredLines:
         self._unlisted_events: dict[str, str] = {}
         """Each name that `ignore` lacks → the location of its first line."""
         self._suspects: dict[str, tuple[int, str]] = {}
-        """Each event that lines without a name resemble, or TORN → their number, and the location of the first."""
+        """Each event that lines without a name resemble, TORN or UNREAD → their number, and the place of the first."""
         self._output: tuple[int, str] | None = None
         """The number of lines of other output that `ignore` lacks, and the location of the first."""
         self._output_hint: str | None = None
+        self._blanked: str | None = None
+        """The location of the first line whose `root` is null or an array."""
         self._second_event: str | None = None
         """The location of the first line that seems to hold two events."""
 
@@ -126,6 +131,10 @@ class IgnoredLines:
     def add_second_event(self, source: Source, number: int) -> None:
         self._second_event = self._second_event or f"{source.name}:{number}"
 
+    def add_blanked(self, source: Source, number: int) -> None:
+        self.counts[BLANKED] += 1
+        self._blanked = self._blanked or f"{source.name}:{number}"
+
     def add_excluded(self, reason: str = EXCLUDED) -> None:
         self.counts[reason] += 1
 
@@ -151,10 +160,18 @@ class IgnoredLines:
         return any(whole.startswith(name) for whole in (*self._events, *(self.log.ignore or ())))
 
     def add_line(
-        self, text: str, source: Source, number: int, hint: str | None = None, like: str | None = None
+        self,
+        text: str,
+        source: Source,
+        number: int,
+        hint: str | None = None,
+        like: str | None = None,
+        *,
+        is_in_format: bool = True,
     ) -> None:
         """Count a line that has no event name. `like` is an event that has the same other fields.
 
+        `is_in_format` is False for text that has no fields.
         Raises TraceError if the line must be listed in `ignore`, and is not.
         """
         self.counts[NO_EVENT] += 1
@@ -171,8 +188,10 @@ class IgnoredLines:
 
         none = (0, f"{source.name}:{number}")
         if event is None:
-            if self._output is None:
-                self._output_hint = self._pattern_hint(text, self.log.ignore or ())
+            self._output_hint = self._output_hint or self._pattern_hint(text, self.log.ignore or ())
+        if event is None and (is_in_format or self.log.is_read_by_patterns):
+            event = UNREAD
+        if event is None:
             count, first = self._output or none
             self._output = count + 1, first
         else:
@@ -219,7 +238,11 @@ class IgnoredLines:
             account.add_damage([left_out("joined lines", text, WHOLE_LINES)])
 
         for key, count in self.counts.items():
-            if key in self._unlisted_events:
+            if key == BLANKED:
+                text = f"`{self.log.root}` is null or an array in {quantity(count, 'line')}, first at {self._blanked}"
+                cure = "Collect the whole lines. `journalctl` needs `--all`, and cannot pass on control characters."
+                account.expect("lines", key, left_out("blanked lines", text, cure), count)
+            elif key in self._unlisted_events:
                 account.expect("lines", key, self._unmapped(key, count), count)
             elif key != NO_EVENT:
                 account.exclude("lines", key, count)
@@ -236,14 +259,18 @@ class IgnoredLines:
 
     def _enter_nameless(self, account: Account) -> None:
         listed = self.counts[NO_EVENT]
+        cure = "Correct the line or the mapping. If it is other output, list it in `ignore` under [log]."
         for event, (count, first) in self._suspects.items():
             lines = "1 ignored line looks" if count == 1 else f"{count} ignored lines look"
             if event == TORN:
                 reason = left_out("torn lines", f"{lines} like a truncated event ({first})", WHOLE_LINES)
+            elif event == UNREAD:
+                text = f"{quantity(count, 'line')} {'has' if count == 1 else 'have'} no event name, first at {first}"
+                reason = left_out("other lines", f"{text}; {self._output_hint}" if self._output_hint else text, cure)
             else:
-                cure = "Correct the line or the mapping. If it is other output, list it in `ignore` under [log]."
                 reason = left_out(f"lines like {event}", f"{lines} like the event `{event}` ({first})", cure)
-            account.expect("lines", f"(like {event or 'a truncated event'})", reason, count)
+            name = UNREAD if event == UNREAD else f"(like {event or 'a truncated event'})"
+            account.expect("lines", name, reason, count)
             listed -= count
 
         if listed:

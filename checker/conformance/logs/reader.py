@@ -27,7 +27,7 @@ from .duplicates import HAS_DUPLICATES, check_duplicates, duplicate_error, read_
 from .files import Recording, cut_line, uncoloured
 from .formats import ABSENT, Lines, field_at
 from .ignored import EXCLUDED, FAULTY, NO_EVENT, IgnoredLines, line_place
-from .json_lines import check_characters
+from .json_lines import FRAGMENT, check_characters
 from .logfmt_damage import is_torn
 from .merging import Line
 from .nesting import lifted, own_keys, root_hint
@@ -124,6 +124,7 @@ class LogReader:
         return replace(
             trace,
             account=account,
+            collected=tuple(name for name in self.mapping.logged_sets if name in self.constants),
             has_log_per_node=self._has_log_per_node(),
             lacks_order=self._lacks_order(),
             assumes_line_order=self.placement.assumes_line_order(self.logs.values()),
@@ -324,6 +325,9 @@ class LogReader:
             except ValueError as damage:
                 self._skip_damaged(fields, str(damage), source, number)
                 return None
+            if nested is None and self._is_blanked(fields):
+                self.ignored.add_blanked(source, number)
+                return None
             if nested is None:
                 selectors.append(log.root)
             fields = nested or fields
@@ -337,6 +341,15 @@ class LogReader:
             raise duplicate_error(key, source, number)
         self.ignored.add_line(text, source, number)
         return None
+
+    def _is_blanked(self, fields: dict[str, Any]) -> bool:
+        """Test whether the root is null or an array, as journald makes it, and no other field says what the line is."""
+        assert self.log.root is not None
+        root = field_at(fields, self.log.root, ABSENT)
+        if root is not None and type(root) is not list:
+            return False
+        name, _ = self._recogniser.event_name(fields)
+        return name is None and not self._recogniser.is_excluded_by_logger(fields, "")
 
     def _skip_damaged(self, fields: dict[str, Any], damage: str, source: Source, number: int) -> None:
         """Account for a line whose root holds damaged JSON text. Raises TraceError if the line may be an event."""
@@ -363,7 +376,10 @@ class LogReader:
         if name is None:
             hint = None if self._recogniser.latest_fields else root_hint(fields, self.log)
             self._hint = self._hint or hint
-            self.ignored.add_line(text, source, number, hint, self._event_with_keys(fields))
+            # The logger's fields do not make an event of a banner that the program has printed.
+            root = None if self.log.root is None else field_at(fields, self.log.root)
+            is_banner = type(root) is str and bool(root.strip()) and not FRAGMENT.search(root)
+            self.ignored.add_line(text, source, number, hint, self._event_with_keys(fields), is_in_format=not is_banner)
         else:
             self.ignored.add_event(name, source, number)
 

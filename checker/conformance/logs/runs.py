@@ -15,32 +15,28 @@ from dataclasses import replace
 from itertools import accumulate, chain, count, islice
 from operator import attrgetter
 from pathlib import Path
-from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.source import Source
-from ..account import left_out, unordered
+from ..account import unordered
 from ..mapping import NODE, Mapping
 from ..protocols.pbft_lines import pbft_text_fields
 from ..protocols.raft_members import founding_lines
 from ..trace import Event, Trace, TraceReader
 from .causality import Merge
+from .collecting import collect_constants
 from .file_account import HEADER, LogFiles, with_unread
 from .files import Recording, recordings
 from .folders import files_of, names_folder
-from .formats import values_at
 from .itf import is_itf, parse_itf
 from .merging import Line, after_by_time, sorted_by_time
-from .mixed_types import NumbersAndText
 from .reader import LogReader
 from .rotation import rotations
 from .table import FILE, FOLDER
 from .times import SECOND
-from .typed_fields import check_node_types
 
 SHORT_RUN_CHARACTERS = 2**20
 BATCH_EVENTS = 2_000
-INTEGER = re.compile(r"0|[1-9][0-9]*")
 ITF_KEY = re.compile(rb'"(#meta|vars|states)"\s*:')
 
 OrderedLine = tuple[Line, tuple[int, ...] | None, int | None]
@@ -132,6 +128,7 @@ class _Run:
         self.logs = rotations(files)
         assert mapping.log is not None
         self.log = replace(mapping.log, text_fields=(*mapping.log.text_fields, *pbft_text_fields(mapping)))
+        self._collects = bool(self.log.collect or mapping.logged_sets)
         self._is_alone = len(files) == 1
         self._piped: list[Recording] = []
         """The text of a pipe that has to be read twice."""
@@ -144,7 +141,7 @@ class _Run:
 
     def batches(self, others: list[Path]) -> Iterator[Trace]:
         """Yield the events. `others` are the files of the run's folder that are not selected as logs."""
-        files = LogFiles(self.path, self.logs, self.log, self._lookahead_reader)
+        files = LogFiles(self.path, self.logs, self.log, self._lookahead_reader, self._collects)
         files.enter(self.account, others, begins_anywhere=self.mapping.begins_anywhere)
         events, merge = self._order_lines()
 
@@ -172,12 +169,12 @@ class _Run:
         skew = round(log.tolerance * SECOND)
         lookahead = self._lookahead_reader()
         logs = [self._lines(reader, parts) for parts in self.logs]
-        if log.collect and order == "file" and self._is_short():
+        if self._collects and order == "file" and self._is_short():
             # Deriving events from states is slow, so keep the events instead of reading the logs twice.
             held = [list(lines) for lines in logs]
-            self._collect_constants(chain.from_iterable(held))
+            collect_constants(self.reader, chain.from_iterable(held))
             logs = [iter(lines) for lines in held]
-        elif log.collect or (order == "time" and not log.sending):
+        elif self._collects or (order == "time" and not log.sending):
             lookahead = self._survey()
 
         merge = None
@@ -235,10 +232,10 @@ class _Run:
             skimming.derives_events = False
             founders = founding_lines(self._surveyed_lines(skimming, needs_all=True))
             if founders is not None:
-                self._collect_constants(founders)
+                collect_constants(self.reader, founders)
                 return skimming
         lookahead = self._lookahead_reader()
-        self._collect_constants(self._surveyed_lines(lookahead, needs_all=bool(log.collect)))
+        collect_constants(self.reader, self._surveyed_lines(lookahead, needs_all=self._collects))
         return lookahead
 
     def _is_short(self) -> bool:
@@ -248,46 +245,6 @@ class _Run:
             return False
         sizes = (len(recording.source.text) for file in files for recording in recordings(file))
         return all(total <= SHORT_RUN_CHARACTERS for total in accumulate(sizes))
-
-    def _collect_constants(self, lines: Iterable[Line]) -> None:
-        values_by_field = self._collect_values(lines)
-        node = self.log.node or NODE
-        for constant, names in self.log.collect.items():
-            fixed = self.mapping.constants.get(constant, {"#set": []})["#set"]
-            collected = (value for name in names for value in values_by_field[name].values())
-            self.reader.constants[constant] = {"#set": _canonical([*fixed, *collected])}
-            if self.log.states and NODE in names:
-                check_node_types({node if name == NODE else name: values_by_field[name].values() for name in names})
-            present = [name for name in names if values_by_field[name]]
-            for name in present:
-                self.account.use("fields", node if name == NODE else name)
-            if constant not in self.mapping.constants and not present:
-                reason = f"no event has a value for `{constant}`; give it a set under [constants] if none need have"
-                self.account.expect("fields", f"{names[0]} for {constant}", left_out(f"constant {constant}", reason))
-
-    def _collect_values(self, lines: Iterable[Line]) -> dict[str, dict[str, Any]]:
-        """Return the distinct values of each field that `collect` names, keyed by text since some cannot be hashed."""
-        values_by_field: dict[str, dict[str, Any]] = {name: {} for names in self.log.collect.values() for name in names}
-        node = self.log.node or NODE
-        sources = [(node if name == NODE else name, values) for name, values in values_by_field.items()]
-        paths = [(name, name.split("."), values) for name, values in sources]
-        mixture = NumbersAndText()
-        for line in lines:
-            for name, keys, values in paths:
-                value = line.fields.get(name)
-                if value is not None:
-                    if repr(value) not in values:
-                        values[repr(value)] = value
-                        mixture.check(name, value, line)
-                elif keys[0] in line.fields:
-                    for nested in values_at(line.fields, keys):
-                        if nested is not None and repr(nested) not in values:
-                            values[repr(nested)] = nested
-                            mixture.check(name, nested, line)
-                elif name == node and line.node is not None:
-                    # The node is no field, but comes from the name of the file or folder.
-                    values[line.node] = int(line.node) if INTEGER.fullmatch(line.node) else line.node
-        return values_by_field
 
     def _surveyed_lines(self, lookahead: LogReader, *, needs_all: bool) -> Iterator[Line]:
         """Yield the lines of all logs. A single node's log is never out of order, so its first line may be enough."""
@@ -321,12 +278,3 @@ def _nodes_in_several_logs(reader: LogReader) -> list[str]:
     """Return the nodes that have events in several logs."""
     counts = Counter(node for state in reader.logs.values() for node in state.chains)
     return sorted(str(node) for node, logs in counts.items() if logs > 1)
-
-
-def _canonical(elements: list[Any]) -> list[Any]:
-    """List a set without repetitions, and its numbers in order, so that runs can share their compiled code.
-
-    Strings keep their order, because CHOOSE depends on it.
-    """
-    distinct = list({repr(element): element for element in elements}.values())
-    return sorted(distinct) if all(type(element) is int for element in distinct) else distinct

@@ -48,6 +48,8 @@ def result_object(result: Result) -> dict[str, Any]:
         "absent_events": list(result.absent),
         "checked": list(result.checks.checked),
         "not_checked": list(result.checks.unchecked),
+        "liveness_not_checked": list(result.checks.liveness),
+        "collected": list(result.trace.collected),
         "configuration": result.checks.config or None,
         "explained": result.explained + result.earlier,
         "steps": sum(result.actions.values()),

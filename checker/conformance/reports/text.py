@@ -205,7 +205,8 @@ def _lines(result: Result) -> Iterator[str]:
     else:
         yield from _refusal_lines(result)
     yield from _clock_lines(result)
-    yield from _configured_invariant_lines(result)
+    yield from _collected_set_lines(result)
+    yield from _configured_check_lines(result)
     yield from _waiver_lines(result)
     if not result.is_interrupted:
         yield from (INDENT + line for line in result.exercised.lines())
@@ -242,16 +243,25 @@ def _clock_lines(result: Result) -> Iterator[str]:
         yield f"{INDENT}Times have ordered the events. If clocks differ by over {SKEW:g} s, set `skew` under [log]."
 
 
-def _configured_invariant_lines(result: Result) -> Iterator[str]:
-    """Say how to leave out a false invariant of the configuration, which a real run may simply have outgrown."""
+def _collected_set_lines(result: Result) -> Iterator[str]:
+    """Name the sets that a refused run has given itself, since they lack any element that it does not log."""
+    if result.trace.collected and result.verdict is not Verdict.CONFORMS:
+        names = ", ".join(result.trace.collected)
+        yield ""
+        yield f"{INDENT}Only the logged values are in {names}. If the run has others, list them under [constants]."
+
+
+def _configured_check_lines(result: Result) -> Iterator[str]:
+    """Say how to leave out a false formula of the configuration, which a real run may simply have outgrown."""
     violation = result.violation or result.causes.ruled_out
     configured = result.checks.configured
     if violation is None or violation.invariant not in configured:
         return
-    others = json.dumps([name for name in configured if name != violation.invariant])
+    key = "invariants" if violation.invariant in result.mapping.invariants else "properties"
+    others = json.dumps([name for name in getattr(result.mapping, key) if name != violation.invariant])
     yield ""
     yield f"{INDENT}{violation.invariant} comes from {result.checks.config}. If it only states the bounds of the model,"
-    yield f"{INDENT}leave it out by writing at the top of the mapping: invariants = {others}"
+    yield f"{INDENT}leave it out by writing at the top of the mapping: {key} = {others}"
 
 
 def _undecided_lines(result: Result) -> Iterator[str]:

@@ -62,7 +62,8 @@ def write_run(script: str, more: str = "", name: str = "run.ndjson") -> Path:
         {"node": node, "event": event, **({"amount": json.loads(amount[0])} if amount else {})}
         for node, event, *amount in map(str.split, script.split(";"))
     )
-    Path("Bank.trace.toml").write_text(MAPPING + more)
+    mapping = MAPPING.replace('order = "file"\n', "") if "order =" in more or "time =" in more else MAPPING
+    Path("Bank.trace.toml").write_text(mapping + more)
     Path(name).write_text("".join(json.dumps(line) + "\n" for line in lines))
     return Path(name)
 

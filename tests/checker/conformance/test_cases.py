@@ -102,7 +102,7 @@ def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, argum
         ("", 'ent": "wrote", "client": "c2", "token": 1}', 3, 1),
         ("", "event=wrote client=c2 token=1", 3, 1),
         ("", "c1 wrote its settings", 0, 1),
-        ("", '{"level": "info", "msg": "wrote the settings", "wrote": 3}', 0, 1),
+        ("", '{"level": "info", "msg": "wrote the settings", "wrote": 3}', 3, 1),
         ("", '{"event": "tick"}{"event": "wrote", "client": "c2", "token": 1}', 2, 2),
         ("", '{"event": "wrote", "event": "tick"}', 2, 2),
         ("", '{"event": "wrote", "client": "c1", "token": 1, "client": "c1"}', 0, 0),

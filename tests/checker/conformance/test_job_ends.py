@@ -1,6 +1,5 @@
 """Tests what a job reports when it is interrupted, and which doubts its runs settle for each other."""
 
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
@@ -14,13 +13,15 @@ from comitia.checker.results.decision import decide
 from comitia.checker.results.exercised import Exercised
 
 
-def judgement(name, code=0, doubts=(), observed=(), accepted=(), events=2, unjudged=0):
-    decision = decide(code, doubts, accepted)
+def judgement(name, code=0, doubts=(), observed=(), events=2, unjudged=0):
+    decision = decide(code, doubts)
     data = {
         "account": {"variables": [{"name": variable, "used": variable in observed} for variable in "xy"]},
         "exercised": Exercised(1, events=events, unjudged=unjudged).data(),
     }
-    return Judgement(name, Verdict.CONFORMS, decision.exit_code, "", (), data, (name, 1), decision=decision)
+    settled = judgement(name, code) if doubts else None
+    fields = name, Verdict.CONFORMS, decision.exit_code, "", (), data, (name, 1)
+    return Judgement(*fields, decision=decision, if_settled=settled)
 
 
 def until_interrupt(judgements):
@@ -64,19 +65,7 @@ def test_an_interrupt_loses_no_run_that_waits_for_the_rest_of_its_job():
         yield judgement("1", 1)
         raise KeyboardInterrupt
 
-    assert until_interrupt(batch._as_one_job(batch.Judge("raft"), singly())) == [("0", 3), ("1", 1)]
-
-
-@dataclass
-class ScriptedJudge:
-    """Judges the runs of a table, which has the arguments of `judgement` for each."""
-
-    runs: list[dict]
-    accepted: tuple[str, ...] = ()
-    _pages: object = None
-
-    def __call__(self, path):
-        return judgement(path.name, accepted=self.accepted, **self.runs[int(path.name)])
+    assert until_interrupt(batch._as_one_job(singly())) == [("0", 3), ("1", 1)]
 
 
 BLIND = {"doubts": [unobserved("x")]}
@@ -97,8 +86,7 @@ EARLY = {"doubts": [UNJUDGED], "events": 10, "unjudged": 9}
     ],
 )
 def test_a_job_settles_only_the_doubts_that_its_other_runs_answer(runs, codes):
-    judge = ScriptedJudge(runs)
-    job = batch._as_one_job(judge, (judge(Path(str(number))) for number in range(len(runs))))
+    job = batch._as_one_job(judgement(str(number), **run) for number, run in enumerate(runs))
     assert [(int(one.name), one.exit_code) for one in job] == list(enumerate(codes))
 
 

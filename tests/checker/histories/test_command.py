@@ -71,8 +71,9 @@ def test_the_specification_of_the_manual():
         "started\n" + re.sub(r"(?m)^(?=\d)", "\x1b[32m12:00:01\x1b[0m INFO [jepsen worker 1] jepsen.util: ", STALE),
         re.sub(r"(?m)^(?=\d)", "INFO [2020-01-01 10:00:00,123] jepsen worker 0 - jepsen.util ", STALE),
         STALE + ":nemesis\t:info\t:start\tCut off {n1\nINFO jepsen.core - Analyzing...\n {:op {:type :ok, :f :read}}\n",
+        "INFO jepsen.core Running test:\n{:generator\n  ({:type :info, :f :start}\n   {:type :invoke})}\n\n" + STALE,
     ],
-    ids=range(10),
+    ids=range(11),
 )
 def test_a_stale_read_is_found_in_every_format(history):
     result = run(history, "--json", "-")

@@ -246,4 +246,4 @@ def test_each_message_of_an_event_is_compared(name):
 def test_the_account_names_the_variables_that_no_event_observes(path, unobserved, tmp_path):
     binder = Binder(small_subject(tmp_path, SPEC, MAPPING), small_trace({"action": "Tick", "obs": {path: 1}}))
     binder.events()
-    assert list(binder.finish().gaps) == [f"no event observes `{name}`" for name in unobserved]
+    assert list(map(str, binder.finish().gaps)) == [f"no event observes `{name}`" for name in unobserved]

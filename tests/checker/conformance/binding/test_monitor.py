@@ -84,7 +84,8 @@ def test_only_what_a_finite_run_can_refute_counts_as_checked(
 ):
     mapping = 'properties = ["P"]\ninvariants = ["Init"]\n' + 'init = "observed"' * begins_anywhere
     subject = small_subject(tmp_path, SPEC + formula, mapping)
-    assert ("P" in subject.checks.checked, "P" not in subject.unchecked_parts) == (is_listed, is_complete)
+    incomplete = {*subject.unchecked_parts, *subject.checks.liveness}
+    assert ("P" in subject.checks.checked, "P" not in incomplete) == (is_listed, is_complete)
 
 
 def test_states_differ_if_their_values_or_their_obligations_do(tmp_path):

@@ -30,7 +30,7 @@ def test_the_service_conforms(comitia_run: Run, seed: int) -> None:
 def test_the_mapping_is_short() -> None:
     lines = [line for line in MAPPING.read_text().splitlines() if line.strip()]
     assert len(lines) < 20
-    assert set(tomllib.loads(MAPPING.read_text())["log"]) == {"event", "node", "ignore"}
+    assert set(tomllib.loads(MAPPING.read_text())["log"]) == {"event", "node", "order", "ignore"}
 
 
 @pytest.mark.parametrize("bug", BUGS)

@@ -10,6 +10,10 @@ from ..support import mapping_of
 
 TAKE = '{"event": "take", "n": "a"}\n'
 LOGFMT = 'format = "logfmt"'
+TEXT = "format = 'text'\npattern = '^(?P<n>[ab]) (?P<event>[a-z]+)$'"
+ROOT = 'root = "M"'
+JOURNAL = json.dumps({"unit": "x", "M": TAKE.strip()}) + "\n"
+OTHER, BLANKED = ["left_out other lines"], ["left_out blanked lines"]
 
 
 @pytest.fixture
@@ -25,6 +29,7 @@ def doubts(tmp_path):
     return read
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("text", "settings", "labels"),
     [
@@ -32,8 +37,11 @@ def doubts(tmp_path):
         (TAKE + '{"event": "renew"}', "", ["left_out event renew"]),
         (TAKE + '{"event": "renew"}\n', 'ignore = ["ren*"]', []),
         (TAKE + '{"kind": "TAKE"}\n', "", ["left_out lines like take"]),
-        (TAKE + '{"text": "we take requests"}\n', "", []),
-        (TAKE + '{"take": 1}\n', "", []),
+        (TAKE + '{"text": "we take requests"}\n', "", OTHER),
+        (TAKE + '{"text": "we take requests"}\n', "ignore = []", OTHER),
+        (TAKE + '{"text": "we take requests"}\n', "ignore = ['*requests*']", []),
+        ('"n": "b"}\n' + TAKE, "", OTHER),
+        (TAKE + '{"take": 1}\n', "", OTHER),
         ('{"n": "b", "eve\n' + TAKE, "", ["left_out torn lines"]),
         ("started\n" + TAKE, "", []),
         ("event=take n=a\nevent=renew\n", LOGFMT, ["left_out event renew"]),
@@ -43,7 +51,18 @@ def doubts(tmp_path):
         ("event=take n=a\nevent=ren", f'{LOGFMT}\nignore = ["renew*"]', []),
         ("event=ta\nevent=take n=a", LOGFMT, ["left_out event ta"]),
         ("kind=take\nevent=take n=a\n", LOGFMT, ["left_out lines like take"]),
-        ("kind=taken\nevent=take n=a\n", LOGFMT, []),
+        ("kind=taken\nevent=take n=a\n", LOGFMT, OTHER),
+        ("started\nevent=take n=a\n", LOGFMT, []),
+        ("granted to b\na take\n", TEXT, OTHER),
+        ("granted to b\na take\n", f'{TEXT}\nignore = ["granted *"]', []),
+        ("a take\ngrant", TEXT, []),
+        (JOURNAL + '{"unit": "x", "M": null}\n', ROOT, BLANKED),
+        (JOURNAL + '{"unit": "x", "M": [123, 7]}\n', f'{ROOT}\nignore = ["*"]', BLANKED),
+        (JOURNAL + '{"unit": "x", "M": null}\n', f'{ROOT}\nonly.n = "a"', BLANKED),
+        (JOURNAL + '{"unit": "y", "M": null}\n', f'{ROOT}\nonly.unit = "x"', []),
+        (JOURNAL + '{"unit": "x", "M": "Started"}\n', ROOT, []),
+        (JOURNAL + '{"unit": "x", "M": ""}\n', ROOT, OTHER),
+        (JOURNAL + '{"unit": "x"}\n', ROOT, OTHER),
     ],
 )
 def test_a_skipped_line_casts_a_doubt_if_it_may_be_an_event(doubts, text, settings, labels):

@@ -1,0 +1,115 @@
+"""Collects the elements of constant sets from the events of a run, before it is replayed.
+
+`[log.collect]` names fields of any event. The mapping's `logged_sets` name the arguments of certain events.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from ..account import left_out
+from ..mapping import NODE, Argument
+from .formats import field_at, values_at
+from .merging import Line
+from .mixed_types import NumbersAndText
+from .reader import LogReader
+from .table import Log
+from .typed_fields import check_node_types
+
+INTEGER = re.compile(r"0|[1-9][0-9]*")
+
+
+def collect_constants(reader: LogReader, lines: Iterable[Line]) -> None:
+    """Set the `constants` of a reader that has yet to return its first trace."""
+    log = reader.log
+    logged: dict[str, dict[str, Any]] = {name: {} for name in reader.mapping.logged_sets}
+    values_by_field = _collect_values(log, _noting_arguments(reader, lines, logged))
+    node = log.node or NODE
+    for constant, names in log.collect.items():
+        fixed = reader.mapping.constants.get(constant, {"#set": []})["#set"]
+        collected = (value for name in names for value in values_by_field[name].values())
+        reader.constants[constant] = {"#set": _canonical([*fixed, *collected])}
+        if log.states and NODE in names:
+            check_node_types({node if name == NODE else name: values_by_field[name].values() for name in names})
+        present = [name for name in names if values_by_field[name]]
+        for name in present:
+            reader.account.use("fields", node if name == NODE else name)
+        if constant not in reader.mapping.constants and not present:
+            reason = f"no event has a value for `{constant}`; give it a set under [constants] if none need have"
+            reader.account.expect("fields", f"{names[0]} for {constant}", left_out(f"constant {constant}", reason))
+    for constant, values in logged.items():
+        _set_logged(reader, constant, list(values.values()))
+
+
+def _set_logged(reader: LogReader, constant: str, values: list[Any]) -> None:
+    """Give a set its logged values, unless the configuration has them all."""
+    logged = reader.mapping.logged_sets[constant]
+    meanings = (reader.mapping.values.get(value, value) if type(value) is str else value for value in values)
+    known = logged.configured
+    if known is not None and all(type(value) in (int, str) and value in known for value in meanings):
+        return
+    reader.constants[constant] = {"#set": _canonical(values)}
+    if logged.needs_all_elements:
+        text = f"`{constant}` was collected from the log, but a step may depend on elements that no event names"
+        cure = "List its elements under [constants]. If the log names them all, list its fields under [log.collect]."
+        reader.account.expect("fields", f"all of {constant}", left_out(f"constant {constant}", text, cure))
+
+
+def _noting_arguments(reader: LogReader, lines: Iterable[Line], logged: dict[str, dict[str, Any]]) -> Iterator[Line]:
+    """Pass the lines on, and add their arguments to the values of each `logged` set."""
+    by_event: dict[str, list[tuple[Argument, dict[str, Any]]]] = {}
+    for name, logged_set in reader.mapping.logged_sets.items():
+        for argument in logged_set.arguments:
+            by_event.setdefault(argument.event, []).append((argument, logged[name]))
+    mixture = NumbersAndText()
+    for line in lines:
+        for argument, values in by_event.get(line.name, ()):
+            value = field_at(line.fields, argument.field)
+            if value is None and (argument.field == NODE or argument.may_be_node):
+                value = _node_value(reader.log, line)
+            if value is not None and repr(value) not in values:
+                values[repr(value)] = value
+                mixture.check(argument.field, value, line)
+        yield line
+
+
+def _node_value(log: Log, line: Line) -> Any:
+    value = None if log.node is None else field_at(line.fields, log.node)
+    if value is None and line.node is not None:  # The node comes from the name of the file or folder.
+        return int(line.node) if INTEGER.fullmatch(line.node) else line.node
+    return value
+
+
+def _collect_values(log: Log, lines: Iterable[Line]) -> dict[str, dict[str, Any]]:
+    """Return the distinct values of each field that `collect` names, keyed by text since some cannot be hashed."""
+    values_by_field: dict[str, dict[str, Any]] = {name: {} for names in log.collect.values() for name in names}
+    node = log.node or NODE
+    sources = [(node if name == NODE else name, values) for name, values in values_by_field.items()]
+    paths = [(name, name.split("."), values) for name, values in sources]
+    mixture = NumbersAndText()
+    for line in lines:
+        for name, keys, values in paths:
+            value = line.fields.get(name)
+            if value is not None:
+                if repr(value) not in values:
+                    values[repr(value)] = value
+                    mixture.check(name, value, line)
+            elif keys[0] in line.fields:
+                for nested in values_at(line.fields, keys):
+                    if nested is not None and repr(nested) not in values:
+                        values[repr(nested)] = nested
+                        mixture.check(name, nested, line)
+            elif name == node and line.node is not None:
+                values[line.node] = _node_value(log, line)
+    return values_by_field
+
+
+def _canonical(elements: list[Any]) -> list[Any]:
+    """List a set without repetitions, and its numbers in order, so that runs can share their compiled code.
+
+    Strings keep their order, because CHOOSE depends on it.
+    """
+    distinct = list({repr(element): element for element in elements}.values())
+    return sorted(distinct) if all(type(element) is int for element in distinct) else distinct
