@@ -24,6 +24,7 @@ from .sets import (
     LazySet,
     Product,
     RecordSet,
+    Sequences,
     Subset,
     Union,
     cardinality,
@@ -39,6 +40,7 @@ from .text import brief, show
 
 FEW_FUNCTIONS = 1_000
 """A UNION of at most this many functions is cheap to expand."""
+SEVERAL = 2
 
 
 def union(a: Value, b: Value) -> Value:
@@ -216,11 +218,29 @@ def is_finite_set(value: Value) -> bool:
         case Subset():
             return is_finite_set(value.base)
         case FunctionSet():
-            return is_finite_set(value.domain) and is_finite_set(value.range)
+            return (is_finite_set(value.domain) and is_finite_set(value.range)) or _rough_size(value) < SEVERAL
         case RecordSet() | Product():
-            return all(map(is_finite_set, value.sets))
+            return all(map(is_finite_set, value.sets)) or _rough_size(value) < SEVERAL
+        case Sequences():
+            return _rough_size(value) < SEVERAL
+        case Union():
+            return is_finite(value) or all(map(is_finite_set, ordered(value.base)))
         case _:
             return is_finite(value)
+
+
+def _rough_size(value: Value) -> int:
+    """Return 0, 1 or SEVERAL. A set with an infinite operand may be that small, like `Seq({})` and `[Nat -> {}]`."""
+    match value:
+        case FunctionSet():
+            return 1 if _rough_size(value.domain) == 0 else _rough_size(value.range)
+        case RecordSet() | Product():
+            sizes = [_rough_size(factor) for factor in value.sets]
+            return 0 if 0 in sizes else max(sizes)
+        case Sequences() | Subset():
+            return 1 if _rough_size(value.base) == 0 else SEVERAL
+        case _:
+            return min(cardinality(value), SEVERAL) if is_finite_set(value) else SEVERAL
 
 
 def _undecided(value: Value) -> EvaluationError:

@@ -545,6 +545,25 @@ Next == x = 0 /\ Either(x' = 1)[2] /\ y' = y""",
         SEARCH,
         "pass 3 3 2",
     ),
+    "small sets with infinite operands": Corner(
+        COUNT
+        + r"""None == {n \in {x} : n # x}
+Inv == /\ IsFiniteSet(Seq(None)) /\ IsFiniteSet(SUBSET Seq(None)) /\ IsFiniteSet([None -> Nat])
+       /\ IsFiniteSet([Nat -> None]) /\ IsFiniteSet([Nat -> {x}]) /\ IsFiniteSet(Nat \X None)
+       /\ IsFiniteSet([a : Nat, b : None]) /\ IsFiniteSet(Seq([Nat -> None]))
+       /\ ~IsFiniteSet(Seq({x})) /\ ~IsFiniteSet([Nat -> {x, x + 1}]) /\ ~IsFiniteSet([{x} -> Nat])
+       /\ ~IsFiniteSet(Nat \X {x}) /\ ~IsFiniteSet(Seq(Seq(None)))""",
+        INVARIANT,
+        "pass 13 9 5",
+    ),
+    "a bag with no copy, and an empty interleaving": Corner(
+        COUNT
+        + r"""B == INSTANCE Bags
+S == INSTANCE SequencesExt
+Inv == B!BagIn(x, x :> 0) /\ ~B!BagIn(x + 1, x :> 1) /\ S!Interleave(SubSeq(<<x>>, 1, 0), <<>>) = <<>>""",
+        INVARIANT,
+        "pass 13 9 5",
+    ),
     "SUBSET of an interval": Corner(COUNT + r"Inv == {x, y} \in SUBSET 0..2", INVARIANT, "pass 13 9 5"),
 }
 """The results of TLC (December 2026)."""

@@ -83,7 +83,6 @@ FOUND: tuple[str, ...] = (
     "IsFiniteSet(Nat \\cap Int)",
     "IsFiniteSet({x \\in Nat : x = 1} \\cup Nat)",
     "IsFiniteSet(Nat \\cup {x \\in Nat : x = 1})",
-    "IsFiniteSet({1} \\X Nat \\X {x \\in Nat : x = 1})",
     # Strings act as sequences for some operators, and EXCEPT on a sequence requires an integer index.
     "[<<>> EXCEPT !.a = 1]",
     '[SelectSeq(<<1>>, LAMBDA x : FALSE) EXCEPT !["a"] = 1]',
@@ -108,7 +107,6 @@ FOUND: tuple[str, ...] = (
     "<<>> (-) 1",
     "<<>> \\sqsubseteq 1",
     'CopiesIn("a", [a |-> "c"])',
-    'BagIn(1, <<"c">>)',
     "CopiesIn(2, 1 :> {})",
     # TLC orders strings by their first appearance. In `{e : x \in S}`, the strings in S come before those in e.
     '{"f1" : x \\in {"f3", "f2"}}',

@@ -20,7 +20,7 @@ from ....model.values.base import Value, boolean, expanded, kind_of
 from ....model.values.core import EMPTY_SEQUENCE, as_frozenset, function, is_function
 from ....model.values.limits import require_bits, require_elements
 from ....model.values.order import ordered
-from ....model.values.sets import not_member
+from ....model.values.sets import is_member, not_member
 from ....model.values.steps import limited
 from ....model.values.text import brief
 from ..runtime import as_function, of_type, pairs_of, wrong_kind
@@ -76,7 +76,7 @@ def set_to_bag(values: Value) -> Value:
 
 
 def bag_in(element: Value, bag: Value) -> Value:
-    return boolean((_count(element, bag) or 0) > 0)
+    return boolean(is_member(element, bag_to_set(bag)))
 
 
 def copies_in(element: Value, bag: Value) -> Value:

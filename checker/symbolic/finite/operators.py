@@ -228,7 +228,7 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
     "Bags": {
         "BagToSet": functions.domain,
         "SetToBag": lambda space, values: space.tabulate(values, lambda _: 1),
-        "BagIn": lambda space, element, bag: boolean(integers.at_most(space, 1, _copies(space, element, bag))),
+        "BagIn": lambda space, element, bag: boolean(member(space, element, functions.domain(space, bag))),
         "CopiesIn": _copies,
         "BagOfAll": _bag_of_all,
         r"\sqsubseteq": _is_subbag,

@@ -116,9 +116,7 @@ Zip(s, t) == [i \in 1 .. (IF Len(t) < Len(s) THEN Len(t) ELSE Len(s)) |-> <<s[i]
 \* Each element as a sequence of its own; for sequences of one length.
 Interleave(s, t) ==
   CASE Len(s) = Len(t) ->
-    IF Len(s) = 0
-    THEN << <<>>, <<>> >>
-    ELSE [i \in 1 .. 2 * Len(s) |-> IF i % 2 = 1 THEN <<s[(i + 1) \div 2]>> ELSE <<t[i \div 2]>>]
+    [i \in 1 .. 2 * Len(s) |-> IF i % 2 = 1 THEN <<s[(i + 1) \div 2]>> ELSE <<t[i \div 2]>>]
 
 \* --- parts, and their replacement
 SubSeqs(s) == {SubSeq(s, i, j) : i \in 1 .. Len(s) + 1, j \in 0 .. Len(s)}

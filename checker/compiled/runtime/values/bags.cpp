@@ -49,7 +49,7 @@ i64 copies_in(V element, V bag) {
     return number(count_of(element, bag, is_in_domain));
 }
 
-bool bag_in(V element, V bag) { return copies_in(element, bag) > 0; }
+bool bag_in(V element, V bag) { return member(element, bag_to_set(bag)); }
 
 V bag_cup(V a, V b) {
     V left = value_of(require_bag(a, 1));

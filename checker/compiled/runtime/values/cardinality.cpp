@@ -66,14 +66,42 @@ static bool is_finite_combined(const Object* set) {
     }
 }
 
+constexpr i64 SEVERAL = 2;
+
+// Return 0, 1 or SEVERAL. A set with an infinite operand may be that small, like `Seq({})` and `[Nat -> {}]`.
+static i64 rough_size(V v) {
+    if (!is_set(v)) not_enumerable();
+    Object* set = object_of(v);
+    const V* parts = set->items();
+    switch (set->kind) {
+        case FUNCTION_SET: return rough_size(parts[0]) == 0 ? 1 : rough_size(parts[1]);
+        case RECORD_SET:
+        case PRODUCT: {
+            i64 size = 1;
+            for (u32 i = set->kind == RECORD_SET; i < set->size; i++)
+                size = std::min(size * rough_size(parts[i]), SEVERAL);
+            return size;
+        }
+        case SEQUENCES:
+        case SUBSET: return rough_size(parts[0]) == 0 ? 1 : SEVERAL;
+        default: return is_finite_set(v) ? std::min(cardinality(v), SEVERAL) : SEVERAL;
+    }
+}
+
 bool is_finite_set(V v) {
     if (!is_set(v)) not_enumerable();
     Object* set = object_of(v);
     switch (set->kind) {
         case SUBSET: return is_finite_set(set->items()[0]);
         case FUNCTION_SET:
-        case PRODUCT: return all_finite(set->items(), set->size);
-        case RECORD_SET: return all_finite(set->items() + 1, set->size - 1);
+        case PRODUCT: return all_finite(set->items(), set->size) || rough_size(v) < SEVERAL;
+        case RECORD_SET: return all_finite(set->items() + 1, set->size - 1) || rough_size(v) < SEVERAL;
+        case SEQUENCES: return rough_size(v) < SEVERAL;
+        case UNITED:
+            if (is_finite(v)) return true;
+            for (Each operands = united_sets(set); operands.next();)
+                if (!is_finite_set(operands.value)) return false;
+            return true;
         case COMBINED: return is_finite_combined(set);
         case FILTERED:
             if (!is_finite_set(static_cast<FilteredSet*>(set)->source)) undecided();
