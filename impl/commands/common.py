@@ -65,14 +65,13 @@ def reporting_errors() -> Iterator[None]:
 
 
 @contextmanager
-def showing_tls_hint() -> Iterator[None]:
-    """Print the first hint about TLS that a client logs. The client keeps trying until its timeout."""
-    from ..runtime.logs import LOGGER
-    from ..runtime.network.handshake import TlsHint
+def showing_hint() -> Iterator[None]:
+    """Print the first hint that a client logs. The client keeps trying until its timeout."""
+    from ..runtime.logs import LOGGER, Hint
 
     def show(record: logging.LogRecord) -> bool:
         reason = getattr(record, "reason", None)
-        if isinstance(reason, TlsHint):
+        if isinstance(reason, Hint):
             click.echo(f"Warning: {reason}", err=True)
             LOGGER.removeFilter(show)
         return True

@@ -29,16 +29,17 @@ met all founders, of which any that has kept its folder would refuse it.
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
 
 from .checkpoints import CANNOT_SAVE, Checkpoints
 from .classes.code import is_known_as
 from .errors import MachineFailed, NotReproduced, ServiceError, StorageRefused
+from .first_state import keep_beginning
 from .guarded_machine import GuardedMachine
 from .legacy.sets import note_unsorted_version
 from .logs import failure_fields
+from .machine import Resumable
 from .members.member import Member
 from .offline_replays import OfflineReplays, Start, position_of
 from .ownership import check_owner, probate
@@ -115,7 +116,7 @@ class Admission:
         return self._member, self._metadata
 
     def _open_notes_on_code(self, *, is_new: bool) -> None:
-        self._guarded.open_notes(is_new=is_new)
+        self._guarded.open_notes(is_new=is_new, is_joining=not self._metadata.origin.founders)
         if self.history is None:
             try:
                 self.checked.check_save()
@@ -136,12 +137,14 @@ class Admission:
     def _build_member(self, start: Start) -> None:
         guarded = self._guarded
         guarded.rewind(is_clean_stop=start.is_clean_stop)
-        guarded.beginning.state = None  # It may be large, and this was the last rewind.
         self._member = guarded.make_member(self._protocol, self.checked, start.data, self._metadata.origin.founders)
 
     def _begin_run(self, *, is_owner: bool) -> None:
         """Take the folder over, once every check has passed."""
         self._metadata.begin_run()
+        if isinstance(self._notebook, DiskStorage):
+            keep_beginning(self._guarded.beginning, self._notebook.folder)
+        self._guarded.beginning.state = None  # It may be large, and the last rewind is over.
         if self.parting is not None:
             self.parting.begin_run()
         if self.history is not None:
@@ -152,18 +155,22 @@ class Admission:
     def _read_metadata(self, *, is_new: bool) -> Metadata:
         """Read the notes about the cluster. Raises ServiceError if it has begun with other settings."""
         traits = self._protocol.traits
-        state = self._guarded.beginning.state
-        is_certain = traits.has_fixed_members or (is_new and self._notebook is not None)
+        beginning = self._guarded.beginning
+        is_first_start = is_new and self._notebook is not None
+        has_locks = beginning.state is not None and isinstance(self._guarded.machine, Resumable)
+        withholds_keys = is_first_start if beginning.withholds_keys is None else beginning.withholds_keys
         origin = Origin(
-            founders={} if traits.is_joining else self.nodes,
-            state="" if state is None else hashlib.sha256(state).hexdigest(),
-            is_certain=is_certain,
+            founders=self.nodes,
+            state=beginning.digest(),
+            is_certain=traits.has_fixed_members or is_first_start,
             commands=self._guarded.signatures,
+            withholds_keys=has_locks and withholds_keys,
         )
         has_archived = isinstance(self._notebook, DiskStorage) and self._notebook.has_archived
-        metadata = Metadata(self._notebook, origin, is_new=is_new, follows_predecessor=has_archived)
-        if metadata.origin.state != origin.state:
-            raise StorageRefused(f"{self.name} began with another initial state; start it with the same one; {MANUAL}")
+        metadata = Metadata(
+            self._notebook, origin, is_new=is_new, is_joining=traits.is_joining, follows_predecessor=has_archived
+        )
+        beginning.follow(metadata.origin, origin.state, self.name)
         founders = metadata.origin.founders
         if traits.has_fixed_members and founders.keys() != self.nodes.keys():
             raise StorageRefused(

@@ -27,7 +27,15 @@ from ..codec.values import CLIENT_CODEC
 from ..pbft import ClientCore, ClientEffects, Config
 from ..pbft.messages import Reply, Signed, fault_of
 from .bundler import Bundler, Call
-from .client import IS_URGENT, TIMEOUT_SECONDS, client_identity, enters_new_loop, keep_inherited, require_size
+from .client import (
+    IS_URGENT,
+    TIMEOUT_SECONDS,
+    absence_of,
+    client_identity,
+    enters_new_loop,
+    keep_inherited,
+    require_size,
+)
 from .clock import NOT_UPGRADED
 from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ResultTooLarge, ServiceError, reason_of
 from .exports import announce_marker, download
@@ -257,7 +265,7 @@ class ByzantineClient:
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
         status, body = await self.ask(name, Kind.STATUS, b"", deadline)
         if status is not Status.DONE:
-            raise ServiceError(f"{name} has stopped")
+            raise ServiceError(absence_of(name, status, body))
         return msgspec.json.decode(body)
 
     async def export(self, timeout: float | None = None) -> bytes:

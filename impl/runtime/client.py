@@ -298,7 +298,7 @@ class Client:
         except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
         if status is not _DONE:
-            raise ServiceError(f"{name} has stopped")
+            raise ServiceError(absence_of(name, status, body))
         return msgspec.json.decode(body)
 
     async def close(self) -> None:
@@ -479,6 +479,11 @@ class Client:
         # One of many must not: it would fall out of step with the others, and cost the members a round of its own.
         if not caller.calls.have_overlapped:
             await asyncio.wait([reply], timeout=PAUSE_SECONDS)
+
+
+def absence_of(name: str, status: Status, body: bytes) -> str:
+    """Return the reason why the member `name` has answered a request for its status with a refusal."""
+    return f"{name} has stopped" if status is Status.NOT_LEADER else f"{name}: {body.decode(errors='replace')}"
 
 
 def client_identity(cluster: str, tls: Tls | None, first_revision: int | None) -> Identity:

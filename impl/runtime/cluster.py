@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import fcntl
 import json
 import os
 import secrets
@@ -18,7 +19,8 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from .certificates import CLIENT, find_tls, write_certificates
 from .client import TIMEOUT_SECONDS, Client
-from .errors import ServiceError, reason_of
+from .errors import ServiceError, StorageRefused, reason_of
+from .first_state import has_first_state
 from .following import FindOther, OtherCluster, find_no_other
 from .machine import StateMachine
 from .network.exposure import is_loopback
@@ -27,6 +29,7 @@ from .network.tls import OPERATOR, Tls
 from .protocol import Consensus, Raft, Replicated, ServiceClient
 from .replica import Replica
 from .storage.backups import read_backup
+from .storage.disk import FIRST_STATE
 from .storage.files import make_folder, replace
 from .working_folder import working_folder
 
@@ -144,6 +147,27 @@ def write_cluster(path: Path, cluster: Cluster) -> None:
     os.close(replace(path, [msgspec.json.format(msgspec.json.encode(data), indent=1), b"\n"]))
 
 
+def add_nodes(file: Path, name: str, nodes: Mapping[str, str]) -> None:
+    """Add those of `nodes` that `file` lacks, if it has the cluster `name`. Raises ServiceError."""
+    try:
+        file = file.resolve()
+        folder = os.open(file.parent, os.O_RDONLY)
+        try:
+            fcntl.flock(folder, fcntl.LOCK_EX)  # Several nodes may share the file.
+            cluster = read_cluster(file)
+            if cluster.cluster != name:
+                raise ValueError(f"it now has the cluster {cluster.cluster!r}")
+            if missing := {node: address for node, address in nodes.items() if node not in cluster.nodes}:
+                if not os.access(file, os.W_OK):
+                    raise ValueError("it is read-only")
+                check_nodes(cluster.nodes | missing)
+                write_cluster(file, dataclasses.replace(cluster, nodes=cluster.nodes | missing))
+        finally:
+            os.close(folder)
+    except (OSError, ValueError) as error:
+        raise ServiceError(f"{file}: {reason_of(error)}") from error
+
+
 def make_cluster(folder: Path, protocol: str, nodes: dict[str, str]) -> Cluster:
     """Return a new cluster with a random name, and write its keys, if any, below `folder`. Raises OSError."""
     name = f"{protocol}-{secrets.token_hex(4)}"
@@ -238,6 +262,7 @@ def open_replica(
     if options["administrators"] is not None and options["tls"] is None:
         raise ServiceError(f"{file}: administrators are named by their certificates, so they need TLS")
     options.setdefault("trusted_network", cluster.trusted_network)
+    options.setdefault("add_nodes", partial(add_nodes, working_folder() / file, cluster.cluster))
     return replica_of(file, cluster, name, machine, folder, is_joining=is_joining, trace=trace, **options)
 
 
@@ -253,17 +278,15 @@ def replica_of(
     **options: Any,
 ) -> Replica:
     """Return a replica of `cluster`, which was read from `file`, without the file's settings for the network."""
-    if cluster.initial_state:
-        state = file.parent / cluster.initial_state
-        try:
-            options.setdefault("initial_state", state.read_bytes())
-        except OSError as error:
-            raise ServiceError(f"{state}: {reason_of(error)}") from error
-    if cluster.backup:
-        backup = read_backup(file.parent / cluster.backup)
-        options.setdefault("initial_state", backup.state)
-        options.setdefault("lock_seconds", backup.lock_seconds)
-        options.setdefault("saved_by", backup.saved_by)
+    folder = Path(folder or file.parent / name)
+    try:
+        options = _read_first_state(file, cluster) | options
+    except ServiceError as error:
+        if not has_first_state(folder, cluster.cluster):
+            raise StorageRefused(
+                f"{error}. The cluster began with this state, which {folder} does not have yet. If the file is lost,"
+                f" copy {FIRST_STATE} from the folder of another node, and name it as the `backup` in {file}"
+            ) from error
     options.setdefault("replaces", cluster.replaces)
     options.setdefault("first_revision", cluster.first_revision)
 
@@ -276,9 +299,26 @@ def replica_of(
         protocol = _byzantine(file, cluster, name, trace)
     else:
         protocol = Replicated(find_protocol(cluster.protocol), trace, cluster.commuting)
-    nodes = cluster.nodes
-    folder = folder or file.parent / name
-    return Replica(name, nodes, machine, folder, cluster=cluster.cluster, protocol=protocol, **options)
+    return Replica(name, cluster.nodes, machine, folder, cluster=cluster.cluster, protocol=protocol, **options)
+
+
+def _read_first_state(file: Path, cluster: Cluster) -> dict[str, Any]:
+    """Return the options of `Replica` for the saved state that `cluster` begins with. Raises ServiceError."""
+    if cluster.backup:
+        backup = read_backup(file.parent / cluster.backup)
+        return {
+            "initial_state": backup.state,
+            "lock_seconds": backup.lock_seconds,
+            "saved_by": backup.saved_by,
+            "withholds_keys": backup.withholds_keys,
+        }
+    if not cluster.initial_state:
+        return {}
+    state = file.parent / cluster.initial_state
+    try:
+        return {"initial_state": state.read_bytes()}
+    except OSError as error:
+        raise ServiceError(f"{state}: {reason_of(error)}") from error
 
 
 def open_client(

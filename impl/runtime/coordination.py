@@ -1,7 +1,8 @@
 """The replicated state behind the store's leases, locks, watches and transactions.
 
 Each change of a key has a *revision*, and the *history* keeps the latest changes for watches. A *lease* ends unless it
-is renewed, and takes its keys and locks with it. Each new holder of a lock gets a higher fencing *token*.
+is renewed, and takes its keys and locks with it. Each new holder of a lock gets a higher fencing *token*. A
+transaction with a lease and an expected value *claims* its keys, as in an election.
 
 These commands need the agreed time and one order on all replicas, so the store accepts them only with a `Context`.
 Revisions and the history of changes begin with the first of them: until then, members may have started from snapshots
@@ -36,7 +37,7 @@ PAGE_BYTES = 30_000
 REVISION_GAP = 2**40
 """Tokens follow the old cluster's clock in microseconds, so this gap allows for a clock that was 12 days ahead."""
 GRACE_LEASE = 0
-"""The lease that holds every lock after a loss of writes, until those of the earlier cluster must have ended."""
+"""After a loss of writes, this lease holds every lock and fails every claim, until earlier ones must have ended."""
 # The bytes that a change and a key are assumed to take in addition to their text.
 _CHANGE_BYTES = 24
 _KEY_BYTES = 5
@@ -86,6 +87,11 @@ class Transaction(_Request, frozen=True, tag=21):
     get: list[str]
     fence: tuple[str, int] | None
     lease: int | None
+
+    @property
+    def is_claim(self) -> bool:
+        """True if the holder of the lease may take success to mean that it alone has the keys."""
+        return self.lease is not None and bool(self.expect and self.put)
 
 
 class Changes(_Request, frozen=True, tag=22):
@@ -190,6 +196,8 @@ class Saved(msgspec.Struct, array_like=True):
     locks: dict[str, _Lock] = {}
     history: list[tuple[str, bytes | None]] = []
     """The latest changes up to `revision`, each a key with its new value, or with None if it was deleted."""
+    withholds_keys: bool = False
+    """True while GRACE_LEASE fails claims. It is saved only then, since all releases must save the same bytes."""
 
 
 class Timed(NamedTuple):
@@ -203,7 +211,7 @@ class Coordination:
     """The leases, locks and history of a store whose keys are in `table`. `owners` has each leased key's lease.
 
     `ended_leases` counts the leases that this object has ended. `lock_seconds` is the longest time to live of those
-    that it has seen with a lock. Neither is replicated.
+    that it has seen take a lock, claim a key, or be renewed with a key. Neither is replicated.
     """
 
     def __init__(self, table: Table, saved: Saved) -> None:
@@ -216,6 +224,7 @@ class Coordination:
         self.revision = saved.revision
         self._last_number = saved.last_number
         self._has_gap = saved.has_gap
+        self._withholds_keys = saved.withholds_keys
         self._leases = saved.leases
         self._locks = saved.locks
         self._history = deque(saved.history)
@@ -225,9 +234,10 @@ class Coordination:
         self._now = 0.0
         self._deadlines = Deadlines(self._leases)
 
-    def saved(self) -> Saved:
-        """Return the state, to be encoded at once."""
-        return Saved(self.revision, self._last_number, self._has_gap, self._leases, self._locks, list(self._history))
+    def saved(self) -> tuple[object, ...]:
+        """Return the fields of `Saved`, to be encoded at once."""
+        fields = self.revision, self._last_number, self._has_gap, self._leases, self._locks, list(self._history)
+        return (*fields, True) if self._withholds_keys else fields
 
     def timed(self) -> Timed | None:
         """Return the rest of the state, to be encoded at once."""
@@ -282,12 +292,13 @@ class Coordination:
             for number in self._deadlines.expired(now):
                 self._revoke(number)
 
-    def skip_to(self, first_revision: int, lock_seconds: float | None) -> None:
+    def skip_to(self, first_revision: int, lock_seconds: float | None, withholds_keys: bool) -> None:
         """Continue after a loss of writes, with revisions, leases and tokens from `first_revision` on.
 
         The lost writes may have released or granted any lock, so all locks end, with the leases that hold or await
         them. Their holders may not know that yet. So GRACE_LEASE takes their place, for as long as any such lease in
-        this state, and at least `lock_seconds`. That is None only in a stored log; see `Backup`.
+        this state, and at least `lock_seconds`. They may have claimed any key too, so it also `withholds_keys`.
+        That is False only for the log of an earlier release, which has no such lease at all without `lock_seconds`.
 
         A state that has reached `first_revision` is from after the loss, and stays as it is.
         """
@@ -301,13 +312,14 @@ class Coordination:
         self.revision = first_revision
         self._history_bytes = 0
         self._last_number = max(self._last_number, first_revision)
-        if lock_seconds is not None:
-            self._leases[GRACE_LEASE] = _Lease(max(MIN_TTL_SECONDS, lock_seconds, *ttls), 0.0)
+        if withholds_keys or lock_seconds is not None:
+            self._withholds_keys = withholds_keys
+            self._leases[GRACE_LEASE] = _Lease(max(MIN_TTL_SECONDS, lock_seconds or 0.0, *ttls), 0.0)
             self._renew(GRACE_LEASE)
 
-    def skip_ahead(self, lock_seconds: float | None) -> None:
+    def skip_ahead(self, lock_seconds: float | None, withholds_keys: bool) -> None:
         """Continue as after a loss of writes, far beyond the revisions and tokens in this state."""
-        self.skip_to(max(self.revision, self._last_number) + REVISION_GAP, lock_seconds)
+        self.skip_to(max(self.revision, self._last_number) + REVISION_GAP, lock_seconds, withholds_keys)
 
     @property
     def is_in_grace(self) -> bool:
@@ -365,6 +377,9 @@ class Coordination:
             case Renew(number):
                 if number not in self._leases:
                     return False
+                # A saved state does not tell whether the lease has claimed its keys.
+                if self._leases[number].keys:
+                    self._note_holder(number)
                 self._renew(number)
                 return True
             case Revoke(number):
@@ -445,6 +460,8 @@ class Coordination:
 
     def _revoke(self, number: int) -> None:
         self.ended_leases += 1
+        if number == GRACE_LEASE:
+            self._withholds_keys = False
         if self.timers is not None:
             self.timers.cancel(number)
         for key in sorted(self._leases[number].keys):
@@ -464,8 +481,11 @@ class Coordination:
             if self.is_in_grace:
                 self._queue(name, GRACE_LEASE)
         self._queue(name, number)
-        self.lock_seconds = max(self.lock_seconds, self._leases[number].ttl)
+        self._note_holder(number)
         return self.token_of(name, number)
+
+    def _note_holder(self, number: int) -> None:
+        self.lock_seconds = max(self.lock_seconds, self._leases[number].ttl)
 
     def _queue(self, name: str, number: int) -> None:
         lease = self._leases[number]
@@ -483,6 +503,9 @@ class Coordination:
         if transaction.fence is not None:
             name, token = transaction.fence
             succeeds &= name in self._locks and self._locks[name].token == token
+        if transaction.lease is not None and transaction.is_claim:
+            succeeds &= not self._withholds_keys
+            self._note_holder(transaction.lease)
         if succeeds:
             for key in transaction.delete:
                 self._delete(key)

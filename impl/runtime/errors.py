@@ -117,6 +117,10 @@ class Diverged(ServiceError):
     """This replica has computed another result than a majority of the cluster, and has stopped."""
 
 
+class MustRestart(ServiceError):
+    """This replica has taken a setting from its cluster, which applies from its next start on."""
+
+
 class StorageFailed(ServiceError):
     """A write did not reach the disk. The disk's content is unknown, so the storage accepts no more writes."""
 

@@ -1,4 +1,4 @@
-"""Keeps a lock from getting a second holder after a restore or recovery, even if the lost writes have granted it.
+"""Keeps a lock from getting a second holder after a restore, recovery or export, even if lost writes have granted it.
 
 The new cluster grants no lock until `coordination.GRACE_LEASE` has ended. The replicated time to live of that lease
 comes from the backup, which cannot know of later locks. So each member also keeps a *record*: the longest time to live
@@ -6,7 +6,7 @@ under which it has seen a lock. That note stays in the folder when the cluster i
 
 Only the member that has answered a holder is sure to have seen its lock. So a member lets the lease end only once it
 has the records of all old members, and has run for the longest time in them. Otherwise nobody knows how long a lock
-may last, and the operator must end the lease.
+may last, and the operator must end the lease. A claimed key counts as a lock; see `coordination`.
 """
 
 from __future__ import annotations
@@ -22,7 +22,8 @@ from .storage.interface import LOCKS, Notebook
 from .storage.metadata import read_json_note
 from .timers import MAX_RATE_RATIO
 
-FORMAT = 1
+FORMAT = 2
+"""A record of format 1 leaves out claimed keys, so it cannot tell when all have ended."""
 RESUME_LOCKS = "stop every client that may hold a lock of the old cluster, and run `comitia client resume-locks`"
 
 
@@ -49,7 +50,7 @@ class Grace:
         notebook: Notebook | None,
         first_revision: int,
     ) -> None:
-        self.record = (None if notebook is None else read_json_note(notebook, LOCKS, Record, FORMAT)) or Record()
+        self.record = _read_record(notebook)
         self._name = name
         self._store = store
         self._notebook = notebook
@@ -108,3 +109,10 @@ class Grace:
         if self._store is not None:
             seconds = self.seconds
             self._store.grace_ends_at = math.inf if seconds is None else self._started_at + MAX_RATE_RATIO * seconds
+
+
+def _read_record(notebook: Notebook | None) -> Record:
+    record = None if notebook is None else read_json_note(notebook, LOCKS, Record, FORMAT, oldest_format=1)
+    if record is None:
+        return Record()
+    return record if record.format == FORMAT else Record(record.lock_seconds)

@@ -14,35 +14,24 @@ A storage without notes is no `Notebook`, and then there are no `edits` and no `
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from .classes.history import History, refuse_class_data
 from .classes.service import Service, as_machine
 from .edits import Edits
 from .errors import StorageRefused
+from .first_state import Beginning
 from .keyvalue import KeyValueStore
 from .legacy.sets import last_unsorted_version
 from .limits import Limit
 from .logs import Log
-from .machine import UNKNOWN_SAVES, CheckedMachine, Resumable, Saves, StateMachine
+from .machine import CheckedMachine, Resumable, StateMachine
 from .members.member import Member
 from .parting import Parting
 from .protocol import Consensus
 from .reproduction import Reproduction
 from .snapshots.files import StateFiles
 from .storage.interface import Notebook, Recovered, Storage
-
-
-@dataclass(slots=True)
-class Beginning:
-    """The saved `state` that a cluster begins with, until it is loaded, and the arguments for `Resumable`."""
-
-    state: bytes | None
-    first_revision: int
-    is_successor: bool
-    lock_seconds: float | None = None
-    saved_by: Saves = UNKNOWN_SAVES
 
 
 class GuardedMachine:
@@ -103,10 +92,10 @@ class GuardedMachine:
         limit = Limit("state bytes", traits.max_state_bytes, self.log)
         return CheckedMachine(machine, limit, StateFiles(home, traits.large_state_bytes))
 
-    def open_notes(self, *, is_new: bool) -> None:
+    def open_notes(self, *, is_new: bool, is_joining: bool = False) -> None:
         """Read the notes on the code that has written the folder. Raises ServiceError if this code does not fit."""
         if self.history is not None:
-            self.history.open(self.beginning.state, is_new=is_new, is_joining=self.protocol.traits.is_joining)
+            self.history.open(self.beginning.state, is_new=is_new, is_joining=is_joining)
         elif not is_new:
             refuse_class_data(self.notebook)
             if self.edits is not None:
@@ -127,7 +116,9 @@ class GuardedMachine:
             self.checked.load(state)
         if state is not None and isinstance(self.machine, Resumable):
             beginning = self.beginning
-            self.machine.resume_numbers(beginning.first_revision, beginning.is_successor, beginning.lock_seconds)
+            self.machine.resume_numbers(
+                beginning.first_revision, beginning.is_successor, beginning.lock_seconds, bool(beginning.withholds_keys)
+            )
 
     def make_member(
         self, protocol: Consensus, checked: CheckedMachine, recovered: Recovered, founders: Mapping[str, str]

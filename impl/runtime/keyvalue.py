@@ -183,13 +183,15 @@ class KeyValueStore:
         decoded = _decode_command(command)
         return None if decoded.operation is Operation.KEYS else [decoded.key.encode()]
 
-    def resume_numbers(self, first_revision: int, is_successor: bool, lock_seconds: float | None) -> None:
-        """Keep revisions and tokens from repeating, and locks from getting a second holder; see `Resumable`."""
+    def resume_numbers(
+        self, first_revision: int, is_successor: bool, lock_seconds: float | None, withholds_keys: bool
+    ) -> None:
+        """Keep revisions and tokens from repeating, and locks and keys from a second holder; see `Resumable`."""
         if first_revision:
-            self._ensure_coordination().skip_to(first_revision, lock_seconds)
-        elif not is_successor and self.coordination is not None:
+            self._ensure_coordination().skip_to(first_revision, lock_seconds, withholds_keys)
+        elif not is_successor and (withholds_keys or self.coordination is not None):
             # The state's own cluster may have gone on after it was saved.
-            self.coordination.skip_ahead(lock_seconds)
+            self._ensure_coordination().skip_ahead(lock_seconds, withholds_keys)
 
     def save(self) -> bytes:
         return b"".join(self._frame_values([_encode(self._table.values)]))

@@ -15,6 +15,10 @@ LOGGER.addHandler(logging.NullHandler())
 _STANDARD = frozenset(vars(logging.makeLogRecord({})))
 
 
+class Hint(str):
+    """The `reason` in a record that a command shows its user, because a client waits and would otherwise be silent."""
+
+
 class _Line(str):
     """The fixed text of a record. As a message of the standard `logging`, it has the record's fields too."""
 

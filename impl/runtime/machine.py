@@ -74,7 +74,9 @@ class Digestible(Protocol):
 class Resumable(Protocol):
     """A state machine that hands out numbers, which must not repeat in a cluster that begins with its saved state."""
 
-    def resume_numbers(self, first_revision: int, is_successor: bool, lock_seconds: float | None) -> None:
+    def resume_numbers(
+        self, first_revision: int, is_successor: bool, lock_seconds: float | None, withholds_keys: bool
+    ) -> None:
         """Adapt the initial state. `is_successor` is True if the cluster replaces another; see `Replica`."""
         ...
 

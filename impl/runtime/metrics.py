@@ -91,6 +91,7 @@ _GAUGES = {
     "state_bytes": "The size of the state when it was last saved or loaded",
     "folder_bytes": "The size of the log, checkpoints and states on disk",
     "leases": "Leases that have not ended",
+    "withholds_locks": "1 while no lock or leased key is granted, after a restore, recovery or export",
     "certificate_expiry_timestamp_seconds": "When this member's certificate or one of its issuers expires",
 }
 

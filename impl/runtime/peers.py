@@ -14,6 +14,9 @@ The parts of a report answer these questions:
 No message passes between members that differ in origin or code, or to or from a member whose folder has lost data. A
 member stops itself if others show that its folder has lost data, or that it has diverged.
 
+Two parts of the origin are not always known to an empty folder: whether it is a founder although it was told to join,
+and which release has founded its cluster. It takes them from a peer before it stores anything, and starts again.
+
 With a Byzantine protocol reports are signed, and a member believes only what f + 1 others say.
 """
 
@@ -29,7 +32,7 @@ from ..quorum import majority
 from .classes.rollout import Offer, Rollout
 from .clock import wall_clock
 from .edits import Edition, Edits
-from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
+from .errors import Diverged, MustRestart, ServiceError, StorageFailed, StorageRefused
 from .grace import Grace, Record
 from .logs import Log
 from .machine import Saves
@@ -37,6 +40,7 @@ from .members.member import Member
 from .members.results import Checksums, Mismatch
 from .network.acquaintance import Marks
 from .releases import WIRE_PROTOCOL
+from .removals import Removals
 from .reproduction import Reproduction
 from .seal import Seal
 from .storage.interface import REPLACED, STOPPED
@@ -71,6 +75,9 @@ class _Report(msgspec.Struct, frozen=True):
     edition: Edition | None = None
     """Only in the first report of a connection, since it does not change."""
     marks: Marks = frozenset()
+    removed: frozenset[str] = frozenset()
+    is_blank: bool = False
+    """True if the sender has never stored a vote or an entry."""
 
 
 class _Signed(NamedTuple):
@@ -104,10 +111,12 @@ class Peers:
         edits: Edits | None,
         grace: Grace,
         reproduction: Reproduction | None,
+        removals: Removals,
     ) -> None:
         # A liar could describe its states falsely, and so stop this member.
         self._reproduction = reproduction if member.faults.trusts_peers else None
         self._grace = grace
+        self._removals = removals
         self.mismatch: Mismatch | None = None
         self.identity_changed: Callable[[Marks], None] = lambda _marks: None
         self._seal = seal
@@ -134,6 +143,8 @@ class Peers:
         self._guarantors: set[str] = set()
         # The members that each peer names.
         self._members_of: dict[str, frozenset[str]] = {}
+        # The members whose cluster an earlier release has founded, with the same initial state.
+        self._elders: set[str] = set()
         self._has_uncompared_results = False
 
         # The content of the last `next_report`.
@@ -173,7 +184,9 @@ class Peers:
     def unmet_founders(self) -> list[str]:
         """The founders that an empty folder still waits for. Only they know if the cluster has served before."""
         metadata = self._metadata
-        if not metadata.may_be_emptied or len(self._guarantors) > self._liars:
+        # A member that was told to join may stand in for a lost folder, which only one founder has seen.
+        is_guaranteed = len(self._guarantors) > self._liars and not metadata.is_adopted
+        if not metadata.may_be_emptied or is_guaranteed:
             return []
         unmet = metadata.origin.founders.keys() - metadata.sightings.keys() - {self._name}
         # A founder that has been removed will never come.
@@ -221,8 +234,15 @@ class Peers:
             return ""
         return f"{self._name} disagrees with {listed(dissenters)} on {self.mismatch.place}"
 
-    def is_member(self, name: str) -> bool:
-        """Return True if the node list, the log or another member names `name` as a member."""
+    def is_member(self, name: str, connected: Iterable[str]) -> bool:
+        """Return True if the node list, the log or another member names `name` as a member.
+
+        For a removed name, only a `connected` member can tell that it has been added again. A leader that removes
+        itself still has to commit that.
+        """
+        removed = self._removals.names
+        if name in removed and name != self._member.leader:
+            return any(name in self._members_of.get(peer, ()) for peer in connected if peer not in removed)
         return any(name in names for names in (self._nodes, self._member.members, *self._members_of.values()))
 
     def settle_identity(self, reported: Marks = frozenset()) -> None:
@@ -280,6 +300,8 @@ class Peers:
     def report_received(self, sender: str, data: bytes) -> None:
         """Handle a report. Raises ValueError if the connection must end."""
         report = self.require_signed(sender, data)
+        if self._metadata.is_blank and report.origin.state == self._metadata.origin.state != "":
+            self._adopt_origin(sender, report)
         # The sender comes first: a stranger from a cluster with the same names must not stop this member.
         try:
             self._check_sender(sender, report)
@@ -298,6 +320,32 @@ class Peers:
         self._confirmers.add(sender)
         if sender in self._member.voters:
             self._hear_voter(sender, report)
+
+    def _adopt_origin(self, sender: str, report: _Report) -> None:
+        """Raise ValueError and stop if the sender shows that this blank member must begin in another way."""
+        own, other = self._metadata.origin, report.origin
+        if own.withholds_keys and not (other.withholds_keys or self._metadata.marks):
+            self._elders.add(sender)
+        if len(self._elders) > self._liars:
+            origin = msgspec.structs.replace(own, withholds_keys=False)
+            reason = "an earlier release has founded the cluster"
+        elif not own.founders and self._name in other.founders and report.is_blank and not self._was_seen(report):
+            origin = msgspec.structs.replace(own, founders=other.founders, is_certain=other.is_certain)
+            reason = f"the cluster is new, and {self._name} is one of its founders, although it was told to join"
+        else:
+            return
+        try:
+            if origin != own:
+                self._metadata.adopt_origin(origin)
+            self._stop(MustRestart(f"{reason}. The folder now says so; start {self._name} again"))
+        except StorageFailed as error:
+            self._stop(error)
+        raise ValueError(reason)
+
+    def _was_seen(self, report: _Report) -> bool:
+        """Return True if the sender has met another folder of this member."""
+        seen, lineage = report.sightings.get(self._name), self._metadata.lineage
+        return seen is not None and lineage is not None and seen.mark != lineage.mark
 
     def _check_sender(self, sender: str, report: _Report) -> None:
         """Raise ValueError unless the sender has the right release, origin, code and folder."""
@@ -333,6 +381,7 @@ class Peers:
             self._reproduction.hear(sender, report.saves)
         if self._faults.trusts_peers:
             self._members_of[sender] = report.members
+            self._removals.follow(report.removed)
         self.settle_identity(report.marks)
         if self._rollout is not None and report.offer is not None:
             self._rollout.hear(sender, report.offer, self._liars)
@@ -386,6 +435,8 @@ class Peers:
             saves=saves,
             edition=edition,
             marks=metadata.marks,
+            removed=self._removals.names,
+            is_blank=metadata.is_blank,
         )
         report = _encode(content)
         return _encode(_Signed(report, self._faults.sign_report(report)))

@@ -13,6 +13,7 @@ The replica connects these parts:
   checkpoints  stores the member's effects, and replaces the log by a saved state from time to time
   keeper       fetches and deletes the files of large states
   peers        exchanges *reports* with the other members, to notice lost data, other code and other results
+  removals     knows whose certificates have lost their rights
   seal         stops the service while `replace_member` moves it to a new cluster
   rollout      for a user's class: moves it to its next version. `digests` computes the checksums of its state.
 """
@@ -37,8 +38,9 @@ from .classes.rollout import Rollout
 from .client import TIMEOUT_SECONDS
 from .errors import Diverged, MachineFailed, SaveFailed, ServiceError, StorageDamaged, WrongCode
 from .exports import Exports
+from .first_state import Beginning, choose_beginning
 from .grace import RESUME_LOCKS, Grace
-from .guarded_machine import Beginning, GuardedMachine
+from .guarded_machine import GuardedMachine
 from .logs import Log, failure_fields
 from .machine import UNKNOWN_SAVES, Saves, StateMachine
 from .members.member import Letter
@@ -51,13 +53,14 @@ from .network.transport import Receiver, Transport
 from .parting import check_inherited
 from .peers import Peers
 from .protocol import Consensus, Raft, Traits
+from .removals import Removals
 from .routing import Router
 from .salvage import Replay, Salvage, Salvaged
 from .seal import Seal
 from .snapshots.keeper import StateKeeper
 from .snapshots.value_digests import VALUE_BYTES
 from .storage.disk import DiskStorage
-from .storage.interface import Recovered, Storage
+from .storage.interface import Notebook, Recovered, Storage
 from .watches import LocalLeaderWatch
 
 TICK_SECONDS = 0.05
@@ -86,15 +89,21 @@ _RECOVER = "correct the code, and run `comitia recover --machine MODULE:CLASS`; 
 _CURE = "Stop the primary cleanly, and start it again; see docs/run/troubleshoot.md"
 
 
+def _cannot_add_nodes(_nodes: Mapping[str, str]) -> None:
+    raise ServiceError("the program gives `nodes` itself")
+
+
 class Replica(Receiver):
     """The replica `name` of the service `machine`. `nodes` maps the replicas' names to addresses (`host:port`).
 
         async with Replica("n1", nodes, machine, folder="data/n1") as replica:
             result = await replica.submit(b"command")
 
-    Durable data goes to `folder`, or to a `storage` of your own. All replicas have the same `cluster` name, and first
-    start with the same `nodes`. One that is added later has `protocol=Raft(is_joining=True)`. `listen` is the address
-    to bind, if others reach the replica at another.
+    Durable data goes to `folder`, or to a `storage` of your own. That must be a `Notebook` too, unless you pass
+    `without_notes`, and so accept that replicas with emptied storages lose acknowledged writes. All replicas have the
+    same `cluster` name, and first start with the same `nodes`. One that is added later first starts with
+    `protocol=Raft(is_joining=True)`. `listen` is the address to bind, if others reach the replica at another.
+    `open_replica` sets `add_nodes`, with which a founder keeps the node list for its next start current.
 
     `election_timeout` is the least time, in seconds, that the replica waits for a leader before it tries to replace
     it. It sets the length of a tick, in place of `tick_seconds`, so heartbeats and retries change in proportion.
@@ -103,12 +112,12 @@ class Replica(Receiver):
     `administrators`, by default the certificate `operator`, may transfer leadership, change the membership or export
     the state.
 
-    `initial_state` is a saved state that the cluster begins with; every replica needs it at every start. The cluster
-    may have taken the place of others, which it `replaces`: it then stops their members when they connect, and moves
-    their data in `folder` to a subfolder. If the initial state of a key-value store lacks writes of an earlier cluster,
-    `first_revision` exceeds all of its revisions and tokens. The store's locks end, unless the cluster replaces another
-    and has no `first_revision`. With `lock_seconds`, it then grants none for at least that long. `saved_by` describes
-    the initial state of a machine of bytes.
+    `initial_state` is a saved state that the cluster begins with. A `folder` keeps it from the first start on. The
+    cluster may have taken the place of others, which it `replaces`: it then stops their members when they connect, and
+    moves their data in `folder` to a subfolder. If the initial state of a key-value store lacks writes of an earlier
+    cluster, `first_revision` exceeds all of its revisions and tokens. The store's locks end, and it withholds new ones,
+    unless the cluster replaces another and has no `first_revision`. `lock_seconds`, `saved_by` and `withholds_keys` are
+    those of the `Backup` that the state comes from.
 
     Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
     folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
@@ -135,12 +144,20 @@ class Replica(Receiver):
         first_revision: int = 0,
         lock_seconds: float | None = None,
         saved_by: Saves = UNKNOWN_SAVES,
+        withholds_keys: bool | None = None,
         trusted_network: bool = False,
+        without_notes: bool = False,
+        add_nodes: Callable[[Mapping[str, str]], None] = _cannot_add_nodes,
     ) -> None:
         if name not in nodes:
             raise ValueError(f"{name!r} is none of the nodes {', '.join(nodes)}")
         if (folder is None) == (storage is None):
             raise ValueError("a replica needs a folder or a storage, and not both")
+        if not (storage is None or isinstance(storage, Notebook) or without_notes):
+            raise ValueError(
+                f"{type(storage).__name__} is no `Notebook`, so replicas that have lost their data would serve an empty"
+                " state. Implement that interface, or accept the risk with `without_notes=True`"
+            )
         if administrators is not None and tls is None:
             raise ValueError("administrators are named by their certificates, so they need TLS")
         if administrators is None and tls is not None:
@@ -155,7 +172,9 @@ class Replica(Receiver):
         self._seal = Seal()
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
-        beginning = Beginning(initial_state, first_revision, bool(replaces), lock_seconds, saved_by)
+        beginning = Beginning(initial_state, first_revision, bool(replaces), lock_seconds, saved_by, withholds_keys)
+        if isinstance(self._storage, DiskStorage):
+            beginning = choose_beginning(beginning, self._storage.folder, cluster)
         self._guarded = GuardedMachine(name, self.nodes, cluster, self._protocol, machine, self._storage, beginning)
         self._admission = Admission(self._guarded)
         self._salvage = Salvage(self._guarded)
@@ -180,7 +199,7 @@ class Replica(Receiver):
         self._needs_loopback = tls is None and not trusted_network
         self._tick_seconds = _tick_length(election_timeout, tick_seconds, self._protocol.traits)
         # A successor without an initial state has lost every write, whatever its first revision.
-        announced_revision = None if initial_state is None else first_revision
+        announced_revision = None if beginning.state is None else beginning.first_revision
         self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces), announced_revision)
         self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._router.request_here))
 
@@ -191,6 +210,9 @@ class Replica(Receiver):
         self._is_stopping = False
         self._failure: ServiceError | None = None
         self._connected: Mapping[str, str] | None = None
+        self._add_nodes = add_nodes
+        self._listed = set(nodes)
+        self._unlisted = frozenset[str]()
         self._reported_at = self._sightings_saved_at = 0.0
         self._logged_leader: str | None = None
         self._was_stranded = False
@@ -323,6 +345,7 @@ class Replica(Receiver):
             "state_bytes": checked.saved_bytes,
             "folder_bytes": self._storage.used_bytes() if isinstance(self._storage, DiskStorage) else None,
             "leases": checked.count_leases(),
+            "withholds_locks": None if checked.coordinated_store is None else self._grace.is_running,
             "certificate_expiry_timestamp_seconds": None if tls is None else tls.expiry.seconds,
         }
 
@@ -438,6 +461,9 @@ class Replica(Receiver):
         self._member = member
         self._metadata = metadata
         self._router.member = member
+        earlier = [*metadata.origin.founders, *(name for name, seen in metadata.sightings.items() if seen.is_retired)]
+        self._removals = self._router.removals = Removals(member, self._guarded.notebook, earlier)
+        self._removals.follow()
         history = admission.history
         self._rollout = None if history is None else Rollout(self.name, history, self.submit, self.log)
         self._digests = None if history is None else Digests(history.service, member.results.note, self.log)
@@ -453,6 +479,7 @@ class Replica(Receiver):
             admission.edits,
             self._grace,
             admission.reproduction,
+            self._removals,
         )
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
         self._peers.settle_identity()
@@ -476,6 +503,10 @@ class Replica(Receiver):
             self.log.warning("the code may be edited, so the member waits for all others", extra=fields)
         if founders := self._peers.unmet_founders:
             self.log.info("the folder is empty, so the member waits for all founders", extra={"founders": founders})
+        if self._member.is_joining:
+            advice = f"run `comitia client add` or `comitia replace`. If {self.name} is to found a cluster, start it"
+            advice += " with an empty folder and without --joining"
+            self.log.info("the member is joining, so it waits until a cluster adds it", extra={"advice": advice})
         if self._grace.is_running and not self._grace.record.members:
             advice = f"unless that has been done, {RESUME_LOCKS}"
             self.log.warning("the folder has no record of the old cluster's locks", extra={"advice": advice})
@@ -628,7 +659,31 @@ class Replica(Receiver):
         self._connected = self._member.addresses
         if self._member.members:
             self._metadata.retire_all_but(self._member.members)
+        self._removals.follow()
+        # Only a founder could begin the cluster again from its node list.
+        if self._metadata.origin.founders:
+            self._unlisted = self._member.members - self._listed
         await self._transport.connect(self._connected, self.nodes)
+
+    def _list_members(self) -> None:
+        """Put new members into the node list, or else a start with an empty folder would not wait for them.
+
+        A replayed log also names members that have left since, so only those count that can be reached.
+        """
+        links = self._transport.links
+        reached = {name: links[name].address_in_use for name in self._transport.connected if name in self._unlisted}
+        if not reached:
+            return
+        self._listed.update(reached)
+        self._unlisted -= self._listed
+        try:
+            self._add_nodes(reached)
+        except ServiceError as error:
+            advice = f"add them, or {self.name} may serve an empty state if it starts without its folder"
+            fields = {"members": reached, "reason": str(error), "advice": advice}
+            self.log.warning("the node list lacks members", extra=fields)
+        else:
+            self.log.info("added members to the cluster file", extra={"members": reached})
 
     def _report(self) -> None:
         """Compare results with the other members, and tell them of this member's progress."""
@@ -645,6 +700,8 @@ class Replica(Receiver):
             self._transport.send_report(report)
         if self._failure is not None:
             raise self._failure
+        if removed := self._removals.names:
+            self._transport.expel(removed)
         if self._rollout is not None and self._rollout.advance(self._member):
             self._checkpoints.make_due(then=self._rollout.retirement())
         if self._reported_at - self._sightings_saved_at > SIGHTINGS_SECONDS:
@@ -710,6 +767,8 @@ class Replica(Receiver):
             edits.record_if_due(saves_alone=member.saves_alone, is_urgent=has_checkpoint)
         if member.addresses is not self._connected:
             await self._follow_membership()
+        if self._unlisted:
+            self._list_members()
         if self._checkpoints.is_due() and self._failure is None and not self._admission.is_replaying:
             await self._checkpoints.begin()
 

@@ -27,6 +27,7 @@ from .network.requests import (
     started_notice,
     unpack,
 )
+from .removals import Removals
 from .seal import Seal
 
 # Python 3.11 is slow to look up enumeration members, and every request needs these.
@@ -47,6 +48,7 @@ class Router:
     """
 
     member: Member
+    removals: Removals
 
     def __init__(
         self,
@@ -99,10 +101,23 @@ class Router:
             send(pack_head(number, status) + result)
 
         is_switch = self._administrators is not None and body.startswith(SWITCH, ENVELOPE_BYTES)
-        if kind in _ADMINISTRATIVE or body == BARRIER or is_switch:
+        if connection.certified and (removed := self._removed_owner(connection.certified)):
+            # A follower may not know yet that the name has been added again, so the leader decides.
+            if kind is _STATUS or self.member.leader == connection.identity.name:
+                answer(Status.REFUSED, f"{removed} has been removed, so its certificate has no rights".encode())
+            else:
+                answer(Status.NOT_LEADER, b"")
+        elif kind in _ADMINISTRATIVE or body == BARRIER or is_switch:
             self._administer(connection, kind, body, answer)
         else:
             self._request(connection.sender, kind, body, answer)
+
+    def _removed_owner(self, certified: frozenset[str]) -> str:
+        """Return the removed member that a certificate names, unless it also names a member or an administrator."""
+        removed = certified & self.removals.names
+        if not removed or certified & self.member.members or certified.intersection(self._administrators or ()):
+            return ""
+        return min(removed)
 
     def _administer(self, connection: Incoming, kind: Kind, body: bytes, answer: Answer) -> None:
         administrators = self._administrators

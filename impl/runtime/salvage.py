@@ -17,7 +17,7 @@ from .machine import CheckedMachine
 from .members.member import Member
 from .offline_replays import OfflineReplays, Start
 from .storage.interface import Recovered
-from .storage.metadata import machine_of, require_machine
+from .storage.metadata import machine_of, origin_of, require_machine
 
 
 class Salvaged(NamedTuple):
@@ -57,6 +57,8 @@ class Salvage:
         guarded.checked.files.is_read_only = True
         if machine_of(guarded.notebook) not in [kind.__name__ for kind in guarded.kinds]:
             require_machine(guarded.notebook, guarded.machine_class, "name its class with --machine MODULE:CLASS")
+        if (origin := origin_of(guarded.notebook)) is not None:
+            guarded.beginning.follow(origin, guarded.beginning.digest(), guarded.name)
         guarded.open_notes(is_new=stored == Recovered())
 
         start = self._prepare(stored, replay)

@@ -32,8 +32,9 @@ from .errors import (
     OutcomeUnknown,
     ServiceError,
 )
+from .grace import RESUME_LOCKS
 from .keyvalue import KeyValueClient, Submitter, lacks_store
-from .logs import LOGGER
+from .logs import LOGGER, Hint
 
 FIRST_POLL_SECONDS = 0.01
 LAST_POLL_SECONDS = 0.25
@@ -51,6 +52,10 @@ MAX_RENEWAL_SECONDS = 10.0
 ENTRY_SHARE = 1 / 4
 """A block is entered only while more than this share of its time to live is left."""
 
+_WITHHELD = Hint(
+    "the cluster began with a saved state, and grants no lock or leased key while an earlier one may be held. If"
+    f" `comitia client status` shows no end of that wait, {RESUME_LOCKS}"
+)
 _NOT_RENEWED = "was not renewed in time"
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -116,6 +121,9 @@ class AsyncStore:
         self._tenures: dict[int, Tenure] = {}
         self._clearing: set[asyncio.Task[None]] = set()
         self._closing = asyncio.Event()
+        # A cluster withholds locks only at its beginning, so one answer that it does not is enough.
+        self._may_be_withheld = True
+        self._has_warned = False
 
     def _end_waits(self) -> None:
         """End the waits and revocations that are under way, because the connection is being closed."""
@@ -172,6 +180,8 @@ class AsyncStore:
 
         The keys in `expect` must have these values, where None stands for no value. `fence` is a lock's name and the
         token that it must be held with. The keys in `put` are attached to `lease`. Raises LeaseExpired.
+
+        While locks are withheld, a transaction with `expect`, `put` and `lease` fails, as if the keys had a holder.
         """
         if isinstance(delete, str) or isinstance(get, str):
             raise TypeError("`delete` and `get` are lists of keys, not single keys")
@@ -181,8 +191,24 @@ class AsyncStore:
         settled = await self.send(request, wire.Settled | None)
         if settled is None:
             raise LeaseExpired(f"the lease {lease} has ended, so nothing was written")
+        if request.is_claim and not settled.succeeded:
+            await self._is_withheld()
         read_values = dict(zip(request.get, map(self.shown, settled.values), strict=True))
         return Outcome(settled.succeeded, read_values, settled.revision)
+
+    async def _is_withheld(self, timeout: float | None = None) -> bool:
+        """Return True if the cluster withholds locks and leased keys. The first such answer is logged."""
+        if self._may_be_withheld:
+            # This changes nothing, and has a result only as long as its lease lasts.
+            probe = wire.Transaction({}, {}, [], [], None, wire.GRACE_LEASE)
+            try:
+                self._may_be_withheld = await self.send(probe, wire.Settled | None, timeout=timeout) is not None
+            except (NotLeader, OutcomeUnknown):  # The caller has its answer, and lacks only the explanation.
+                return False
+        if self._may_be_withheld and not self._has_warned:
+            self._has_warned = True
+            LOGGER.warning("locks and leased keys are withheld", extra={"reason": _WITHHELD})
+        return self._may_be_withheld
 
     async def revision(self) -> int:
         """Return the revision of the latest change."""
@@ -208,7 +234,7 @@ class AsyncStore:
         return await self.send(wire.Revoke(lease), bool)
 
     async def resume_locks(self) -> bool:
-        """Grant locks again after a restore or recovery. Return False if none were withheld.
+        """Grant locks and leased keys again after a restore, recovery or export. Return False if none were withheld.
 
         First stop every client that may hold a lock of the old cluster.
         """
@@ -296,7 +322,9 @@ class AsyncStore:
             is_queued = token == 0
             if not is_queued:
                 break
-            wait.require_time(f"the lock {name!r} is held by another, or withheld after a restore")
+            is_withheld = await self._is_withheld(wait.answer_seconds)
+            reason = f"is withheld: {_WITHHELD}" if is_withheld else "is held by another"
+            wait.require_time(f"the lock {name!r} {reason}")
             token = await self.news(wire.AwaitTurn(name, lease, wait.next_seconds), int)
             if token:
                 break

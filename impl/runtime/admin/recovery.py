@@ -192,10 +192,11 @@ class _Surveyor:
 
     async def salvage(self, folder: Path) -> None:
         name = self._member_of(folder)
-        replica = replica_of(self._file, self._cluster, name, self._make_machine(), folder)
-        self._is_class = is_service(type(replica.machine))
+        machine = self._make_machine()
+        self._is_class = is_service(type(machine))
         failed: list[bytes] = []
         try:
+            replica = replica_of(self._file, self._cluster, name, machine, folder)
             found = await replica.salvage(failed.append, replay=self._replay)
         except (StorageDamaged, StorageRefused, MachineFailed) as error:
             self._skip_unusable(name, folder, error)

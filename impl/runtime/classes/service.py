@@ -446,9 +446,11 @@ class Service:
 
     # Saved state -----------------------------------------------------------------------------------------------------
 
-    def resume_numbers(self, first_revision: int, is_successor: bool, lock_seconds: float | None) -> None:
+    def resume_numbers(
+        self, first_revision: int, is_successor: bool, lock_seconds: float | None, withholds_keys: bool
+    ) -> None:
         """Keep the store's revisions and tokens from repeating; see `Resumable`."""
-        self.coordinated_store.resume_numbers(first_revision, is_successor, lock_seconds)
+        self.coordinated_store.resume_numbers(first_revision, is_successor, lock_seconds, withholds_keys)
 
     def _own_digest(self) -> bytes:
         """Return the class's own digest, or b"" if only other versions define one."""

@@ -24,7 +24,7 @@ class ReleasedType(ValueType):
         self._has_times = self._has_hooks = self._has_any = False
 
 
-def encode_store(values: Iterable[bytes], saved: Saved | None) -> Iterable[bytes]:
+def encode_store(values: Iterable[bytes], saved: tuple[object, ...] | None) -> Iterable[bytes]:
     """Return the parts of a store without timers, in the oldest format that can hold it."""
     return values if saved is None else chain([_STORE_FORMAT_2], values, [msgspec.msgpack.encode(saved)])
 

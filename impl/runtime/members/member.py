@@ -106,6 +106,11 @@ class Member(ABC):
         """The member that clients should ask, as far as this one knows."""
 
     @property
+    def is_joining(self) -> bool:
+        """True until a cluster has added this member. Its `members` may be outdated until then."""
+        return False
+
+    @property
     def is_alone(self) -> bool:
         """True if this member has left its view, and knows of no quorum that has followed."""
         return False

@@ -199,6 +199,10 @@ class RaftMember(SessionMember):
         return self.core.leader
 
     @property
+    def is_joining(self) -> bool:
+        return self.core.is_joining
+
+    @property
     def waiting(self) -> int:
         return len(self._inputs) + len(self._commands)
 

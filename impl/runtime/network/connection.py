@@ -116,7 +116,9 @@ class Connection(asyncio.Protocol):
             self._note_closed(error)
             # TLS would wait for the other side to close too, and leak the socket if the event loop ends first.
             would_linger = self._has_tls and not self.transport.get_write_buffer_size()
-            self.transport.close()
+            # The other side's shutdown closes a TLS transport, and after a second `close` it fails in `abort`.
+            if not self.transport.is_closing():
+                self.transport.close()
             if would_linger:
                 self.transport.abort()
 

@@ -27,6 +27,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..embedding import resolve
 from ..errors import ServiceError
+from ..logs import Hint
 from .connection import Connection, FrameTooLarge
 from .tls import Tls
 
@@ -77,8 +78,8 @@ class Welcome(NamedTuple):
     refusal: str = ""
 
 
-class TlsHint(str):
-    """The reason for a failure that may come from a mistake with TLS. Its type identifies it in a log record too."""
+class TlsHint(Hint):
+    """The reason for a failure that may come from a mistake with TLS."""
 
 
 def tls_hint_of(error: Exception) -> TlsHint | None:

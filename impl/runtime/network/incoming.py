@@ -104,7 +104,7 @@ class Incoming(Greeted):
         limit = self._owner.client_limit
         if hello.role == "client" and not limit.admits(self._open_files):
             return f"it has too many connections ({limit.maximum} open files); raise its limit with ulimit -n"
-        if hello.role == "member" and self.identity.tls and not self._owner.gatekeeper.is_member(hello.sender):
+        if hello.role == "member" and not self._owner.admits_member(hello.sender):
             return f"{hello.sender!r} is not a member of the cluster"
         return ""
 

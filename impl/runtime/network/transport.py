@@ -11,7 +11,7 @@ import resource
 import sys
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Protocol
 
 from ..embedding import keep_from_forks, resolve
@@ -56,8 +56,8 @@ class Receiver(ABC):
 class Gatekeeper(Protocol):
     """The judge of other members' connections."""
 
-    def is_member(self, name: str) -> bool:
-        """Return True if a certificate for `name` may connect as a member."""
+    def is_member(self, name: str, connected: Iterable[str]) -> bool:
+        """Return True if a certificate for `name` may connect as a member, beside the `connected` ones."""
         ...
 
     def first_report(self) -> bytes:
@@ -200,6 +200,17 @@ class Transport:
         for dest, address in addresses.items():
             if dest not in self.links:
                 self.links[dest] = self._link(dest, address, listed.get(dest, ""))
+
+    def admits_member(self, name: str) -> bool:
+        """Return True if `name` may connect as a member. Without TLS, a name proves nothing."""
+        connected = (connection.sender for connection in self.incoming if connection.role == "member")
+        return self.identity.tls is None or self.gatekeeper.is_member(name, connected)
+
+    def expel(self, names: frozenset[str]) -> None:
+        """End the connections from those of these members that would no longer be admitted."""
+        for connection in [connection for connection in self.incoming if connection.sender in names]:
+            if connection.role == "member" and not self.admits_member(connection.sender):
+                connection.close()
 
     def announce_identity(self, marks: Marks) -> None:
         """Serve only the clients of the cluster with this identity from now on."""

@@ -1,7 +1,7 @@
 """The backup file: a service's state, with a description of its cluster and a checksum.
 
-    comitia backup 4    a line with the format
-    {"taken": …}        a line of JSON: the time, the content of the cluster file, `lock_seconds` and `saved_by`
+    comitia backup 5    a line with the format
+    {"taken": …}        a line of JSON: the time, the content of the cluster file, and the other fields of `Backup`
     the state           as the state machine has saved it
     SHA-256             32 bytes, of everything before them
 
@@ -20,8 +20,8 @@ from ..errors import ServiceError, reason_of
 from ..machine import UNKNOWN_SAVES, Saves
 from .files import create
 
-FORMAT = 4
-"""Format 4 adds `lock_seconds`, which changes how a cluster begins. So readers of format 3 must refuse it."""
+FORMAT = 5
+"""Format 4 adds `lock_seconds`, and 5 `withholds_keys`. Both change how a cluster begins."""
 TIMED_STORE_MARK = b"\x94\x03"
 CLASS_MARK = b"\xc1comitia:class:1\xc1"
 LABEL_MARK = b"\xc1comitia:label:1\xc1"
@@ -34,6 +34,7 @@ class Backup(NamedTuple):
 
     `lock_seconds` is the longest time to live under which that cluster has granted a lock. It is None in a file of
     format 3 or earlier. A cluster that began with such a file has granted locks at once, and its log must replay so.
+    Likewise, one that began with a file of format 4 or earlier has not withheld leased keys.
 
     `saved_by` describes the state of a machine of bytes, as far as it is known.
     """
@@ -43,6 +44,7 @@ class Backup(NamedTuple):
     state: bytes
     lock_seconds: float | None = None
     saved_by: Saves = UNKNOWN_SAVES
+    withholds_keys: bool = True
 
 
 class _Head(msgspec.Struct):
@@ -50,16 +52,22 @@ class _Head(msgspec.Struct):
     cluster: dict[str, Any]
     lock_seconds: float | None = None
     saved_by: Saves = UNKNOWN_SAVES
+    withholds_keys: bool = False
 
 
 def write_backup(path: Path, backup: Backup) -> None:
-    """Write a new backup file durably. Raises ServiceError, also if it exists."""
-    fields = _Head(backup.taken, backup.cluster, backup.lock_seconds or 0.0, backup.saved_by)
-    head = b"%b%d\n%b\n" % (_MAGIC, FORMAT, msgspec.json.encode(fields))
+    """Write a new backup file durably, for a cluster with today's rules. Raises ServiceError, also if it exists."""
     try:
-        create(path, [head, backup.state, _checksum(head, backup.state)])
+        create(path, encode_backup(backup._replace(lock_seconds=backup.lock_seconds or 0.0, withholds_keys=True)))
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
+
+
+def encode_backup(backup: Backup) -> list[bytes]:
+    """Return the parts of a backup file."""
+    fields = _Head(backup.taken, backup.cluster, backup.lock_seconds, backup.saved_by, backup.withholds_keys)
+    head = b"%b%d\n%b\n" % (_MAGIC, FORMAT, msgspec.json.encode(fields))
+    return [head, backup.state, _checksum(head, backup.state)]
 
 
 def read_backup(path: Path) -> Backup:
@@ -79,7 +87,7 @@ def read_backup(path: Path) -> Backup:
         head = msgspec.json.decode(head_line, type=_Head)
     except (OSError, ValueError) as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
-    return Backup(head.taken, head.cluster, state, head.lock_seconds, head.saved_by)
+    return Backup(head.taken, head.cluster, state, head.lock_seconds, head.saved_by, head.withholds_keys)
 
 
 def _checksum(head: bytes, state: bytes) -> bytes:

@@ -6,6 +6,7 @@
     last-segment    the number of the newest segment, so that its loss is noticed
     checkpoint-N    replaces all segments before N
     state-DIGEST    a large state that a checkpoint or record refers to; see `snapshots.files`
+    first.backup    the saved state that the cluster began with, if any; see `first_state`
     replaced        the reason why the folder must not run again: another cluster has taken the place of its own
     old-CLUSTER/    the folder as it was in a cluster that has been replaced
 
@@ -61,6 +62,7 @@ Every release refuses a later format. An older folder gets this one before its f
 """
 _FORMAT_FIELDS = {"format": FORMAT, "note": "a later version of Comitia has used this folder and cannot be downgraded"}
 SEGMENT_BYTES = 16 * 2**20
+FIRST_STATE = "first.backup"
 _LOG = "log-"
 _CHECKPOINT = "checkpoint-"
 _IDENTITY = "identity.json"
@@ -494,7 +496,7 @@ def _take_lock(folder: Path, *, is_shared: bool = False) -> int:
 
 def _is_storage_file(name: str) -> bool:
     """Return True for the data and notes of a storage. The user's own files, such as keys, may be in the folder too."""
-    return name.startswith((_LOG, _CHECKPOINT, "state-")) or name in (_LAST_SEGMENT, *NOTES)
+    return name.startswith((_LOG, _CHECKPOINT, "state-")) or name in (_LAST_SEGMENT, FIRST_STATE, *NOTES)
 
 
 def _describe(identity: Mapping[str, str]) -> str:

@@ -9,6 +9,7 @@
     saves         checksums of the states that a machine of bytes has saved; see `reproduction`
     disputed      why a saved state has been refused. The operator deletes it to accept that state
     locks         the longest time to live of a lock; see `grace`
+    members       the present and the removed members; see `removals`
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one
 
@@ -45,17 +46,21 @@ class Origin(msgspec.Struct, frozen=True):
 
     A Raft member that joined later has no `founders`. Without `is_certain` they were taken from the node list of a
     later start, which may include members that joined. `commands` has the signatures of a service class.
+    `withholds_keys` is True if the log applies to the initial state under today's rule; see `Coordination.skip_to`.
     """
 
     founders: dict[str, str]
     state: str = ""
     is_certain: bool = True
     commands: dict[str, str] = {}
+    withholds_keys: bool = False
 
     def difference(self, other: Origin) -> str | None:
         """Return why a member with the origin `other` is not of this cluster, or None."""
         if self.state != other.state:
             return "it began with another initial state"
+        if self.withholds_keys != other.withholds_keys:
+            return "it began with another release, and so with another rule for the locks of its initial state"
         is_known = all(origin.founders and origin.is_certain for origin in (self, other))
         if is_known and self.founders.keys() != other.founders.keys():
             return f"it began with the members {listed(other.founders)}, not {listed(self.founders)}"
@@ -79,23 +84,32 @@ class _Note(msgspec.Struct):
     native: int = WIRE_PROTOCOL
     """Unused. Without it, a member that negotiates its protocol would fall back to weaker checks."""
     marks: frozenset[str] = frozenset()
+    is_adopted: bool = False
 
 
 class Metadata:
     """The notes of one member. Without a `notebook` nothing is stored, and the member has no lineage.
 
     `origin` describes the current settings. It replaces the stored one only if the member `is_new`, which means that it
-    has never stored a vote, and has met no other member. `is_copy` is True if the folder has been copied
-    since its last run. It `follows_predecessor` if it has moved the data of a replaced cluster aside. Raises
-    ServiceError if the notes forbid a start.
+    has never stored a vote, and has met no other member. One that `is_joining` has no founders, unless it
+    `follows_predecessor`: it has moved the data of a replaced cluster aside. `is_copy` is True if the folder has been
+    copied since its last run. Raises ServiceError if the notes forbid a start.
     """
 
     def __init__(
-        self, notebook: Notebook | None, origin: Origin, *, is_new: bool, follows_predecessor: bool = False
+        self,
+        notebook: Notebook | None,
+        origin: Origin,
+        *,
+        is_new: bool,
+        is_joining: bool = False,
+        follows_predecessor: bool = False,
     ) -> None:
         self._is_new = is_new
         self._follows_predecessor = follows_predecessor
         self.origin = origin
+        self.is_adopted = False
+        """True if the origin is a peer's, because the settings gave one that does not fit the cluster."""
         self.sightings: dict[str, Sighting] = {}
         self.marks = frozenset[str]()
         """The identity of the cluster, once the member knows it; see `network.acquaintance`."""
@@ -104,12 +118,15 @@ class Metadata:
         self.protocol = _protocol_in(upgraded)
         """The wire protocol under which the folder had run before this start."""
         self._notebook = notebook
+        self._writes_at_start = 0 if notebook is None else notebook.writes
         self._lineage: Lineage | None = None
         self._has_unsaved_sightings = False
         self._is_open = False
         self._is_location_stored = False
         if notebook is not None:
             self._load_notes(notebook, is_new=is_new)
+        if self.origin is origin and is_joining and not self._follows_predecessor:
+            self.origin = msgspec.structs.replace(origin, founders={})
 
     def _load_notes(self, notebook: Notebook, *, is_new: bool) -> None:
         for name in (REPLACED, STOPPED):
@@ -126,7 +143,8 @@ class Metadata:
             raise StorageDamaged(where, 0, "the log is older than this file, so the folder is incomplete")
 
         # Members that have met count on each other, even if this one has not voted yet.
-        if not is_new or note.sightings:
+        if not is_new or note.sightings or note.is_adopted:
+            self.is_adopted = note.is_adopted
             self.origin = note.origin
             self.marks = note.marks
         self.sightings = note.sightings
@@ -156,6 +174,11 @@ class Metadata:
     def lineage(self) -> Lineage | None:
         """The folder's history up to its last write."""
         return None if self._lineage is None or self._notebook is None else self._lineage.at(self._notebook.writes)
+
+    @property
+    def is_blank(self) -> bool:
+        """True if the folder has never had a record, up to now."""
+        return self._is_new and self._notebook is not None and self._notebook.writes == self._writes_at_start
 
     @property
     def may_be_emptied(self) -> bool:
@@ -212,6 +235,12 @@ class Metadata:
         if before is None or (before.run.id, before.is_retired) != (now.run.id, now.is_retired):
             self._write()
 
+    def adopt_origin(self, origin: Origin) -> None:
+        """Store the origin for all later starts. The member must have stored nothing, and stop at once."""
+        self.origin = origin
+        self.is_adopted = True
+        self._write()
+
     def add_marks(self, marks: frozenset[str]) -> None:
         """Add to the identity of the cluster."""
         self.marks |= marks
@@ -249,7 +278,14 @@ class Metadata:
         lineage = self.lineage
         if self._notebook is not None and lineage is not None:
             note = _Note(
-                FORMAT, self.origin, lineage, self.sightings, self._is_open, self._follows_predecessor, marks=self.marks
+                FORMAT,
+                self.origin,
+                lineage,
+                self.sightings,
+                self._is_open,
+                self._follows_predecessor,
+                marks=self.marks,
+                is_adopted=self.is_adopted,
             )
             self._notebook.write_note(MEMBER, msgspec.json.encode(note, order="deterministic") + b"\n")
 
@@ -259,10 +295,16 @@ def listed(names: Collection[str]) -> str:
     return ", ".join(sorted(names))
 
 
+def origin_of(notebook: Notebook | None) -> Origin | None:
+    """Return the origin that a folder records, if any. Raises ServiceError."""
+    note = None if notebook is None else _read(notebook)
+    return None if note is None else note.origin
+
+
 def commands_of(notebook: Notebook) -> dict[str, str] | None:
     """Return the signatures of the commands for which a folder's log was written, or None if that note is missing."""
-    note = _read(notebook)
-    return None if note is None else note.origin.commands
+    origin = origin_of(notebook)
+    return None if origin is None else origin.commands
 
 
 def machine_of(notebook: Notebook | None) -> str:
@@ -324,7 +366,9 @@ def _read(notebook: Notebook) -> _Note | None:
     return read_json_note(notebook, MEMBER, _Note, FORMAT)
 
 
-def read_json_note(notebook: Notebook, name: str, kind: type[Content], known_format: int) -> Content | None:
+def read_json_note(
+    notebook: Notebook, name: str, kind: type[Content], known_format: int, *, oldest_format: int | None = None
+) -> Content | None:
     """Return a note of the type `kind`, or None if it is missing. Raises StorageRefused and StorageDamaged."""
     content = notebook.read_note(name)
     path = notebook.path_of_note(name)
@@ -332,7 +376,7 @@ def read_json_note(notebook: Notebook, name: str, kind: type[Content], known_for
         return None
     try:
         fields = msgspec.json.decode(content, type=dict[str, object])
-        if fields.get("format") != known_format:
+        if fields.get("format") not in range(oldest_format or known_format, known_format + 1):
             raise StorageRefused(f"{path}: format {fields.get('format')} is unknown; this version reads {known_format}")
         return msgspec.json.decode(content, type=kind)
     except ValueError as error:

@@ -20,7 +20,9 @@ from comitia.impl.runtime.processes import Processes
 from .deployment import PATIENCE_SECONDS, Deployment
 from .support import run, until
 
-LAST_RELEASE = "7ca70dd2"
+LAST_RELEASE = "83aad4af"
+RELEASE_0_9 = "7ca70dd2"
+"""The last release that neither waits for founders, withholds locks, nor checks a loaded state."""
 MAIN = "from comitia.checker.start import main; main()"
 
 

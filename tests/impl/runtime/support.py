@@ -50,7 +50,7 @@ class Service:
     async def start(self, *names, **options):
         for name in names or self.nodes:
             storage = MemoryStorage(self.disks.setdefault(name, []))
-            given = {"storage": storage, "tick_seconds": TICK_SECONDS, **self.options, **options}
+            given = {"storage": storage, "without_notes": True, "tick_seconds": TICK_SECONDS, **self.options, **options}
             self.replicas[name] = Replica(name, self.nodes, Counter(), **given)
             await self.replicas[name].start()
 

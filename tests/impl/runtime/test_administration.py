@@ -349,7 +349,7 @@ def test_a_folder_is_upgraded_by_its_first_write_and_a_later_format_is_refused(t
     storage.close()
 
     path.write_text(json.dumps({"format": 1, **identity}))
-    for records, expected in [([], 1), ([b"record"], 5)]:
+    for records, expected in [([], 1), ([b"record"], 6)]:
         storage = DiskStorage(tmp_path, identity)
         storage.recover()
         if records:
@@ -357,9 +357,9 @@ def test_a_folder_is_upgraded_by_its_first_write_and_a_later_format_is_refused(t
         storage.close()
         assert json.loads(path.read_text())["format"] == expected
 
-    path.write_text(json.dumps({"format": 6, **identity}))
+    path.write_text(json.dumps({"format": 7, **identity}))
     files = {file: file.read_bytes() for file in tmp_path.iterdir()}
-    with pytest.raises(StorageRefused, match="cannot be downgraded: it has format 6, and this version reads up to 5"):
+    with pytest.raises(StorageRefused, match="cannot be downgraded: it has format 7, and this version reads up to 6"):
         DiskStorage(tmp_path, identity).recover()
     assert files == {file: file.read_bytes() for file in tmp_path.iterdir()}
 

@@ -173,6 +173,7 @@ def test_many_keys_come_in_pages_and_an_export_ends_its_locks(tmp_path):
             deployed(tmp_path, "pbft", machine=KeyValueStore, initial_state=old.save()) as cluster,
             connect_async(cluster.file, timeout=50) as store,
         ):
+            assert await store.resume_locks()
             async with store.lock("a", timeout=0) as later:
                 assert later > token + 10**9
             assert await store.keys() == [*keys, "other"]

@@ -177,7 +177,9 @@ def test_certificates_tell_members_administrators_and_clients_apart(tmp_path):
         cluster = Service(names=("n1",))
         await cluster.start(tls=tls["n1"], administrators=["ops"])
         nodes = {**cluster.nodes, "app": free_addresses(1)[0]}
-        async with Replica("app", nodes, Counter(), storage=MemoryStorage(), tls=tls["app"]) as impostor:
+        async with Replica(
+            "app", nodes, Counter(), storage=MemoryStorage(), without_notes=True, tls=tls["app"]
+        ) as impostor:
             links = impostor._transport.links
             await until(lambda: "n1" in links and "'app' is not a member" in links["n1"].reason)
         async with Client(cluster.nodes, tls=tls["app"], timeout=50) as client:

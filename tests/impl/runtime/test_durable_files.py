@@ -76,7 +76,7 @@ def test_a_backup_is_durable_and_never_replaces_a_file(syncs):
 def test_any_damage_to_a_backup_is_noticed(tmp_path, syncs):
     path = tmp_path / "backup"
     write_backup(path, Backup("", {}, b"state"))
-    assert path.read_bytes().startswith(b"comitia backup 4\n")
+    assert path.read_bytes().startswith(b"comitia backup 5\n")
     for damaged in damaged_copies(path):
         with pytest.raises(ServiceError):
             read_backup(damaged)

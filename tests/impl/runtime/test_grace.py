@@ -8,10 +8,12 @@ import time
 import pytest
 from comitia.impl.runtime import back_up, connect_async, recover, restore, routing, survey
 from comitia.impl.runtime.coordination import Acquire
+from comitia.impl.runtime.errors import MustRestart
 from comitia.impl.runtime.keyvalue import KeyValueStore
+from comitia.impl.runtime.processes import free_addresses
 
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
-from .sites import LAST_RELEASE, MAIN, unpack_release
+from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, unpack_release
 from .support import run
 
 TTL_SECONDS = 600.0
@@ -80,6 +82,14 @@ async def known_to_nobody(cluster, backup):
     await restore(backup, cluster.file, in_place=True)
 
 
+async def exported(cluster, state):
+    state.write_bytes(await cluster.client.export())
+    await take_lock(cluster)
+    await cluster.stop()
+    cluster.wipe("n1")
+    cluster.edit(cluster="moved", initial_state=state.name)
+
+
 @pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "size", "lose"),
@@ -90,23 +100,29 @@ async def known_to_nobody(cluster, backup):
         ("raft", 3, known_to_one_folder),
         ("zab", 1, recovered),
         ("raft", 1, known_to_nobody),
+        ("raft", 1, exported),
     ],
 )
-def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, protocol, size, lose):
+def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, caplog, protocol, size, lose):
     async def main():
         async with deployed(tmp_path, protocol, size=size, machine=KeyValueStore) as cluster:
             await lose(cluster, tmp_path / "monday.backup")
             await cluster.start()
             async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
                 await store.put("writes", "go on")
+                claim = {"expect": {"leader": None}, "put": {"leader": "second"}, "lease": await store.grant(60)}
+                assert not await store.transaction(**claim)
+                assert "locks and leased keys are withheld" in caplog.text
+                assert cluster.replicas["n1"].gauges()["withholds_locks"] is True
                 with pytest.raises(TimeoutError):
                     async with store.lock("deploy", timeout=1.2):
                         pytest.fail("the lock has a second holder")
                 status = cluster.replicas["n1"].status()
                 has_folders = lose in (after_backup, recovered)
                 assert status["withholds_locks_until"] == ("lock_seconds" if has_folders else "resume-locks")
-                assert status["lock_seconds"] == (0 if lose is known_to_nobody else TTL_SECONDS)
+                assert status["lock_seconds"] == (0 if lose in (known_to_nobody, exported) else TTL_SECONDS)
                 assert await store.resume_locks() and not await store.resume_locks()
+                assert await store.transaction(**claim)
                 async with store.lock("deploy", timeout=PATIENCE_SECONDS) as token:
                     assert await store.transaction(put={"by": "second"}, fence=("deploy", token))
 
@@ -133,13 +149,16 @@ def test_one_founder_without_a_record_leaves_the_end_of_the_wait_to_the_operator
                 await cluster.start()
                 await cluster.meet()
                 async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
-                    with pytest.raises(TimeoutError, match="withheld after a restore"):
+                    with pytest.raises(TimeoutError, match=r"is withheld: .*resume-locks"):
                         async with store.lock("deploy", timeout=1.2):
                             pytest.fail("the lock may have a second holder")
                 await cluster.stop()
 
             await cluster.start()
             line = [sys.executable, "-c", MAIN, "client", "--cluster", cluster.file, "--timeout", "50", "resume-locks"]
+            lock = [*line[:-1], "lock", "--wait", "0", "deploy", "true"]
+            waited = await asyncio.to_thread(subprocess.run, lock, capture_output=True, text=True, check=False)
+            assert waited.returncode == 1 and waited.stderr.startswith("Warning: the cluster began with a saved state")
             ended = await asyncio.to_thread(subprocess.run, line, capture_output=True, text=True, check=True)
             assert ended.stdout == "Locks are granted again.\n"
             assert (await take_lock(cluster))[1]
@@ -167,40 +186,60 @@ def test_the_wait_ends_by_itself_and_the_old_token_stays_void(tmp_path, protocol
     run(main)
 
 
-RESTORED_BY_THE_RELEASE = """
-import asyncio
+BEGUN_BY_THE_RELEASE = """
+import asyncio, json, pathlib, shutil
 from comitia.impl.runtime import back_up, connect_async, open_replica, restore
 from comitia.impl.runtime.coordination import Acquire
 from comitia.impl.runtime.keyvalue import KeyValueStore
 
-async def main():
-    for is_restored in (False, True):
-        async with open_replica("cluster.json", "n1", KeyValueStore()) as replica:
-            async with connect_async("cluster.json", timeout=50) as store:
-                token = await store.send(Acquire("deploy", await store.grant(600)), int)
-                assert await store.transaction(put={"restored": str(is_restored)}, fence=("deploy", token))
-            if is_restored:
+async def main(file=pathlib.Path("cluster.json")):
+    for key in ("before", "after"):
+        async with open_replica(file, "n1", KeyValueStore()), connect_async(file, timeout=50) as store:
+            lease = await store.grant(600)
+            # Only 0.10.0 withholds this lock, and only after a restore.
+            token = await store.send(Acquire("deploy", lease), int)
+            fence = ("deploy", token) if token else None
+            assert await store.transaction(expect={key: None}, put={key: "claimed"}, lease=lease, fence=fence)
+            if key == "after":
                 os._exit(0)
-            await back_up("cluster.json", "monday.backup")
-        await restore("monday.backup", "cluster.json", in_place=True)
+            await back_up(file, "monday.backup")
+            pathlib.Path("state").write_bytes(await store.client.export())
+        if sys.argv[1] == "restore":
+            await restore("monday.backup", file, in_place=True)
+        else:
+            shutil.rmtree("n1")
+            file.write_text(json.dumps(json.loads(file.read_text()) | {"cluster": "moved", "initial_state": "state"}))
 
 asyncio.run(main())
 """
 
 
 @pytest.mark.pinned
-def test_a_cluster_that_the_last_release_has_restored_replays_its_log_as_before(tmp_path):
-    prelude = unpack_release(LAST_RELEASE, tmp_path / "released")
+@pytest.mark.parametrize(
+    ("release", "beginning"), [(RELEASE_0_9, "restore"), (LAST_RELEASE, "restore"), (LAST_RELEASE, "export")]
+)
+def test_a_cluster_that_an_earlier_release_has_begun_replays_its_log_as_before(tmp_path, release, beginning):
+    prelude = unpack_release(release, tmp_path / "released")
 
     async def main():
         cluster = Deployment(tmp_path, "raft", size=1, machine=KeyValueStore)
         await cluster.client.close()
-        line = [sys.executable, "-c", f"import os; {prelude}\n{RESTORED_BY_THE_RELEASE}"]
+        line = [sys.executable, "-c", f"import os; {prelude}\n{BEGUN_BY_THE_RELEASE}", beginning]
         await asyncio.to_thread(subprocess.run, line, cwd=tmp_path, check=True)
-        await cluster.start()
+        (address,) = free_addresses(1)
         try:
+            await cluster.start()
+            cluster.edit(nodes={**cluster.nodes, "n2": address})
+            await cluster.start("n2", is_joining=True)
             async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
-                assert await store.get("restored") == "True"
+                adding = asyncio.create_task(store.client.add_member("n2", address))
+                if beginning == "export":
+                    await cluster.stops("n2", MustRestart, "an earlier release has founded the cluster")
+                    await cluster.start("n2", is_joining=True)
+                await adding
+                for name in ("n1", "n2"):
+                    await store.client.transfer(name)
+                    assert await store.get("after") == "claimed"
         finally:
             await cluster.stop()
 

@@ -4,7 +4,16 @@ import math
 import time
 
 import pytest
-from comitia.impl.runtime.coordination import GRACE_LEASE, MIN_TTL_SECONDS, REVISION_GAP, Acquire, Grant, Revoke
+from comitia.impl.runtime.coordination import (
+    GRACE_LEASE,
+    MIN_TTL_SECONDS,
+    REVISION_GAP,
+    Acquire,
+    Grant,
+    Renew,
+    Revoke,
+    Transaction,
+)
 from comitia.impl.runtime.grace import Grace, Record
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.timers import MAX_RATE_RATIO
@@ -26,7 +35,7 @@ def clock(monkeypatch):
 def new_store(*ttls):
     """Return a store with timers, in which a lease of each time to live holds a lock."""
     store = KeyValueStore()
-    store.resume_numbers(1, True, None)
+    store.resume_numbers(1, True, None, False)
     store.coordination.start_timers()
     for ttl in ttls:
         take_lock(store, ttl)
@@ -74,7 +83,7 @@ def test_a_time_is_believed_if_more_members_report_it_than_may_lie(liars, claims
 )
 def test_the_grace_has_an_end_only_with_the_records_of_all_old_members(has_own_record, last, is_known):
     store = new_store()
-    store.resume_numbers(FIRST_REVISION, True, 1.0)
+    store.resume_numbers(FIRST_REVISION, True, 1.0, True)
     grace = Grace("a", MEMBERS, store, notebook_with(7) if has_own_record else None, FIRST_REVISION)
     for peer, record in ("b", Record(2, MEMBERS)), ("c", Record(2, MEMBERS)), ("d", last):
         assert store.grace_ends_at == math.inf
@@ -104,7 +113,7 @@ def test_a_member_vouches_for_no_locks_until_its_grace_has_begun_and_ended():
     store = new_store(5)
     grace = Grace("a", MEMBERS, store, None, FIRST_REVISION)
     grace.follow_store(MEMBERS)
-    store.resume_numbers(FIRST_REVISION, True, 1.0)
+    store.resume_numbers(FIRST_REVISION, True, 1.0, True)
     grace.follow_store(MEMBERS)
     assert grace.record == Record()
     store.coordination.apply(Revoke(GRACE_LEASE))
@@ -125,15 +134,15 @@ def test_a_loaded_state_tells_the_longest_time_of_its_locks():
 def test_the_grace_outlasts_each_known_lock_also_after_a_second_loss(ttls, lock_seconds, expected):
     store = new_store(*ttls)
     store.coordination.apply(Grant(99))
-    store.resume_numbers(FIRST_REVISION, True, lock_seconds)
+    store.resume_numbers(FIRST_REVISION, True, lock_seconds, True)
     assert (seconds_of_grace(store), store.lease_count) == (expected, 2)
-    store.resume_numbers(2 * FIRST_REVISION, True, 0)
+    store.resume_numbers(2 * FIRST_REVISION, True, 0, True)
     assert seconds_of_grace(store) == expected
 
 
 def test_a_lock_is_granted_only_after_the_grace_and_with_a_later_token(clock):
     store = new_store(5)
-    store.resume_numbers(FIRST_REVISION, True, 1.0)
+    store.resume_numbers(FIRST_REVISION, True, 1.0, True)
     store.grace_ends_at = 120
     lease, token = take_lock(store, 50)
     for clock[0], is_granted in (119, False), (120, True):
@@ -144,7 +153,7 @@ def test_a_lock_is_granted_only_after_the_grace_and_with_a_later_token(clock):
 
 def test_the_grace_prolongs_no_other_lease(clock):
     store = new_store()
-    store.resume_numbers(FIRST_REVISION, True, 1.0)
+    store.resume_numbers(FIRST_REVISION, True, 1.0, True)
     store.grace_ends_at = math.inf
     store.coordination.apply(Grant(1))
     clock[0] += 2
@@ -159,9 +168,45 @@ def test_the_grace_prolongs_no_other_lease(clock):
 def test_locks_end_only_if_writes_may_be_lost(first_revision, is_successor, is_loss):
     store = new_store()
     lease, token = take_lock(store, 5)
-    store.resume_numbers(first_revision, is_successor, 1.0)
+    store.resume_numbers(first_revision, is_successor, 1.0, True)
     assert store.coordination.is_in_grace == is_loss
     assert store.coordination.token_of("lock 5", lease) == (None if is_loss else token)
     assert (store.coordination.changes_after(1) is None) == is_loss
     if not is_successor:
         assert store.coordination.apply(Grant(1)) > token + REVISION_GAP
+
+
+def claim(store, lease):
+    return store.coordination.apply(Transaction({"leader": None}, {"leader": b"me"}, [], [], None, lease)).succeeded
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("withholds_keys", [False, True], ids=["earlier log", "today"])
+def test_a_claim_fails_during_the_grace_also_after_a_snapshot(withholds_keys):
+    store, loaded = new_store(), KeyValueStore()
+    store.resume_numbers(FIRST_REVISION, True, 1.0, withholds_keys)
+    loaded.load(store.save())
+    lease = loaded.coordination.apply(Grant(5))
+    assert loaded.coordination.apply(Transaction({}, {"worker": b""}, [], [], None, lease)).succeeded
+    assert loaded.coordination.apply(Transaction({"plain": None}, {"plain": b""}, [], [], None, None)).succeeded
+    assert claim(loaded, lease) != withholds_keys
+    loaded.coordination.apply(Revoke(GRACE_LEASE))
+    assert claim(loaded, lease) == withholds_keys
+    assert len(loaded.coordination.saved()) == 6, "an earlier release saves other bytes"
+
+
+def test_a_claim_counts_like_a_lock_and_a_mere_key_only_once_it_is_renewed():
+    store = new_store()
+    cache = store.coordination.apply(Grant(99))
+    store.coordination.apply(Transaction({}, {"cached": b""}, [], [], None, cache))
+    claim(store, store.coordination.apply(Grant(7)))
+    assert store.coordination.lock_seconds == 7
+    store.coordination.apply(Renew(cache))
+    assert store.coordination.lock_seconds == 99
+
+
+def test_a_record_without_claims_vouches_for_nothing():
+    notebook = MemoryNotebook()
+    notebook.write_note("locks", b'{"lock_seconds":5.0,"members":["a"],"format":1}')
+    grace = Grace("a", "a", None, notebook, 0)
+    assert (grace.record, grace.seconds) == (Record(5), None)

@@ -16,7 +16,7 @@ from comitia.impl.runtime.errors import NotReproduced
 from comitia.impl.runtime.snapshots.files import LARGE_STATE_BYTES
 
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
-from .sites import LAST_RELEASE, MAIN, unpack_release
+from .sites import MAIN, RELEASE_0_9, unpack_release
 from .support import run, until
 
 
@@ -440,7 +440,7 @@ class Node:
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
-    return unpack_release(LAST_RELEASE, tmp_path_factory.mktemp("released"))
+    return unpack_release(RELEASE_0_9, tmp_path_factory.mktemp("released"))
 
 
 @pytest.mark.pinned("sorted-released")

@@ -38,7 +38,7 @@ def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, p
                 await new.start()
                 assert await new.client.submit(b"1") == total
                 await new.stop()
-            new.edit(initial_state="")
+            (tmp_path / "state").write_bytes(b"0")
             with pytest.raises(StorageRefused, match="another initial state"):
                 await new.start()
 

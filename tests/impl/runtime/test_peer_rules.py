@@ -26,7 +26,8 @@ class Founder:
         member = SimpleNamespace(faults=faults, voters=NAMES, members=NAMES, addresses=NAMES, results=Mock())
         metadata = Metadata(MemoryNotebook(), ORIGIN, is_new=True)
         self.grace, self.reproduction = Grace("a", NAMES, None, None, 0), Mock()
-        self.peers = Peers("a", NAMES, member, metadata, "", Mock(), Mock(), None, None, self.grace, self.reproduction)
+        parts = Mock(), Mock(), None, None, self.grace, self.reproduction, Mock()
+        self.peers = Peers("a", NAMES, member, metadata, "", *parts)
         self._lineages = {name: Lineage.begin(0) for name in NAMES} | {"a": metadata.lineage}
 
     def hear(self, sender, *, has_met="", members=NAMES, is_copy=False, wire_protocol=WIRE_PROTOCOL, **fields):

@@ -29,9 +29,9 @@ class TracedSite(Site):
         self.start(name)
         await self.operate("replace", name)
 
-    async def change_release(self, name):
+    async def upgrade(self, name):
         await self.terminate(name)
-        self.old ^= {name}
+        self.old.remove(name)
         self.start(name)
         await self.all_answer()
 
@@ -70,17 +70,11 @@ def released(tmp_path_factory):
     return sys.executable, "-c", f"{prelude}; {MAIN}"
 
 
+@pytest.mark.pinned
 def test_members_are_replaced_throughout_an_upgrade(tmp_path, released):
     site = TracedSite(tmp_path, released)
-    upgrade = site.change_release
+    upgrade = site.upgrade
     before = [(site.replace, "n3")]
     during = [(upgrade, "n1"), (upgrade, "n2"), (site.replace, "n2"), (upgrade, "n3")]
     after = [(site.replace, "n1"), (site.terminate, "n2")]
     site.run_under_load(before + during + after)
-
-
-@pytest.mark.pinned
-def test_a_member_is_replaced_after_another_has_gone_back(tmp_path, released):
-    site = TracedSite(tmp_path, released)
-    upgrades = [(site.change_release, "n1"), (site.change_release, "n2")]
-    site.run_under_load([*upgrades, (site.change_release, "n2"), (site.replace, "n1")])

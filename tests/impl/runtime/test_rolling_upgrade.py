@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from comitia.impl.runtime import connect_async, open_client
 
-from .sites import LAST_RELEASE, MAIN, Site, unpack_release
+from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, Site, unpack_release
 from .support import run
 from .tally import PATIENCE_SECONDS
 
@@ -80,7 +80,8 @@ def test_a_released_client_works_throughout_a_rolling_upgrade(tmp_path, prelude,
 
 @pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
-def test_a_cluster_whose_last_founder_has_never_started_is_upgraded(tmp_path, prelude, protocol):
+def test_a_cluster_whose_last_founder_has_never_started_is_upgraded(tmp_path, protocol):
+    prelude = unpack_release(RELEASE_0_9, tmp_path / "released")
     site = Site(tmp_path, protocol, (sys.executable, "-c", f"{prelude}; {MAIN}"))
     *founders, absent = site.names
 

@@ -26,7 +26,7 @@ class Rounds:
         clock = SimpleNamespace(monotonic=lambda: self.now, clock_gettime=lambda _clock: self.now)
         monkeypatch.setattr(replica_module, "time", clock)
         self.replica = replica = Replica(
-            "n1", {"n1": "127.0.0.1:1"}, Counter(), storage=MemoryStorage(), tick_seconds=1
+            "n1", {"n1": "127.0.0.1:1"}, Counter(), storage=MemoryStorage(), without_notes=True, tick_seconds=1
         )
         self.done = Round(early=[EARLY], record=b"record", send=[LATE])
         self.parts = parts = mock.Mock()
@@ -40,6 +40,8 @@ class Rounds:
         parts.admission.configure_mock(edits=None, is_replaying=False)
         for name in ("member", "keeper", "peers", "checkpoints", "transport", "admission", "metadata", "grace"):
             setattr(replica, f"_{name}", getattr(parts, name))
+        parts.metadata.origin.founders = {}
+        replica._removals = mock.Mock(names=frozenset())
         replica._rollout = replica._digests = None
         replica._started_at = replica._ticks = 0
         replica._connected = parts.member.addresses

@@ -327,5 +327,5 @@ def test_a_folder_of_release_0_4_0_gets_the_current_format_with_its_first_write(
         (tmp_path / "location").write_text(storage.location)
         assert identity.read_text() == '{"format": 3}'
         storage.append([b"a"])
-        assert '"format": 5' in identity.read_text() and "#crc32" in (tmp_path / "machine").read_text()
+        assert '"format": 6' in identity.read_text() and "#crc32" in (tmp_path / "machine").read_text()
         assert storage.read_note("location") == storage.location.encode()

@@ -60,7 +60,10 @@ class BusyCluster(SlowCluster):
         self._has_outage = has_outage
 
     async def submit(self, command, timeout=None):
-        if not isinstance(wire.decode_request(command), wire.Acquire):
+        request = wire.decode_request(command)
+        if isinstance(request, wire.Transaction):  # No lock is withheld.
+            return msgspec.msgpack.encode(None)
+        if not isinstance(request, wire.Acquire):
             return await super().submit(command, timeout)
         assert self._loop.now < 10 * TTL, "the caller does not give up"
         if self._has_outage:

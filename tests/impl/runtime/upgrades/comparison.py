@@ -27,6 +27,7 @@ RELEASES = {
     "0.7.0": "0b33529c",
     "0.8.0": "26f05f19",
     "0.9.0": "7ca70dd2",
+    "0.10.0": "83aad4af",
 }
 OTHER_WIRE_PROTOCOLS = "0.4.0", "0.5.0"
 """The releases whose members do not work beside those of the working tree."""

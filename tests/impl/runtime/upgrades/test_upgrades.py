@@ -39,7 +39,7 @@ def findings(tmp_path, release, seeds, *options):
     return {int(seed): outcome["finding"] for seed, outcome in outcomes.items()}
 
 
-@pytest.mark.pinned("0.6.0", "0.8.0", "0.9.0")
+@pytest.mark.pinned("0.6.0", "0.8.0", "0.10.0")
 @pytest.mark.parametrize(
     ("release", "seeds"),
     [
@@ -49,6 +49,7 @@ def findings(tmp_path, release, seeds, *options):
         ("0.7.0", [2, 7]),
         ("0.8.0", [2, 7]),
         ("0.9.0", [2, 7]),
+        ("0.10.0", [2, 7]),
     ],
     ids=list(RELEASES),
 )

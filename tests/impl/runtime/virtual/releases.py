@@ -14,7 +14,7 @@ from types import ModuleType
 
 from comitia.impl.runtime.logs import LOGGER
 
-PREVIOUS_COMMITS = "14a0514b", "7ca70dd2"
+PREVIOUS_COMMITS = "14a0514b", "83aad4af"
 """The first and the last release that work beside this one."""
 PREVIOUS_PACKAGE = "comitia_previous"
 _ROOT_PACKAGE = "model/comitia/"

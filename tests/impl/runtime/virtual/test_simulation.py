@@ -116,7 +116,7 @@ def test_a_stranded_pbft_replica_is_reported_and_cured(tmp_path):
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2
 
 
-@pytest.mark.pinned("7ca70dd2")
+@pytest.mark.pinned("83aad4af")
 @pytest.mark.parametrize("commit", PREVIOUS_COMMITS)
 def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--upgrade", commit)

@@ -1,0 +1,110 @@
+"""The consequences of adding and removing members: for the cluster file, and for the certificates."""
+
+import dataclasses
+import os
+import shutil
+
+import pytest
+from comitia.impl.runtime import NotLeader, ServiceError, Tls, back_up, open_client, open_replica, restore
+from comitia.impl.runtime.certificates import write_certificates
+from comitia.impl.runtime.cluster import read_cluster, write_cluster
+
+from .deployment import PATIENCE_SECONDS, Deployment
+from .support import Counter, run, until
+
+
+async def grow_from_a_file_of_one(cluster):
+    """Found the cluster with n1 alone, which has a cluster file of its own. Return that file."""
+    first = cluster.folder / "first.json"
+    write_cluster(first, dataclasses.replace(read_cluster(cluster.file), nodes={"n1": cluster.nodes["n1"]}))
+    cluster.replicas["n1"] = open_replica(first, "n1", Counter(), **cluster.options)
+    await cluster.replicas["n1"].start()
+    for name in ("n2", "n3"):
+        await cluster.start(name, is_joining=True)
+        await cluster.client.add_member(name, cluster.nodes[name])
+    return first
+
+
+@pytest.mark.pinned
+def test_the_first_node_of_a_grown_cluster_does_not_serve_from_an_empty_folder(tmp_path):
+    async def main():
+        cluster = Deployment(tmp_path, "raft")
+        async with cluster.client:
+            first = await grow_from_a_file_of_one(cluster)
+            await cluster.stop()
+        assert read_cluster(first) == read_cluster(cluster.file)
+        cluster.wipe("n1")
+        async with open_replica(first, "n1", Counter()) as n1, open_client(first, timeout=0.2) as client:
+            assert n1.status()["waits_for"] == ["n2", "n3"]
+            with pytest.raises(NotLeader):
+                await client.submit(b"1")
+
+    run(main)
+
+
+def test_a_founder_warns_of_a_cluster_file_that_it_cannot_change(tmp_path, caplog, monkeypatch):
+    monkeypatch.setattr(os, "access", lambda path, _mode: os.path.basename(path) != "first.json")
+
+    async def main():
+        cluster = Deployment(tmp_path, "raft")
+        async with cluster.client:
+            first = await grow_from_a_file_of_one(cluster)
+            await cluster.stop()
+        assert list(read_cluster(first).nodes) == ["n1"]
+
+    run(main)
+    assert caplog.text.count("the node list lacks members") == 2 and "first.json: it is read-only" in caplog.text
+
+
+def client_as(cluster, name):
+    pem = cluster.folder / "certificates" / f"{name}.pem"
+    return open_client(cluster.file, tls=Tls(pem, pem, pem.with_name("authority.pem")), timeout=PATIENCE_SECONDS)
+
+
+async def require_no_rights(client):
+    for call in (client.read(b""), client.submit(b"1"), client.export(), client.status("n1")):
+        with pytest.raises(ServiceError, match="n3 has been removed, so its certificate has no rights"):
+            await call
+
+
+@pytest.mark.pinned
+def test_the_certificate_of_a_removed_member_has_no_rights(tmp_path):
+    async def main():
+        cluster = Deployment(tmp_path, "raft")
+        write_certificates(cluster.file, cluster.nodes)
+        await cluster.start()
+        async with client_as(cluster, "operator") as operator, client_as(cluster, "n3") as removed:
+            assert await removed.submit(b"1") == b"1"
+            await back_up(cluster.file, tmp_path / "monday.backup")
+            await operator.transfer("n3")
+            await operator.remove_member("n3")
+            await operator.check_health()
+            await require_no_rights(removed)
+            n1 = cluster.replicas["n1"]
+            await until(lambda: all(one.sender != "n3" for one in n1._transport.incoming))
+            assert not n1._transport.admits_member("n3")
+
+            # The new n1 never sees n3 in its log.
+            await cluster.stop()
+            await cluster.start("n1", "n2")
+            await operator.remove_member("n1")
+            await cluster.stop()
+            cluster.wipe("n1")
+            await cluster.start("n2")
+            await cluster.start("n1", is_joining=True)
+            await operator.add_member("n1", cluster.nodes["n1"])
+            await operator.transfer("n1")
+            await require_no_rights(removed)
+            async with client_as(cluster, "n1") as added_again:
+                assert await added_again.submit(b"1") == b"2"
+
+        await cluster.stop()
+        shutil.rmtree(tmp_path / "n3")
+        cluster.edit(nodes={name: cluster.nodes[name] for name in ("n1", "n2")})
+        await restore(tmp_path / "monday.backup", cluster.file, in_place=True)
+        await cluster.start("n1", "n2")
+        async with client_as(cluster, "n3") as removed:
+            await require_no_rights(removed)
+        await cluster.stop()
+
+    run(main)
