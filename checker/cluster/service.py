@@ -8,11 +8,16 @@ from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass
 from typing import Any, Literal
 
+from .stability import later_clock, reorder_sets
+
 CONTRACT_HINT = (
     "\n  A node would refuse to start. Make `save` give equal bytes for equal states (sort sets, and leave out times),"
     "\n  or define `state_digest`. `save` must return the whole state, and `load` must replace the whole state."
 )
-RELOAD_HINT = "\n  Does `load` rebuild derived data, and give back the same types? JSON turns integer keys into text."
+RELOAD_HINT = (
+    "\n  Does `load` rebuild derived data, and give back the same types? JSON turns integer keys into text."
+    "\n  If only the bytes differ, as those of `pickle` do, define `state_digest`."
+)
 MAX_RELOADS = 20
 MACHINE_HINT = "\n  Is the state machine deterministic, and do `save` and `load` cover all of its state?"
 
@@ -198,6 +203,12 @@ class Service:
             if (actual := _describe(spare)) != wanted:
                 values = f"was {wanted!r:.60}, and is {actual!r:.60} in a {age} machine that has loaded it"
                 self.history.report(f"the {view} of {owner} {values}{CONTRACT_HINT}")
+        reorder_sets(spare)
+        with later_clock():
+            actual = _describe(spare)
+        if actual != expected:
+            values = f"was {expected!r:.60}, and is {actual!r:.60} at a later time, with its sets in another order"
+            self.history.report(f"the {view} of {self.member} {values}{CONTRACT_HINT}")
         self._compare(view, expected)
 
     def check_reloading(self, make_machine: Callable[[], Any]) -> None:

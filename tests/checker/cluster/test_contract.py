@@ -1,7 +1,10 @@
 """`Cluster` reports a machine of bytes that a node would refuse, although the run has loaded no state."""
 
+import gzip
 import itertools
+import pickle
 import random
+import time
 
 import pytest
 from comitia import Cluster
@@ -63,6 +66,50 @@ class Random(Jobs):
         return super().apply(random.randbytes(8))
 
 
+class Compressed(Jobs):
+    def save(self):
+        return gzip.compress(self.jobs, mtime=int(time.time()) // 3600)
+
+    def load(self, state):
+        self.jobs = gzip.decompress(state)
+
+
+class Numbered(Jobs):
+    order = list
+
+    def __init__(self):
+        self.jobs = set()
+
+    def apply(self, command):
+        self.jobs.add(len(self.jobs))
+        return b""
+
+    def save(self):
+        return bytes(self.order(self.jobs))
+
+    def load(self, state):
+        self.jobs = set(state)
+
+
+class Sorted(Numbered):
+    order = sorted
+
+
+class Pickled(Jobs):
+    def __init__(self):
+        self.jobs = []
+
+    def apply(self, command):
+        self.jobs.append(["queued", len(self.jobs)])
+        return b""
+
+    def save(self):
+        return pickle.dumps(self.jobs)
+
+    def load(self, state):
+        self.jobs = pickle.loads(state)
+
+
 def validate(machine):
     cluster = Cluster("raft", "abc", machine)
     for _ in range(2):
@@ -74,7 +121,7 @@ def validate(machine):
     return result
 
 
-@pytest.mark.parametrize("machine", [Jobs, Digested])
+@pytest.mark.parametrize("machine", [Jobs, Digested, Sorted])
 def test_equal_bytes_or_an_equal_digest_pass(machine):
     assert validate(machine)
 
@@ -88,6 +135,9 @@ def test_equal_bytes_or_an_equal_digest_pass(machine):
         (Forgetting, "in a new machine"),
         (Merging, "saved state of a new machine was"),
         (Indexed, "the result of command 2 is b'again', but b''"),
+        (Compressed, "at a later time"),
+        (Numbered, "with its sets in another order"),
+        (Pickled, "as those of `pickle` do"),
         (Random, "Is the state machine deterministic"),
     ],
 )
