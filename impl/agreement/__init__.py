@@ -55,7 +55,8 @@ class Application(Protocol):
         """Return the value that this replica proposes for `height`.
 
         Tendermint calls this even while `has_work()` is false, if another replica has begun the height. Then return a
-        value that means nothing, and that `validate` accepts.
+        value that means nothing, and that `validate` accepts. The core raises ContractError for a value above
+        `max_value_bytes`.
         """
         ...
 
@@ -287,6 +288,13 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         self._require_applied()
         self._advance()
         return self._effects()
+
+    def _new_value(self, application: Application, height: int, max_bytes: int) -> bytes:
+        """Return the value to propose. Raises ContractError if the other replicas would refuse it for its size."""
+        value = application.propose(height)
+        if len(value) > max_bytes:
+            raise ContractError(f"`propose` returned {len(value)} bytes, and Config.max_value_bytes allows {max_bytes}")
+        return value
 
     def _require_applied(self) -> None:
         if self._is_applying:

@@ -658,7 +658,7 @@ class HotStuffCore(CheckpointingReplica[Position, Message, Block]):
 
         value = b""
         if self.application.has_work():
-            value = self.application.propose(self._tree.height_of(parent) + 1)
+            value = self._new_value(self.application, self._tree.height_of(parent) + 1, self.config.max_value_bytes)
         header, block = self._sign_block(value)
         self._proposal = Proposal(header, value, high, self._entry_proof(high))
         self._is_proposal_checked = True

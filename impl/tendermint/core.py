@@ -536,7 +536,7 @@ class TendermintCore(CheckpointingReplica[Position, Message, Certified]):
 
         valid = self._known_value()
         if valid is None:
-            value = self.application.propose(height)
+            value = self._new_value(self.application, height, self.config.max_value_bytes)
             proof_round = NEW
             polka = None
         else:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from comitia.impl.common.encoding import Digest
-from comitia.impl.hotstuff import Config, HotStuffCore, Refusal, Signed, is_convincing
+from comitia.impl.hotstuff import Config, ContractError, HotStuffCore, Refusal, Signed, is_convincing
 from comitia.impl.hotstuff.messages import (
     GENESIS,
     GENESIS_CERTIFICATE,
@@ -318,3 +318,8 @@ def test_a_block_of_the_wrong_height_gets_no_vote() -> None:
 def test_bad_settings_are_refused(settings: dict[str, Any]) -> None:
     with pytest.raises(ValueError, match=r"\S+ \S+"):
         replace(Config(REPLICAS), **settings)
+
+
+def test_the_proposer_of_a_value_that_is_too_large_gets_an_error() -> None:
+    with pytest.raises(ContractError, match="max_value_bytes allows 2"):
+        Cluster(replace(QUICK, max_value_bytes=2)).run(1)

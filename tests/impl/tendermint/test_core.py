@@ -9,7 +9,7 @@ import comitia
 import pytest
 from comitia.impl.common.encoding import digest_of
 from comitia.impl.signing import Votes, make_votes
-from comitia.impl.tendermint import Config, Refusal, TendermintCore, is_convincing
+from comitia.impl.tendermint import Config, ContractError, Refusal, TendermintCore, is_convincing
 from comitia.impl.tendermint.messages import (
     Certificate,
     Certified,
@@ -34,6 +34,11 @@ def test_a_decision_costs_what_the_closed_form_says() -> None:
     cluster.run(1)
     assert cluster.decided() == [[b"b.1"]] * 4
     assert len(cluster.sent) == (4 - 1) * (2 * 4 + 1)
+
+
+def test_the_proposer_of_a_value_that_is_too_large_gets_an_error() -> None:
+    with pytest.raises(ContractError, match=r"returned 3 bytes, and Config\.max_value_bytes allows 2"):
+        Cluster(replace(QUICK, max_value_bytes=2)).run(1)
 
 
 def test_one_of_four_may_be_silent() -> None:
