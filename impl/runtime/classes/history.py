@@ -74,6 +74,8 @@ class _Versions(msgspec.Struct):
     """True between the two steps of an edit."""
     is_counted: bool = False
     """True while another member may rely on this one to keep its code. An edit must then wait too."""
+    has_exact_results: bool = False
+    """See `Service`. False if the log, or the state that it begins with, may be of a release up to 0.10.0."""
     format: int = FORMAT
 
 
@@ -130,9 +132,11 @@ class History:
 
         if is_new or self._notebook is None:
             first = None if is_joining else self._assumed_first_version
-            self.note = _Versions(first)
+            # A restore must not make the calls of a working program fail. Without notes, nothing shows the log's age.
+            self.note = _Versions(first, has_exact_results=initial_state is None and self._notebook is not None)
         else:
             self._read_notes(self._notebook)
+        self.service.has_exact_results = self.note.has_exact_results
 
     def _guess_first_version(self, initial_state: bytes | None) -> int:
         """Return the version at the start of the log, unless the note or another member says otherwise."""
@@ -243,11 +247,12 @@ class History:
         self._has_initial_state = initial_state is not None
         self.uses_first_state = initial_state is None or self.service.has_defaults
 
-    def join(self, first: int, *, has_released_log: bool) -> None:
+    def join(self, first: int, *, has_released_log: bool, has_exact_results: bool) -> None:
         """Take the start of the log from the cluster that this empty member joins. Raises StorageFailed."""
         self.note.first = first
         self.note.versions = {}
         self.note.has_released_log = self.service.has_released_log = has_released_log
+        self.note.has_exact_results = self.service.has_exact_results = has_exact_results
         if first != self.service.version:
             if self._has_initial_state:
                 self.service.forget(first)

@@ -69,6 +69,7 @@ class Offer(msgspec.Struct, frozen=True):
     unknown_calls: dict[str, int] = {}
     is_lenient: bool = False
     """Unused. A member that negotiates its protocol would take its absence for True, and accept other source text."""
+    has_exact_results: bool = False
 
 
 class Rollout:
@@ -130,23 +131,32 @@ class Rollout:
             records=[msgspec.structs.replace(record, sharing=None) for record in self._history.records.own],
             inherited=self._history.records.inherited,
             unknown_calls=dict(self._service.unknown_calls),
+            has_exact_results=note.has_exact_results,
         )
 
     def reconsider(self, other: Offer) -> None:
-        """Let a founder that starts late take an earlier first version from its first peer. Raises StorageFailed."""
+        """Let a new founder follow one with an earlier first version or an earlier release. Raises StorageFailed."""
         history = self._history
         service = self._service
-        is_untouched = history.is_new and not self._offers and not service.progress.commands
-        if not is_untouched or not service.faults.trusts_peers or other.first is None:
+        note = history.note
+        if not history.is_new or service.progress.commands or other.first is None or note.first is None:
             return
-        if min(service.codes) <= other.first < (history.note.first or 0):
-            history.join(other.first, has_released_log=other.has_released_log)
+        if not self._offers and service.faults.trusts_peers and min(service.codes) <= other.first < note.first:
+            self._join(other.first, other)
+        elif note.has_exact_results and not other.has_exact_results:
+            # A liar gains nothing by this, since a new cluster waits for each of its founders.
+            history.join(note.first, has_released_log=note.has_released_log, has_exact_results=False)
+
+    def _join(self, first: int, other: Offer) -> None:
+        self._history.join(first, has_released_log=other.has_released_log, has_exact_results=other.has_exact_results)
 
     def difference(self, other: Offer) -> str | None:
         """Return why a member with the offer `other` cannot work with this one."""
         own = self.offer()
         if own.first and other.first and own.first != other.first:
             return f"it began with version {other.first} of the class, not {own.first}"
+        if own.first and other.first and own.has_exact_results != other.has_exact_results:
+            return "it began with another release, which converts other results. Replace the member that came last"
         first = own.first or other.first or 1
         for number in sorted(self._fingerprints.keys() & other.versions.keys()):
             if first <= number <= max(own.current, other.current):
@@ -178,7 +188,7 @@ class Rollout:
         self._learn_failed_switches(liars)
 
         if self._history.note.first is None and offer.first:
-            self._history.join(offer.first, has_released_log=offer.has_released_log)
+            self._join(offer.first, offer)
         if offer.is_waiting:
             self._history.note_counted(True)
             self.must_report = True

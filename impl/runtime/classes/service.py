@@ -121,6 +121,8 @@ class Service:
         self.faults: FaultModel = CrashFaults()
         self.has_released_log = False
         """True if the first commands were applied under wire protocol 3."""
+        self.has_exact_results = True
+        """True if a result that would arrive as another value fails its call. All members must agree on that."""
         self.last_unsorted_version = 0
         """Up to this version, sets in results keep the order of wire protocol 4; see `legacy.sets`."""
         self.moved: Callable[[], None] = lambda: None
@@ -325,7 +327,8 @@ class Service:
             if code.tables and not uses_legacy_rules:
                 code.restore_tables()
         result_type = method.result if is_current else ReleasedType(method.result)
-        return result_type.encode(result, sorts=code.number > self.last_unsorted_version)
+        is_exact = self.has_exact_results and is_current
+        return result_type.encode(result, is_exact=is_exact, sorts=code.number > self.last_unsorted_version)
 
     def _find_method(self, code: Code, name: str, *, is_query: bool) -> Method:
         """Return a method that the class had when this call was first applied. Raises AttributeError."""

@@ -10,6 +10,9 @@ from contextlib import suppress
 from comitia.impl.runtime import Context, LeaseExpired, command, connect, open_replica, query
 
 PATIENCE_SECONDS = 200
+# Releases digest such a statement in different ways.
+WEIGHTS = {}
+WEIGHTS.update(add=1)
 
 
 class Tally:
@@ -19,7 +22,7 @@ class Tally:
     @command
     def add(self, amount: int, context: Context) -> int:
         assert context.index > self.index
-        self.total, self.index = self.total + amount, context.index
+        self.total, self.index = self.total + WEIGHTS["add"] * amount, context.index
         return self.total
 
     @query
