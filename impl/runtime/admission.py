@@ -29,12 +29,12 @@ met all founders, of which any that has kept its folder would refuse it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from contextlib import contextmanager
 
 from .checkpoints import CANNOT_SAVE, Checkpoints
 from .classes.code import is_known_as
-from .errors import MachineFailed, NotReproduced, ServiceError, StorageRefused
+from .errors import MachineFailed, NotReproduced, StorageRefused
 from .first_state import keep_beginning
 from .guarded_machine import GuardedMachine
 from .legacy.sets import note_unsorted_version
@@ -42,7 +42,7 @@ from .logs import failure_fields
 from .machine import Resumable
 from .members.member import Member
 from .offline_replays import OfflineReplays, Start, position_of
-from .ownership import check_owner, probate
+from .ownership import check_owner
 from .seal import Seal
 from .storage.disk import DiskStorage
 from .storage.interface import Recovered
@@ -87,7 +87,7 @@ class Admission:
         """True while the state must not be saved, because it may still turn out to differ from the recorded one."""
         return self.history is not None and self.history.is_replaying
 
-    def admit(self, stored: Recovered, seal: Seal, stop: Callable[[ServiceError], None]) -> tuple[Member, Metadata]:
+    def admit(self, stored: Recovered, seal: Seal) -> tuple[Member, Metadata]:
         """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
         guarded = self._guarded
         notebook = self._notebook
@@ -95,24 +95,22 @@ class Admission:
 
         # Compare the notes with the settings and the code.
         self._was_owner = is_new or notebook is None or is_known_as(guarded.kinds, machine_of(notebook))
-        is_known_owner = check_owner(notebook, guarded.kinds, stored)
+        check_owner(notebook, guarded.kinds)
         self._metadata = self._read_metadata(is_new=is_new)
         self._open_notes_on_code(is_new=is_new and not self._metadata.sightings)
 
         # Try the code on the log. These replays change the machine, so they all precede the real member.
         replays = OfflineReplays(guarded, self._metadata.origin.founders)
         self._check_unsaved_commands(replays, stored)
+        replays.check_stable_bytes(stored)
         start = replays.choose_start(stored, applies_earlier_log=True)
         replays.check_forecast(start.data, can_wait=True)
-        is_owner = is_known_owner or start.is_clean_stop
-        if not is_owner:
-            probate(notebook, type(guarded.machine), self.checked, stop)
         replays.rehearse_edited_class(start.data)
 
         self._build_member(start)
         self._check_node_list()
         seal.restore(notebook, self._member.faults)
-        self._begin_run(is_owner=is_owner)
+        self._begin_run()
         return self._member, self._metadata
 
     def _open_notes_on_code(self, *, is_new: bool) -> None:
@@ -139,7 +137,7 @@ class Admission:
         guarded.rewind(is_clean_stop=start.is_clean_stop)
         self._member = guarded.make_member(self._protocol, self.checked, start.data, self._metadata.origin.founders)
 
-    def _begin_run(self, *, is_owner: bool) -> None:
+    def _begin_run(self) -> None:
         """Take the folder over, once every check has passed."""
         self._metadata.begin_run()
         if isinstance(self._notebook, DiskStorage):
@@ -149,7 +147,7 @@ class Admission:
             self.parting.begin_run()
         if self.history is not None:
             self.history.begin_run()
-        elif is_owner:
+        else:
             note_machine(self._notebook, self._guarded.machine_class)
 
     def _read_metadata(self, *, is_new: bool) -> Metadata:

@@ -70,7 +70,9 @@ class GuardedMachine:
             machine.working = lambda: self.checked.files.before_pause(0)
         self.reproduction: Reproduction | None = None
         if self.history is None and type(machine) is not KeyValueStore:
-            self.reproduction = Reproduction(machine, self.checked, self.notebook, self.log, beginning.saved_by)
+            vote = protocol.make_faults(nodes, cluster).votes_on_states
+            saved_by = beginning.saved_by
+            self.reproduction = Reproduction(machine, self.checked, self.notebook, self.log, saved_by, vote=vote)
         self.parting: Parting | None = None
         if self.notebook is not None and type(machine) is not KeyValueStore:
             self._guard_stops_and_edits(self.notebook)

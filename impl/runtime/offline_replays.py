@@ -8,7 +8,7 @@ each calls `rewind` first, and so must the caller before it builds the real memb
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import wraps
@@ -16,7 +16,8 @@ from typing import Any, NamedTuple, cast
 
 from .errors import MachineFailed, StorageRefused, WrongCode
 from .guarded_machine import GuardedMachine
-from .machine import CheckedMachine, Keyed
+from .load_trial import TRIAL_RECORDS, has_unstable_bytes
+from .machine import CheckedMachine, Digestible, Keyed
 from .members.member import Member
 from .members.saver import has_tail
 from .storage.interface import Recovered
@@ -73,6 +74,20 @@ class OfflineReplays:
         position = self._make_member(self._guarded.wrap(counter), data).salvage()
         return LogEnd(position, counter.count)
 
+    def check_stable_bytes(self, stored: Recovered) -> None:
+        """Raise NotReproduced if a machine of bytes fails its `load_trial`. A checkpoint makes that unnecessary."""
+        guarded = self._guarded
+        if guarded.reproduction is None or isinstance(guarded.machine, Digestible) or stored.checkpoint is not None:
+            return
+        start_of_log = Recovered(None, stored.records[:TRIAL_RECORDS])
+        count = self.find_end(start_of_log).commands if stored.records else 0
+
+        def replay(before_command: Callable[[], None]) -> None:
+            self._replay(start_of_log, before_command=before_command)
+
+        if count and has_unstable_bytes(guarded.machine, replay, count):
+            guarded.reproduction.refuse_unstable_bytes()
+
     def check_edit(self, since_last_save: Recovered) -> None:
         """Raise ChangedPast if an edited machine of bytes could change the effect of the unsaved commands."""
 
@@ -100,8 +115,6 @@ class OfflineReplays:
         parting = self._guarded.parting
         if parting is None or parting.saved is None:
             return Start(stored, is_clean_stop=False)
-        if self._guarded.reproduction is not None:
-            self._guarded.reproduction.allows_other_save |= parting.spans_edit
         files = self._guarded.checked.files
         rebuilds = applies_earlier_log and not parting.spans_edit and not has_tail(files, parting.saved.checkpoint)
         return Start(parting.resume(stored, self._rebuild if rebuilds else None), is_clean_stop=True)
@@ -139,7 +152,9 @@ class OfflineReplays:
             self._guarded.reproduction.has_replayed = True
         return has_unapplied
 
-    def _replay(self, data: Recovered, last: float = math.inf) -> Member:
+    def _replay(
+        self, data: Recovered, last: float = math.inf, before_command: Callable[[], None] = lambda: None
+    ) -> Member:
         """Apply a log, and return the temporary member. Raises _Unapplied beyond the position `last`."""
         # A member cannot be told where to stop, so it gets a wrapper of its own whose `apply` raises there.
         checked = self._guarded.wrap(self._guarded.machine)
@@ -152,6 +167,7 @@ class OfflineReplays:
         def apply_up_to_last(command: bytes, **context: Any) -> bytes:
             if member is not None and member.applying > last:
                 raise _Unapplied
+            before_command()
             return apply(command, **context)
 
         checked.apply = apply_up_to_last

@@ -457,7 +457,7 @@ class Replica(Receiver):
         store, first_revision = admission.checked.coordinated_store, self._guarded.beginning.first_revision
         self._grace = Grace(self.name, self.nodes, store, self._guarded.notebook, first_revision)
         with admission.noting_refusal():
-            member, metadata = admission.admit(recovered, self._seal, self._stop)
+            member, metadata = admission.admit(recovered, self._seal)
         self._member = member
         self._metadata = metadata
         self._router.member = member

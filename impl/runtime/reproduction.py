@@ -4,16 +4,19 @@ By its contract, equal states give equal bytes, or an equal `state_digest`. So a
 save the same bytes again, or have the digest that it had when it saved them. `Saves` lists the latest states that one
 program has saved, with those digests. The note `saves`, the members' reports and backups carry such lists.
 
-Other bytes prove nothing if a state is of another `save`, or of an unknown digest. After a clean stop, the machine must
-then have the same state from its log as from `load`. Without a log to compare with, it must at least describe its state
-in the same way twice. A faulty `load` looks just like another `save`, so that needs evidence: an edit since the last
-stop, a refusal or the backup; or a folder that has passed this check before, and may have got the state from a peer.
+A faulty `load` looks just like another `save`. So other bytes need a witness at the first start of a program: the
+recorded digest, whichever program has saved the state, or a log that leads to the same state without a `load`. Once a
+program has passed, its folder may hold further states of an earlier `save`, or of an unknown digest. The machine must
+then at least describe its state in the same way twice.
 
 A `load` may also keep the bytes and still change later commands, as JSON does with integer keys. A log that begins with
 a checkpoint then leads to another state than at the last stop.
 
-A new library or setting looks like either fault, and only the operator knows of it. So a refusal writes the note
-`disputed`, and deleting that accepts the state.
+Some bytes, such as those of `pickle`, differ only after a `load` and further commands. `load_trial` finds them before
+the log has a checkpoint.
+
+A new library or setting looks like these faults, and only the operator knows of it. So a refusal writes the
+note `disputed`, and deleting that accepts the state.
 """
 
 from __future__ import annotations
@@ -44,6 +47,12 @@ CURES = (
     " Correct the machine until it passes `comitia.Cluster`, and start again"
 )
 _NOT_REPRODUCED = "the state machine has loaded its saved state, and does not reproduce it"
+_UNSTABLE = (
+    "the state machine does not reproduce its bytes if it loads its state between two commands, so it could not start"
+    " after its first snapshot"
+)
+_TRIAL = "trial"
+"""Stands for the checksum in a dispute that concerns no stored state."""
 _LOG_DIFFERS = (
     "the state machine has loaded a snapshot and applied the later commands, and does not reproduce the state of its"
     " last stop"
@@ -66,6 +75,8 @@ class _Note(msgspec.Struct):
     is_refused: bool = False
     """True if no program has passed the check yet."""
     dispute: _Dispute | None = None
+    accepted: list[str] = []
+    """The checksums of the states that the operator has accepted before this dispute. A start may load two."""
     format: int = FORMAT
 
 
@@ -73,11 +84,19 @@ class Reproduction:
     """Checks the states that `checked` loads. `machine` is the user's object.
 
     `program` identifies the source text that may affect `save`, and is empty without a source file. `saved_by`
-    describes the cluster's initial state, as far as that is known.
+    describes the cluster's initial state, as far as that is known. If members `vote` on saved bytes, no digest
+    excuses other ones.
     """
 
     def __init__(
-        self, machine: object, checked: CheckedMachine, notebook: Notebook | None, log: Log, saved_by: Saves
+        self,
+        machine: object,
+        checked: CheckedMachine,
+        notebook: Notebook | None,
+        log: Log,
+        saved_by: Saves,
+        *,
+        vote: bool = False,
     ) -> None:
         self.has_replayed = False
         """Set if the machine has applied the log up to the state that it will load next."""
@@ -86,8 +105,11 @@ class Reproduction:
         # Backups and notes have this digest, and a wider text would only discard more of their evidence.
         text = released_text_of(type(machine), _OTHER_METHODS, _SAVING_METHODS)
         self.program = digest_of(text) if text else ""
-        self.allows_other_save = saved_by.program not in ("", self.program)
-        """Set if there is evidence that another `save` may have written a state."""
+        self._has_passed = False
+        """True if this program has served from this folder before."""
+        self._is_edited = saved_by.program not in ("", self.program)
+        """True if another program has saved the latest state."""
+        self._needs_equal_bytes = vote
         self._checked = checked
         self._notebook = notebook
         self._log = log
@@ -122,7 +144,8 @@ class Reproduction:
             return
         note = self._stored = read_json_note(self._notebook, SAVES, _Note, FORMAT)
         if note is not None:
-            self.allows_other_save |= not note.is_refused or note.program != self.program
+            self._has_passed = not note.is_refused and note.program == self.program
+            self._is_edited = not self._has_passed and (self._is_edited or note.program != self.program)
             # Without a source file, a cure could not be told from the program that needs it.
             if self.program and note.program == self.program:
                 self._saves.extend(note.saves)
@@ -154,8 +177,12 @@ class Reproduction:
         """Store what has been refused, so that a later start refuses it too, or sees its cure. Raises StorageFailed."""
         if self._notebook is not None and self._refusal is not None:
             dispute, message = self._refusal
+            note = self._stored or _Note(self.program, is_refused=True)
+            accepted = [*note.accepted]
+            if note.dispute is not None and self._is_accepted(note.dispute.checksum):
+                accepted.append(note.dispute.checksum)
             self._notebook.write_note(DISPUTED, f"{message}\n".encode())
-            self._write(msgspec.structs.replace(self._stored or _Note(self.program, is_refused=True), dispute=dispute))
+            self._write(msgspec.structs.replace(note, dispute=dispute, accepted=accepted))
 
     def _write(self, note: _Note) -> None:
         if self._notebook is not None and note != self._stored:
@@ -182,7 +209,7 @@ class Reproduction:
             self._note_save(recorded)
             self.store()
         self._checked.load_unchecked(state)
-        if (recorded is None and earlier is None) or self._is_accepted(earlier):
+        if (recorded is None and earlier is None) or self._is_accepted(checksum):
             return
         loaded = self._checked.likeness(checksum)
         dispute = _Dispute(checksum, loaded.checksum)
@@ -193,8 +220,28 @@ class Reproduction:
         dispute = None if self._stored is None else self._stored.dispute
         return dispute if dispute is not None and dispute.checksum == checksum else None
 
-    def _is_accepted(self, dispute: _Dispute | None) -> bool:
-        return dispute is not None and self._notebook is not None and self._notebook.read_note(DISPUTED) is None
+    def _is_accepted(self, checksum: str) -> bool:
+        """Return True if the operator has deleted the note on this state."""
+        if self._stored is None or self._notebook is None:
+            return False
+        is_disputed = self._dispute_on(checksum) is not None
+        return checksum in self._stored.accepted or (is_disputed and self._notebook.read_note(DISPUTED) is None)
+
+    def _earlier_digests(self, checksum: str) -> set[str]:
+        """Return the digests that the program before this one has recorded for a state."""
+        if self._has_passed:
+            return set()
+        saves = *(self._stored.saves if self._stored else ()), *self._foreign[""].states
+        return {save.digest for save in saves if save.checksum == checksum and save.digest is not None}
+
+    def _may_differ(self, checksum: str, loaded: Likeness, *, has_witness: bool) -> bool:
+        """Return True if other bytes are no evidence against `load`, for a state that this program has not recorded."""
+        if has_witness or (loaded.digest is not None and loaded.digest in self._earlier_digests(checksum)):
+            return True
+        # An export has no digest, and the note may have missed one in a crash.
+        if loaded.digest is not None and not self._needs_equal_bytes and not self._is_edited:
+            return True
+        return self._has_passed and _Dispute(checksum, loaded.checksum) != self._dispute_on(checksum)
 
     def _load_at_start(self, state: bytes) -> None:
         """Give the machine a saved `state`, unless its log has done so. Raises MachineFailed."""
@@ -205,7 +252,7 @@ class Reproduction:
             return
 
         earlier = self._dispute_on(checksum)
-        if self._is_accepted(earlier):
+        if self._is_accepted(checksum):
             self._load(state, has_log=replayed is not None)
             self.has_left_log = replayed is not None
             self._log.warning("the note on a disputed state has been deleted, so the member has loaded that state")
@@ -216,16 +263,18 @@ class Reproduction:
         self._load(state, has_log=replayed is not None)
         loaded = self._checked.likeness(checksum)
         dispute = _Dispute(checksum, loaded.checksum)
-        has_witness = loaded.digest is not None or (replayed is not None and not self._has_replay_loaded)
-        # An edit that leaves the refused bytes as they were has cured nothing.
-        may_differ = recorded is None and (has_witness or (self.allows_other_save and dispute != earlier))
-        if not is_cleared:
+        has_witness = replayed is not None and not self._has_replay_loaded
+        may_differ = recorded is None and self._may_differ(checksum, loaded, has_witness=has_witness)
+        digests = self._earlier_digests(checksum) if recorded is None and loaded.digest is not None else set()
+        if not is_cleared or (digests and loaded.digest not in digests):
             self._refuse(dispute, _NOT_REPRODUCED)
+        if digests:  # The next edit may meet this state again.
+            self._note_save(Likeness(checksum, loaded.digest))
         if loaded.checksum == checksum if recorded is None else loaded.is_like(recorded):
             self._compare_with_log(checksum, loaded, replayed)
         elif not (may_differ and loaded.is_like(self._checked.likeness(checksum))):
             self._refuse(dispute, _NOT_REPRODUCED)
-        elif replayed is None:
+        elif replayed is None and not digests:
             self._log.warning("the loaded state has other bytes and may be of another `save`, so `load` is not checked")
         if replayed is not None and not replayed.is_like(loaded) and not self.has_left_log:
             reason = "the state machine has another state from its log than from loading its saved state"
@@ -236,6 +285,11 @@ class Reproduction:
             self._refuse(
                 _Dispute(checksum), _LOG_DIFFERS, "Only the log can show a cure, so undo any edit that affects `apply`"
             )
+
+    def refuse_unstable_bytes(self) -> None:
+        """Raise NotReproduced for a machine that has failed its `load_trial`, unless the operator has accepted that."""
+        if not self._is_accepted(_TRIAL):
+            self._refuse(_Dispute(_TRIAL), _UNSTABLE)
 
     def _compare_with_log(self, checksum: str, loaded: Likeness, replayed: Likeness | None) -> None:
         """Prefer a reproduced state to that from the log, unless `load` may be the reason why they differ."""

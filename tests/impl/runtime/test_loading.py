@@ -3,12 +3,14 @@
 import asyncio
 import json
 import os
+import pickle
 import shutil
 import sqlite3
 import subprocess
 import sys
 import tempfile
 from functools import partial
+from pathlib import Path
 
 import pytest
 from comitia.impl.runtime import MachineFailed, back_up, connect, open_client, recover, reproduction, restore, survey
@@ -132,6 +134,44 @@ class Counters:
         self.counts = {kind(key): count for key, count in json.loads(state).items()}
 
 
+class Pickling(Jobs):
+    """A `load` ends the sharing of the text, which `pickle` records."""
+
+    def __init__(self):
+        self.jobs = []
+
+    def add(self, jobs):
+        self.jobs.append(["queued", jobs])
+
+    def read(self, query):
+        return b"".join(job for _, job in self.jobs)
+
+    def save(self):
+        return pickle.dumps(self.jobs)
+
+    def load(self, state):
+        self.jobs = pickle.loads(state)
+
+
+class DigestedPickling(Pickling):
+    def state_digest(self):
+        return self.read(b"")
+
+
+class Filing(Pickling):
+    """Also appends each job to the file JOBS_FILE, which it does not save."""
+
+    def __init__(self):
+        super().__init__()
+        self.file = Path(os.environ["JOBS_FILE"])
+        self.file.write_bytes(b"")
+
+    def add(self, jobs):
+        super().add(jobs)
+        with self.file.open("ab") as file:
+            file.write(jobs)
+
+
 async def add(cluster, job):
     async with open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:
         await client.submit(job)
@@ -174,13 +214,50 @@ def test_other_bytes_with_the_same_digest_are_loaded_once_also_in_a_recovery(tmp
     run(main)
 
 
+@pytest.mark.pinned("raft-True")
+@pytest.mark.parametrize("is_clean", [True, False])
+@pytest.mark.parametrize("protocol", ["raft", "zab"])
+def test_unstable_bytes_are_refused_at_the_first_restart(tmp_path, protocol, is_clean):
+    async def main():
+        async with deployed(tmp_path, protocol, size=1, machine=Pickling) as cluster:
+            for job in (b"a", b"b"):
+                await add(cluster, job)
+            await cluster.stop(keeps_log=not is_clean)
+            await is_refused(cluster, "after its first snapshot.*`state_digest`")
+            (tmp_path / "n1" / "disputed").unlink()
+            await cluster.start()
+            assert await add(cluster, b"c") == b"abc"
+            await cluster.stop()
+            await is_refused(cluster)
+            await cluster.start(machine=cured)
+            assert await add(cluster, b"d") == b"abcd"
+
+    cured = type("Pickling", (DigestedPickling,), {"__module__": __name__})
+    run(main)
+
+
+@pytest.mark.pinned
+def test_the_trial_of_a_machine_writes_no_file(tmp_path, monkeypatch):
+    monkeypatch.setenv("JOBS_FILE", str(tmp_path / "jobs"))
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=Filing) as cluster:
+            for job in (b"a", b"b"):
+                await add(cluster, job)
+            await cluster.stop()
+            await cluster.start()
+            assert await add(cluster, b"c") == (tmp_path / "jobs").read_bytes() == b"abc"
+
+    run(main)
+
+
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path, protocol):
     async def main():
-        async with deployed(tmp_path, protocol, size=1, machine=Adding) as cluster:
+        async with deployed(tmp_path, protocol, size=1, machine=DigestedAdding) as cluster:
             await add(cluster, b"a")
             await cluster.stop()
-            await recover(await survey(cluster.file, Adding))
+            await recover(await survey(cluster.file, DigestedAdding))
             await cluster.start()
             await add(cluster, b"b")
             await cluster.stop()
@@ -191,12 +268,12 @@ def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path
     run(main)
 
 
-@pytest.mark.pinned("raft-Adding-JOBS_UNIT", "zab-DigestedAdding-JOBS_STAMP", "tendermint-Jobs-JOBS_STAMP")
+@pytest.mark.pinned("raft-DigestedAdding-JOBS_UNIT", "zab-DigestedAdding-JOBS_STAMP", "tendermint-Jobs-JOBS_STAMP")
 @pytest.mark.parametrize(
     ("protocol", "machine", "setting"),
     [
         *[(name, Jobs, "JOBS_STAMP") for name in ("raft", "multipaxos", "paxos", "epaxos", "tendermint", "hotstuff")],
-        ("raft", Adding, "JOBS_UNIT"),
+        ("raft", DigestedAdding, "JOBS_UNIT"),
         ("zab", DigestedAdding, "JOBS_STAMP"),
     ],
 )
@@ -326,6 +403,8 @@ def test_a_new_setting_leaves_earlier_commands_alone_and_save_may_change_later(t
             await cluster.stop()
             (tmp_path / "n1" / "saves").write_text('{"program": "before an edit", "format": 1}')
             monkeypatch.setenv("JOBS_STAMP", "1")
+            await is_refused(cluster)
+            (tmp_path / "n1" / "disputed").unlink()
             await cluster.start()
             assert await add(cluster, b"c") == b"abbcc"
 
@@ -432,6 +511,11 @@ class Node:
         assert process.returncode == 255 and saved in (None, self.parting())
         return error
 
+    def confirm(self, source):
+        """Accept the state that a start has nothing to compare with."""
+        assert "delete n1/disputed" in self.refusal(source)
+        (self.folder / "n1" / "disputed").unlink()
+
     def parting(self):
         """Return the state of the last stop, unless the cluster has been replaced since."""
         is_replaced = (self.folder / "monday.backup").exists()
@@ -473,6 +557,8 @@ def test_a_checkpoint_of_the_last_release_is_refused_until_the_cure(tmp_path, re
     assert node.serve(PROGRAM + faulty, orders, released, awaited="checkpoint-*[0-9]") == b"8 8"
     for _ in range(2):
         assert "does not reproduce" in node.refusal(PROGRAM + faulty)
+    if faulty == WITH_TIME:
+        node.confirm(PROGRAM + SORTED)
     assert node.serve(PROGRAM + SORTED, "i") == b"9 9"
     assert node.serve(PROGRAM + SORTED, "j") == b"10 10"
 
@@ -521,14 +607,17 @@ def test_an_edit_of_apply_does_not_lift_a_refusal_that_rests_on_the_log(tmp_path
     assert node.serve(counting + as_text.replace("set(paid)", "set(map(int, paid))"), ["i" * 200_000]) == b"9 1"
 
 
-def test_a_backup_is_restored_with_an_edited_save(tmp_path):
-    node = restored(tmp_path, PROGRAM + SORTED)
-    assert node.serve(PROGRAM + SORTED.replace("[0,", "[1,"), "b") == b"2 2"
+@pytest.mark.pinned
+def test_a_digest_tells_an_edited_save_from_a_lossy_load_after_a_restore(tmp_path):
+    node = restored(tmp_path, PROGRAM + SORTED + DIGEST)
+    assert "does not reproduce" in node.refusal(PROGRAM + FORGETFUL.replace("[0,", "[1,") + DIGEST)
+    assert node.serve(PROGRAM + SORTED.replace("[0,", "[1,") + DIGEST, "b") == b"2 2"
 
 
-def test_apply_and_save_may_be_edited_together(tmp_path):
+def test_apply_and_save_may_be_edited_together_once_the_operator_confirms_it(tmp_path):
     node = Node(tmp_path)
     assert node.serve(PROGRAM + WITH_TIME + DIGEST, "abc") == b"3 3"
     edited = PROGRAM.replace("self.paid.add(order.decode())", "pass") + SORTED
+    node.confirm(edited)
     assert node.serve(edited, "d") == b"4 3"
     assert node.serve(edited, "e") == b"5 3"

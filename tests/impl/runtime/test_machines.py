@@ -104,7 +104,7 @@ def test_a_member_that_runs_out_of_memory_stops():
 )
 def test_a_wrong_save_keeps_the_log(tmp_path, caplog, protocol, save):
     async def main():
-        wrong = type("Wrong", (Counter,), {"save": save})
+        wrong = type("Counter", (Counter,), {"save": save})
         async with deployed(tmp_path, protocol, size=1, machine=wrong, compact_bytes=100) as cluster:
             for _ in range(5):
                 await cluster.client.submit(b"1")
@@ -115,7 +115,7 @@ def test_a_wrong_save_keeps_the_log(tmp_path, caplog, protocol, save):
             await until(lambda: list(tmp_path.glob("n1/checkpoint-*[0-9]")))
             await cluster.stop()
             with pytest.raises(MachineFailed, match="`load` raised ZeroDivisionError"):
-                await cluster.start(machine=type("Wrong", (Counter,), {"load": lambda self, state: 1 / 0}))
+                await cluster.start(machine=type("Counter", (Counter,), {"load": lambda self, state: 1 / 0}))
                 await cluster.replicas["n1"].run()
 
     run(main)

@@ -60,11 +60,11 @@ def saves_of(program, has_digest=False):
 def start(monkeypatch):
     """Return a function that starts a machine on the test's folder, as the program with the given source text."""
 
-    def started(machine, program="first", saved_by=UNKNOWN_SAVES):
+    def started(machine, program="first", saved_by=UNKNOWN_SAVES, **options):
         monkeypatch.setattr(reproduction, "released_text_of", lambda *_: program)
         log = Log(member="a")
         checked = CheckedMachine(machine, Limit("state bytes", 100, log))
-        check = reproduction.Reproduction(machine, checked, notebook, log, saved_by)
+        check = reproduction.Reproduction(machine, checked, notebook, log, saved_by, **options)
         check.read()
         return check, checked
 
@@ -104,10 +104,13 @@ WITHOUT_A_LOG = {
     "lossy": (lossy, Saves(), False),
     "lossy-and-recorded": (lossy, saves_of("first"), False),
     "other-save-without-evidence": (reformatting, Saves("first"), False),
-    "other-save-of-another-program": (reformatting, saves_of("earlier"), True),
+    "other-save-of-another-program": (reformatting, saves_of("earlier"), False),
     "unsteady-save-of-another-program": (unsteady, saves_of("earlier"), False),
     "other-bytes-and-the-same-digest": (lambda: reformatting(Digested), saves_of("first", True), True),
     "other-bytes-and-an-unknown-digest": (lambda: reformatting(Digested), Saves(), True),
+    "the-same-digest-after-an-edit": (lambda: reformatting(Digested), saves_of("earlier", True), True),
+    "other-digest-after-an-edit": (lambda: lossy(Digested), saves_of("earlier", True), False),
+    "a-digest-that-an-edit-has-added": (lambda: lossy(Digested), saves_of("earlier"), False),
     "other-digest": (lambda: lossy(Digested), saves_of("first", True), False),
     "same-bytes-and-another-digest": (
         lambda: Digested(loads=lambda old, saved: saved.upper(), saves=bytes.lower),
@@ -117,6 +120,7 @@ WITHOUT_A_LOG = {
 }
 
 
+@pytest.mark.pinned
 @pytest.mark.parametrize("case", WITHOUT_A_LOG)
 def test_other_bytes_need_evidence_of_another_save(start, case):
     make, saved_by, is_served = WITHOUT_A_LOG[case]
@@ -150,13 +154,35 @@ def test_a_log_with_the_saved_bytes_and_another_digest_does_not_replace_the_stat
     assert serves(start(machine, saved_by=saves_of("first", True)), log=b"AB") and machine.state == SAVED
 
 
-@pytest.mark.parametrize(("program", "is_served"), [("first", False), ("edited", True)])
-def test_a_folder_remembers_which_program_has_saved_a_state(start, program, is_served):
-    check, checked = start(Text())
+@pytest.mark.pinned
+@pytest.mark.parametrize("kind", [Text, Digested])
+def test_no_edit_excuses_a_load_that_loses_data(start, kind):
+    check, checked = start(kind())
     checked.apply(SAVED)
     checked.save()
     check.store()
-    assert serves(start(reformatting(), program)) == is_served
+    assert serves(start(kind(), "harmless"))
+    assert not serves(start(lossy(kind), "lossy"))
+    assert serves(start(reformatting(kind), "reformatting")) == (kind is Digested)
+
+
+def test_no_digest_excuses_other_bytes_if_members_vote_on_them(start):
+    assert not serves(start(lossy(Digested), vote=True))
+
+
+def test_the_operator_can_accept_both_states_of_one_start(start):
+    def starts():
+        check, checked = member = start(reformatting(), saved_by=saves_of("earlier"))
+        with suppress(NotReproduced):
+            checked.load(b"initial")
+            return serves(member)
+        check.store_refusal()
+        return False
+
+    for _ in range(2):
+        assert not starts()
+        del start.notebook.notes[DISPUTED]
+    assert starts() and starts()
 
 
 def test_a_folder_that_has_passed_may_hold_a_state_of_another_save(start):
@@ -169,7 +195,7 @@ def test_a_refusal_lasts_until_an_edit_changes_the_loaded_state(start):
     assert not serves(start(lossy()))
     assert not serves(start(reformatting()))
     assert not serves(start(reformatting(), "edited"))
-    assert serves(start(Text(saves=lambda state: state + b"."), "cured"))
+    assert serves(start(Text(), "cured"))
 
 
 def test_only_a_log_lifts_a_refusal_that_rests_on_the_log(start):
