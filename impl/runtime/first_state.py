@@ -11,6 +11,8 @@ import os
 from dataclasses import dataclass
 from pathlib import Path
 
+import msgspec  # pyright: ignore[reportMissingImports]
+
 from .errors import ServiceError, StorageDamaged, StorageFailed, StorageRefused, reason_of
 from .machine import UNKNOWN_SAVES, Saves
 from .storage.backups import Backup, encode_backup, read_backup
@@ -49,6 +51,13 @@ class Beginning:
         self.withholds_keys = origin.withholds_keys
 
 
+class _Settings(msgspec.Struct):
+    """The folder's copy has these in place of a cluster file."""
+
+    first_revision: int
+    is_successor: bool
+
+
 def has_first_state(folder: Path, cluster: str) -> bool:
     """Return True if `folder` has the first state of `cluster`. Raises ServiceError."""
     try:
@@ -66,14 +75,15 @@ def choose_beginning(given: Beginning, folder: Path, cluster: str) -> Beginning:
         return given
     try:
         kept = read_backup(folder / FIRST_STATE)
-    except ServiceError as error:
+        settings = msgspec.convert(kept.cluster, _Settings)
+    except (ServiceError, msgspec.ValidationError) as error:
         if given.state is not None:  # `follow` checks it, and the start then replaces the damaged copy.
             return given
-        reason = "it is unreadable or fails its checksum; copy it from the folder of another node"
+        reason = "it is not what this node has written; copy it from the folder of another node"
         raise StorageDamaged(folder / FIRST_STATE, 0, reason) from error
     if given.state not in (None, kept.state):
         return given
-    first_revision, is_successor = kept.cluster["first_revision"], kept.cluster["is_successor"]
+    first_revision, is_successor = settings.first_revision, settings.is_successor
     return Beginning(
         kept.state, first_revision, is_successor, kept.lock_seconds, kept.saved_by, kept.withholds_keys, is_kept=True
     )
@@ -83,7 +93,7 @@ def keep_beginning(beginning: Beginning, folder: Path) -> None:
     """Copy the state into `folder`, unless it is there. Raises StorageFailed."""
     if beginning.state is None or beginning.is_kept:
         return
-    settings = {"first_revision": beginning.first_revision, "is_successor": beginning.is_successor}
+    settings = msgspec.to_builtins(_Settings(beginning.first_revision, beginning.is_successor))
     withholds_keys = bool(beginning.withholds_keys)
     backup = Backup("", settings, beginning.state, beginning.lock_seconds, beginning.saved_by, withholds_keys)
     try:

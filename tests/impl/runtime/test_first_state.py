@@ -68,9 +68,10 @@ def test_a_folder_without_its_first_state_is_neither_started_nor_recovered(tmp_p
             shutil.copy(kept, tmp_path / "copy")
             backup.unlink()
 
-            kept.write_bytes(kept.read_bytes()[:-1])
-            with pytest.raises(StorageDamaged, match=r"first\.backup: damaged"):
-                await cluster.start()
+            for content in (kept.read_bytes()[:-1], (tmp_path / "monday.backup").read_bytes()):
+                kept.write_bytes(content)
+                with pytest.raises(StorageDamaged, match=r"first\.backup: damaged"):
+                    await cluster.start()
             kept.unlink()  # As in a folder of 0.10.0.
             with pytest.raises(StorageRefused, match=r"No such file.*copy first\.backup from the folder of another"):
                 await cluster.start()
