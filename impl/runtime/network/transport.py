@@ -179,6 +179,7 @@ class Transport:
         """Raise ServiceError if the certificate is not valid for the connections that this member needs."""
         if self.accepting is not None:
             self.accepting.require_usage()
+            self.accepting.require_name(self.identity.name)
         if self.connecting is not None and has_peers:
             self.connecting.require_usage()
 

@@ -108,3 +108,14 @@ def test_the_certificate_of_a_removed_member_has_no_rights(tmp_path):
         await cluster.stop()
 
     run(main)
+
+
+def test_a_node_refuses_to_start_with_the_certificate_of_another(tmp_path):
+    async def main():
+        cluster = Deployment(tmp_path, "raft")
+        write_certificates(cluster.file, cluster.nodes)
+        shutil.copy(tmp_path / "certificates" / "n2.pem", tmp_path / "certificates" / "n1.pem")
+        with pytest.raises(ServiceError, match="is the certificate of n2"):
+            await cluster.start("n1")
+
+    run(main)
