@@ -23,8 +23,10 @@ Parameter = tuple[str, str]
 def with_logged_sets(module: ResolvedModule, mapping: Mapping) -> Mapping:
     """Add the sets to collect. A mapping fixes a set by any other source of constants than the module's own `.cfg`."""
     log = mapping.log
+    if log is None or log.format == "trace" or log.states or log.protocol or mapping.constants_from:
+        return mapping
     next_action = module.definitions.get(mapping.specification or mapping.next)
-    if log is None or log.format == "trace" or log.states or log.protocol or mapping.constants_from or not next_action:
+    if next_action is None:  # The subject reports that.
         return mapping
     fixed = {
         *mapping.constants,

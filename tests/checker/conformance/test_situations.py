@@ -156,7 +156,7 @@ def test_a_condition_without_a_truth_value_gives_a_warning(condition, reason):
 )
 def test_a_wrong_situation_is_refused_even_if_no_event_needs_it(entry, message):
     result = judge_run("ann open", f"[situations]\n{entry}")
-    assert result.exit_code == 2 and message in result.text and result.text.startswith("Bank.trace.toml:15:")
+    assert result.exit_code == 2 and message in result.text and result.text.startswith("Bank.trace.toml:16:")
 
 
 def test_all_reports_agree():

@@ -118,7 +118,7 @@ def write_mapping(*entries):
 
 
 def judge(script, name="run.ndjson", **settings):
-    return Judge(SPEC, Path("m.toml"), hint_seconds=0, **settings)(written(Path(name), log(script)))
+    return Judge(SPEC, Path("m.toml"), hint_seconds=0, order="lines", **settings)(written(Path(name), log(script)))
 
 
 @pytest.mark.pinned
@@ -162,7 +162,9 @@ def test_an_excuse_covers_nothing_else(folder):
     assert judge("pp a 0 x, pp a 0 y").exit_code == 1
     assert "excused" not in judge(DECIDED).text
     Path("run.ndjson").write_text("".join(json.dumps(line | {"digest": ""}) + "\n" for line in log("pp a 0 x")))
-    result = CliRunner().invoke(command, ["run.ndjson", "--spec", SPEC, "--mapping", "m.toml", "--strict"])
+    result = CliRunner().invoke(
+        command, ["run.ndjson", "--spec", SPEC, "--mapping", "m.toml", "--order", "lines", "--strict"]
+    )
     assert result.exit_code == 1 and "before `DigestsDiffer` holds" in result.output, result.output
 
 
