@@ -20,7 +20,7 @@ from ..model.exit_codes import SUCCESS
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK
-from ..model.warning_kinds import Notice, WarningKind
+from ..model.warning_kinds import Doubt, Notice, WarningKind
 from .control.interface import (
     CHECK,
     HUNT,
@@ -42,8 +42,8 @@ from .report.checked import checked_by, short_path
 from .results.check_result import CheckResult, Verdict
 from .results.decision import decide
 from .runs.doubts import doubts_before_search
-from .targets.acceptance import acceptance_for
-from .targets.catalog import Target, specs_folder
+from .targets.acceptance import acceptance_for, unused_acceptances
+from .targets.catalog import NO_SETTINGS, Target, specs_folder
 from .targets.expected_warnings import expected_among
 
 if TYPE_CHECKING:
@@ -56,6 +56,7 @@ ENGINES = ("auto", "interpreted", "compiled")
 DEFAULT_BEHAVIOURS = 1_000
 DEFAULT_DEPTH = 100
 MAX_RANDOM_SEED = 1 << 31
+SUITE_MAY_SETTLE = "`comitia test` settles this if another entry of the suite tests the property or assigns the string"
 
 
 class Request(Struct, eq=True):
@@ -137,6 +138,7 @@ def run_check(
         if hunts is not None:
             result = hunts.with_edits(result)
         result = replace(result, accepted=problem.accepted, acceptance=acceptance_for(target))
+        result = _with_remarks_on_doubts(result, problem, target, request)
         if result.is_interrupted:
             raise Interrupted(result)
         if checkpointing is not None and result.verdict is Verdict.PASS and result.stats.distinct:
@@ -144,6 +146,25 @@ def run_check(
 
             mark_finished(checkpointing.folder)
         return result
+
+
+def _with_remarks_on_doubts(result: CheckResult, problem: Problem, target: Target, request: Request) -> CheckResult:
+    """After a pass, say which acceptances are unused, and which doubts the other entries of a suite may settle."""
+    if result.verdict is not Verdict.PASS or request.trusts_reduction:
+        return result
+    warnings = list(result.warnings)
+    model = target.model
+    if model is not None:
+        for index, warning in enumerate(warnings):
+            is_of_string = warning.doubt and warning.kind is WarningKind.LINT and warning.subject in problem.strings
+            if (warning.doubt is Doubt.UNTESTED or is_of_string) and warning not in result.expected_warnings:
+                warnings[index] = warning.changed(cure="; ".join(filter(None, [warning.cure, SUITE_MAY_SETTLE])))
+    # With other constants, formulas or options, the model may well need an acceptance that this check does not.
+    is_as_stated = target.settings == (NO_SETTINGS if model is None else model.settings)
+    if is_as_stated and request.options.vacuity and request.engine != SYMBOLIC and request.options.symmetry is None:
+        is_bundled = model is not None and model.root == specs_folder()
+        warnings += unused_acceptances(request.accepted if is_bundled else result.accepted, result.warnings)
+    return replace(result, warnings=tuple(warnings))
 
 
 def _follow(

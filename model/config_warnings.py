@@ -28,11 +28,10 @@ def _duplicate_assignments(config: ModelConfig) -> Iterator[Notice]:
         if not (isinstance(line, Assignment) and line.arguments):
             lines_by_name.setdefault((line.name, line.module), []).append(line)
     for (name, _), lines in lines_by_name.items():
-        if len({line.span.text for line in lines}) > 1:
+        if len({"".join(line.span.text.split()) for line in lines}) > 1:
             used = " ".join(lines[-1].span.text.split())
-            yield Notice(WarningKind.NAMING, f"`{name}` is given more than once; `{used}` is used").located(
-                lines[-1].span
-            )
+            warning = Notice(WarningKind.NAMING, f"`{name}` is given more than once; `{used}` is used")
+            yield warning.located(lines[-1].span).as_doubt(Doubt.SLIP, "delete the others", name)
 
 
 def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
@@ -88,9 +87,9 @@ def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
             reported.add(name)
             is_whole = isinstance(line.value, ModelValue) and not line.arguments
             hint = f"; for that, write `{line.name} <- {name}`" if is_whole else ""
-            yield Notice(WarningKind.NAMING, f"`{name}` is a model value here, not {meaning}{hint}").located(
-                line.value_span or line.span
-            )
+            warning = Notice(WarningKind.NAMING, f"`{name}` is a model value here, not {meaning}{hint}")
+            cure = "for a model value, choose another name"
+            yield warning.located(line.value_span or line.span).as_doubt(Doubt.SLIP, cure, name)
 
 
 def _model_values(value: object) -> Iterator[str]:

@@ -24,9 +24,10 @@ from .semantics.name_errors import count
 from .semantics.stand_ins import as_arguments
 from .structs import replace
 from .tables import tabulated
+from .values import model_value
 from .values.base import BOOLEANS, FALSE, TRUE
 from .values.sets import STRING
-from .warning_kinds import Notice, WarningKind
+from .warning_kinds import Doubt, Notice, WarningKind
 
 BUILT_IN_VALUES = {"TRUE": TRUE, "FALSE": FALSE, "BOOLEAN": BOOLEANS, "STRING": STRING}
 
@@ -99,13 +100,13 @@ def _assignment_targets(problem: Problem, assignment: Assignment, config: ModelC
         return
     if declares_model_value(assignment, config):
         return
-    # Only a warning, because TLC ignores unknown names too. If the name is misspelt, the intended constant has no
-    # value, which is reported as an error.
-    hint = did_you_mean(name, module.constants)
-    warning = f"module {module.name} has no constant `{name}`"
-    if hint:
-        warning += f"; {hint}"
-    problem.warnings.append(Notice(WarningKind.CONFIGURATION, warning).located(assignment.span))
+    # No error, because TLC ignores unknown names. But it may be a misspelt definition, which then keeps its value.
+    hint = did_you_mean(name, module.constants) or did_you_mean(name, module.definitions)
+    text = f"module {module.name} has no constant `{name}`" + (f"; {hint}" if hint else "")
+    warning = Notice(WarningKind.CONFIGURATION, text).located(assignment.span)
+    if assignment.value != model_value(name):  # `a = a` only declares a model value
+        warning = warning.as_doubt(Doubt.SLIP, "correct the name, or delete the line", name)
+    problem.warnings.append(warning)
 
 
 def _applies_to_copies(key: Key, home: str | None) -> TypeGuard[ir.Definition]:

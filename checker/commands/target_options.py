@@ -117,9 +117,12 @@ def target_options(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _assignments(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> tuple[str, ...]:
+    by_name: dict[str, str] = {}
     for text in texts:
-        if CONSTANT.match(text) is None:
+        if (match := CONSTANT.match(text)) is None:
             raise click.BadParameter(f"`{text}` does not assign a constant; write NAME=VALUE")
+        if by_name.setdefault(match[1], text) != text:
+            raise click.BadParameter(f"`{match[1]}` is given more than once")
     return tuple(texts)
 
 

@@ -10,10 +10,8 @@ from typing import Any
 import click
 
 from ...model.structs import replace
-from ...model.warning_kinds import Notice, WarningKind
 from ..checking import ENGINES, Request
 from ..control.interface import Limits, Options
-from ..control.notices import warn
 from ..targets.catalog import CONSTANT, Target, assignment
 from .check_options import SCALING, parse_simulation, parse_spill, require_compatible, simulation_options
 from .target_options import NamedModel, combined, deadlock_option, retranslate_option
@@ -61,8 +59,6 @@ def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
             raise click.BadParameter(f"`{text}` lacks a value")
         if not values:
             raise click.BadParameter(f"the range in `{text}` is empty")
-        if match[1] in choices:
-            warn(Notice(WarningKind.NAMING, f"`{match[1]}` is given more than once; `{text}` is used"))
         choices[match[1]] = [replaced + value for value in values]
     for values in itertools.product(*choices.values()):
         yield dict(zip(choices, values, strict=True))

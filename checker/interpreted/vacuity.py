@@ -21,10 +21,12 @@ from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
+from ...model.values.base import FALSE, Value
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..analysis.conjuncts import conjuncts, innermost
 from ..codegen.coverage import Coverage, place_of
 from .action_warnings import action_warnings, quote
+from .borrowing import uncounted
 from .implied import Implied, implied_by_types
 from .program import Program
 from .search_record import SearchRecord
@@ -35,6 +37,7 @@ MAX_WARNINGS = 20
 IMPLIED = "it follows from"
 """Begins the reason of an untested invariant that is no doubt: the search has tested the invariants that imply it."""
 EMPTY_RANGE = r"the set of its `\A` was always empty"
+SWITCHED_OFF = "the constants make its premise FALSE"
 CONSTANT_CURE = "check its definition, or state it with ASSUME"
 UNTESTED_CURE = "check its definition, or choose constants with which it could fail"
 CAUSES = (WarningKind.FALSE_PREMISE, WarningKind.CONSTANT)
@@ -47,6 +50,8 @@ class Implication(Struct, eq=True):
     antecedent: ir.Node
     predicate: str
     outer: tuple[ir.Node, ...]
+    ranges: tuple[ir.Node, ...]
+    """The sets of the enclosing `\\A`."""
 
 
 def implications(problem: Problem) -> list[Implication]:
@@ -57,20 +62,22 @@ def implications(problem: Problem) -> list[Implication]:
     collected: list[Implication] = []
     seen: set[int] = set()
     for predicate in (*problem.invariants, *problem.action_properties):
-        pending: list[tuple[ir.Node, tuple[ir.Node, ...]]] = [(predicate.expr, ())]
+        pending: list[tuple[ir.Node, tuple[ir.Node, ...], tuple[ir.Node, ...]]] = [(predicate.expr, (), ())]
         while pending:
-            node, outer = pending.pop()
+            node, outer, ranges = pending.pop()
             if id(node) in seen or isinstance(node, ir.Enabled):
                 continue
             seen.add(id(node))
             if isinstance(node, ir.Call) and (definition := called_definition(problem, node)) is not None:
-                pending.append((definition.body, outer))
+                pending.append((definition.body, outer, ranges))
             if isinstance(node, ir.Builtin) and node.operator.module is None and node.operator.name == "=>":
                 antecedent, consequent = node.args
-                collected.append(Implication(antecedent, predicate.name, outer))
-                pending += [(consequent, (*outer, antecedent)), (antecedent, outer)]
+                collected.append(Implication(antecedent, predicate.name, outer, ranges))
+                pending += [(consequent, (*outer, antecedent), ranges), (antecedent, outer, ranges)]
             else:
-                pending.extend((child, outer) for child in ir.children(node))
+                if isinstance(node, ir.Quantifier) and node.is_forall:
+                    ranges += tuple(bound.set for bound in node.bounds)
+                pending.extend((child, outer, ranges) for child in ir.children(node))
     return collected
 
 
@@ -101,13 +108,16 @@ class Vacuity:
         assert coverage is not None
         self._untried = _untried_implications(program, coverage, implications)
         self._unread = coverage.unread_bodies()
+        # A constant premise may switch a part of a property off on purpose, so it counts only against a whole one.
+        antecedents = (implication.antecedent for implication in implications)
+        self._switched_off = {node for node in antecedents if _constant(program, node) is FALSE}
         self._about_actions = action_warnings(search, coverage)
         self._implied = list(implied_by_types(program))
 
     def warnings(self, omitted_actions: Sequence[Notice]) -> list[Notice]:
         """List the warnings, those on properties first."""
         return [
-            *_false_premises(self._untried),
+            *_false_premises(self._program, self._untried),
             *_constant_conjuncts(self._program),
             *_equal_invariants(self._program),
             *_implied_invariants(self._implied),
@@ -129,6 +139,10 @@ class Vacuity:
         if self._unread:
             empty = untested_properties(program.problem, reasons, premises | self._unread)
             untested |= dict.fromkeys((name for name in empty if name not in untested), EMPTY_RANGE)
+        if self._switched_off:
+            off = untested_properties(program.problem, reasons, premises | self._unread | self._switched_off)
+            listed = {formula.name for formula in (*program.problem.invariants, *program.problem.action_properties)}
+            untested |= dict.fromkeys((name for name in off if name in listed and name not in untested), SWITCHED_OFF)
         return untested
 
 
@@ -177,16 +191,23 @@ def _untried_implications(program: Program, coverage: Coverage, candidates: Sequ
     return [untried[node] for node in sorted(untried, key=lambda node: (node.span.line, node.span.column))]
 
 
-def _false_premises(untried: Sequence[Implication]) -> Iterator[Notice]:
+def _constant(program: Program, node: ir.Node) -> Value | None:
+    """Return the value of a constant expression without effects, and None for any other."""
+    if not program.analysis.is_closed(node) or program.analysis.facts(node).impure:
+        return None
+    with uncounted(program):
+        return program.constant_value(node)
+
+
+def _false_premises(program: Program, untried: Sequence[Implication]) -> Iterator[Notice]:
     """Yield a warning for each untried implication that is not nested in another."""
     premises = {implication.antecedent for implication in untried}
     for implication in untried:
         if premises.isdisjoint(implication.outer):
-            yield Notice(
-                WarningKind.FALSE_PREMISE,
-                f"in {implication.predicate}, the left side of `=>` was never TRUE: {quote(implication.antecedent)}",
-                implication.predicate,
-            )
+            cause = f"the left side of `=>` was never TRUE: {quote(implication.antecedent)}"
+            for empty in (node for node in implication.ranges if _constant(program, node) == frozenset()):
+                cause = f"`\\A` ranges over an empty set: {quote(empty)}"
+            yield Notice(WarningKind.FALSE_PREMISE, f"in {implication.predicate}, {cause}", implication.predicate)
 
 
 def _constant_conjuncts(program: Program) -> Iterator[Notice]:

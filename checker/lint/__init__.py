@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeGuard
 
 from ...model.problem import Problem
 from ...model.semantics import ir
@@ -51,32 +51,54 @@ def slips_of_proof(problem: Problem, claimed: Iterable[ir.Expr]) -> list[Notice]
     assert problem.init is not None and problem.next is not None
     outline = Outline(problem, [Behaviour("Next", [problem.init], problem.next)])
     findings = _format_findings([*unknown_fields(outline), *contradicted_actions(outline)])
-    return [*mistaken_names(problem, *claimed), *findings]
+    return [*mistaken_names(problem, *claimed, is_proof=True), *findings]
 
 
-def mistaken_names(problem: Problem, *claimed: ir.Expr) -> list[Notice]:
+def mistaken_names(problem: Problem, *claimed: ir.Expr, is_proof: bool = False) -> list[Notice]:
     """Return a doubt for each string that a checked formula compares in vain, and for PlusCal's renamed names."""
     assert problem.init is not None and problem.next is not None
     outline = Outline(problem, [Behaviour("Next", [problem.init], problem.next)])
     formulas = [*claimed, *(formula for formula, _ in problem.formulas())]
-    nodes = outline.nodes(*formulas)
-    checked = {node.span for node in nodes if isinstance(node, ir.Literal) and isinstance(node.value, str)}
+    checked = {node.span for node in outline.nodes(*formulas) if _is_string(problem, node)}
     if not checked and not problem.module.algorithms:
         return []
-    from .strings import Flow, impossible_strings, misspelt_strings
+    from .strings import Flow, impossible_strings, is_type_invariant, misspelt_strings, mistaken_values
 
-    properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
-    claims = [*claimed, *(formula.expr for formula in (*problem.invariants, *properties))]
     given = _strings_of_constants(problem)
+    if is_proof:  # a lemma must exclude the unreachable states that the types allow
+        types = (definition.body for definition in outline.definitions.values() if is_type_invariant(definition))
+        given |= _strings_in(problem, types)
     with prepared_interpreter():
-        flow = Flow(outline, claims)
-        pitfalls = list(_mistaken_labels(outline, flow, formulas))
+        flow = Flow(outline, [*claimed, *_claims(problem)])
+        pitfalls = [*_mistaken_labels(outline, flow, formulas), *mistaken_values(outline, flow, formulas)]
         similar = misspelt_strings(outline, flow)
         findings = [(span, warning) for span, warning in similar if span in checked and warning.subject not in given]
         misspelt = {warning.subject for _, warning in findings}
         others = impossible_strings(outline, flow, formulas, given)
         findings += [(span, warning) for span, warning in others if warning.subject not in misspelt]
     return _format_findings([*pitfalls, *findings])
+
+
+def assigned_strings(problem: Problem) -> set[str]:
+    """Return the strings that some variable of a model can contain."""
+    if problem.init is None or problem.next is None:
+        return set()
+    from .strings import Flow
+
+    with prepared_interpreter():
+        return set(Flow(Outline(problem, [Behaviour("Next", [problem.init], problem.next)]), _claims(problem)).stored)
+
+
+def _claims(problem: Problem) -> list[ir.Expr]:
+    properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
+    return [formula.expr for formula in (*problem.invariants, *properties)]
+
+
+def _is_string(problem: Problem, node: object) -> TypeGuard[ir.Literal | ir.Call]:
+    """Test for a literal string, or for a constant to which the configuration gives one."""
+    if isinstance(node, ir.Call):
+        return isinstance(problem.resolve(node.target), str)
+    return isinstance(node, ir.Literal) and isinstance(node.value, str)
 
 
 def _mistaken_labels(outline: Outline, flow: Flow, formulas: list[ir.Expr]) -> Iterator[Finding]:
@@ -90,11 +112,16 @@ def _mistaken_labels(outline: Outline, flow: Flow, formulas: list[ir.Expr]) -> I
 
 
 def _strings_of_constants(problem: Problem) -> set[str]:
-    """Return the strings that the configuration gives to constants, or to the definitions that it replaces."""
+    """Return the strings within the sets and expressions of the configuration. A whole value acts as a literal."""
     values = [*problem.constants.values(), *problem.overrides.values()]
-    nodes = nodes_of(problem, *(value.body for value in values if isinstance(value, ir.Definition)))
-    strings = {node.value for node in nodes if isinstance(node, ir.Literal) and isinstance(node.value, str)}
-    return strings | set(re.findall(r'"([^"]*)"', " ".join(problem.assigned.values())))
+    strings = _strings_in(problem, (value.body for value in values if isinstance(value, ir.Definition)))
+    texts = (text for text in problem.assigned.values() if not re.fullmatch(r'"[^"]*"', text))
+    return strings | set(re.findall(r'"([^"]*)"', " ".join(texts)))
+
+
+def _strings_in(problem: Problem, roots: Iterable[ir.Node]) -> set[str]:
+    nodes = nodes_of(problem, *roots)
+    return {node.value for node in nodes if isinstance(node, ir.Literal) and isinstance(node.value, str)}
 
 
 def _format_findings(findings: Iterable[Finding]) -> list[Notice]:

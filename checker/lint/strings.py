@@ -31,7 +31,7 @@ from operator import attrgetter
 
 from ...model.semantics import ir
 from ...model.source import Span
-from ...model.values import show
+from ...model.values import ModelValue, show
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..analysis.reachable import definition_of, reachable
 from .outline import Finding, Outline
@@ -63,6 +63,8 @@ class _Origins:
 
     strings: dict[str, Span] = field(default_factory=dict)
     variables: set[ir.Variable] = field(default_factory=set)
+    configured: dict[str | ModelValue, str] = field(default_factory=dict)
+    """The strings and model values that the configuration gives, each with the name of its constant."""
     is_open: bool = False
     """True if the value can also come from a constant, a file or a computation."""
     is_computed: bool = False
@@ -78,6 +80,7 @@ class Flow:
     """
 
     def __init__(self, outline: Outline, claims: Sequence[ir.Node] = ()) -> None:
+        self._problem = outline.problem
         self._sources: defaultdict[ir.Variable | ir.Local, list[ir.Node]] = defaultdict(list)
         self.steps = set(outline.nodes(*(part for each in outline.behaviours for part in (*each.init, each.next))))
         """The nodes of Init and Next."""
@@ -85,7 +88,9 @@ class Flow:
         bodies = [definition.body for definition in outline.definitions.values()]
         nodes = self.steps | self.claimed | set(outline.nodes(*bodies))
         self._add_local_sources(nodes)
-        initial = set(outline.nodes(*(part for behaviour in outline.behaviours for part in behaviour.init)))
+        # A scenario with an Init of its own shares the properties of the module's other behaviours.
+        behaviours = (*outline.behaviours, *Outline(outline.problem).behaviours)
+        initial = set(outline.nodes(*(part for behaviour in behaviours for part in behaviour.init)))
         own_files = {body.span.source for body in bodies}
         tests = {node for node in self.claimed if isinstance(node, ir.Builtin) and node.span.source in own_files}
         tests -= set(outline.nodes(*(node for node in self.claimed if isinstance(node, ir.Enabled))))
@@ -168,6 +173,13 @@ class Flow:
         `_values` has all others.
         """
         match node:
+            case ir.Call(target=ir.Constant() | ir.Definition() as name) if self._is_configured(name):
+                value = self._problem.resolve(name)
+                origins.configured |= dict.fromkeys(_atoms_of(value), name.name)
+                if isinstance(value, str):
+                    origins.strings.setdefault(value, node.span)
+                origins.is_open = True
+                yield from ((argument, path) for argument in node.args)
             case ir.Literal(value=str(text)):
                 earlier = origins.strings.get(text, node.span)
                 origins.strings[text] = min(node.span, earlier, key=attrgetter("line", "column"))
@@ -198,6 +210,9 @@ class Flow:
                 yield node.args[-1], path
             case _:
                 yield from ((part, path) for part in self._values(node, origins))
+
+    def _is_configured(self, name: ir.Constant | ir.Definition) -> bool:
+        return not isinstance(self._problem.resolve(name), ir.Constant | ir.Definition)
 
     def _values(self, node: ir.Node, origins: _Origins) -> list[ir.Node]:
         """Return the expressions whose values an expression can have or contain.
@@ -243,6 +258,15 @@ class Flow:
         return ir.children(node)
 
 
+def _atoms_of(value: object) -> Iterator[str | ModelValue]:
+    """Yield the strings and model values in a value of a configuration."""
+    if isinstance(value, str | ModelValue):
+        yield value
+    elif isinstance(value, frozenset):
+        for element in value:
+            yield from _atoms_of(element)
+
+
 def is_assertion(node: ir.Node) -> bool:
     return isinstance(node, ir.Builtin) and node.operator.name == "Assert"
 
@@ -284,11 +308,12 @@ def impossible_strings(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]
     """Yield a doubt for each string that `formulas` compare with PlusCal's `pc`, although it is no label.
 
     Yield one too for each string that the flow's claims compare with a part of the state that cannot contain it.
-    `given` has the strings of the constants.
+    `given` has the strings that are no slip wherever they occur.
     """
     algorithms = outline.problem.module.algorithms
     labels = {label for names in algorithms for label in names.labels}
     spelt = {node.value for node in flow.steps - flow.asserted if isinstance(node, ir.Literal)}
+    spelt |= {outline.problem.resolve(node.target) for node in flow.steps if isinstance(node, ir.Call)}
     spelt |= {name for node in flow.steps if isinstance(node, ir.Record | ir.RecordSet) for name, _ in node.fields}
     for node in comparisons(outline, formulas):
         if not algorithms and node not in flow.claimed:
@@ -319,6 +344,33 @@ def impossible_strings(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]
                     compared.strings[text],
                     advice.as_doubt(Doubt.SLIP, "correct the string, or remove the comparison"),
                 )
+
+
+def mistaken_values(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]) -> Iterator[Finding]:
+    """Yield a doubt for each value of the configuration that differs from a compared string only in case or quotes."""
+    problem = outline.problem
+    values = {atom for value in (*problem.constants.values(), *problem.overrides.values()) for atom in _atoms_of(value)}
+    # Following the other side is slow, so select the few strings that can matter first.
+    literals = {node.value for node in outline.nodes(*formulas) if isinstance(node, ir.Literal)}
+    strings = [(text, text.lower()) for text in literals if isinstance(text, str)]
+    suspects = {text for value in values for text, lower in strings if value != text and _spelling(value) == lower}
+    for node in comparisons(outline, formulas) if suspects else ():
+        for written_side, configured_side in (node.args, node.args[::-1]):
+            written = flow.origins(written_side, until_variable=True)
+            if written.variables or suspects.isdisjoint(written.strings):
+                continue
+            other = flow.origins(configured_side)
+            unmatched = written.strings.keys() - other.strings.keys() - other.configured.keys()
+            spellings = {string.lower(): string for string in sorted(unmatched)}
+            for value, name in other.configured.items():
+                string = spellings.get(_spelling(value))
+                if string is not None and value not in written.strings:
+                    text = f"the configuration gives {name} the value {show(value)}, which is not {show(string)}"
+                    yield written.strings[string], Notice(WarningKind.SLIP, text, name, cure=f"write {show(string)}")
+
+
+def _spelling(value: str | ModelValue) -> str:
+    return (value if isinstance(value, str) else value.name).lower()
 
 
 def _needs_a_string(outline: Outline, flow: Flow, comparison: ir.Builtin) -> bool:

@@ -25,6 +25,12 @@ def cut_while_waiting(formula: Formula) -> Iterator[Branch]:
             yield from branches(STOPS_AT_CUT)
 
 
+def waiting(formula: Formula) -> Iterator[Branch] | None:
+    """Return the branches in which a conjunction of `P ~> Q` and `<>Q` waits, or None for any other formula."""
+    conjuncts = formula.parts if isinstance(formula, And) else (formula,)
+    return branches(f.negation(formula)) if all(map(_is_response, conjuncts)) else None
+
+
 def _is_response(formula: Formula) -> bool:
     r"""Test for `<>Q`, or for `P ~> Q` as `[](~P \/ <>Q)`, with state predicates P and Q."""
     if isinstance(formula, Always) and isinstance(formula.body, Or):

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, TextIO
 
 from ...model.diagnostics import excerpt, quantity, terminal_text
+from ...model.warning_kinds import Doubt
 from ..results.check_result import NOTHING_VIOLATED, CheckResult, Counterexample, Fingerprints, Verdict, Violation
 from .checked import checked_lines, decision_lines, failure_lines, hides_names
 from .headlines import HEADLINES, UNNAMED, broken_name, headline, statistics_line
@@ -249,8 +250,11 @@ def _marks(finding: CheckResult | Violation, counterexample: Counterexample) -> 
 
 def coverage_of_verdict(result: CheckResult, model: str, *, is_short: bool) -> Iterator[Text | str]:
     """Say what the verdict covers, and what it does not."""
+    reasons = result.decision.reasons if result.decision else ()
+    doubted = {reason.subject for reason in reasons if reason.doubt is Doubt.UNTESTED}  # the report opens with those
     for name, reason in result.untested:
-        yield Text(f"  not tested: {' '.join(name.split())}, since {reason}", style=UNTESTED_STYLE)
+        if name not in doubted:
+            yield Text(f"  not tested: {' '.join(name.split())}, since {reason}", style=UNTESTED_STYLE)
     if result.checked:
         suite, _, _ = model.rpartition("/")  # a suite's model is named SUITE/ENTRY
         yield from checked_lines(result.checked, suite=suite, is_short=is_short)

@@ -11,6 +11,7 @@ from contextlib import suppress
 from ...model.diagnostics import SpecError
 from ...model.problem import Problem
 from ...model.semantics import ir
+from ...model.source import formula_at
 from ...model.structs import replace
 from ...model.values.steps import TooCostly, step_limit
 from ...model.warning_kinds import Doubt, Notice, WarningKind
@@ -26,6 +27,7 @@ from ..results.check_result import CheckResult, Verdict
 
 PROBE_STEPS = 100_000
 """The evaluation steps after which the search for a first step gives up."""
+COMPARISONS = ("=", "#", "<", ">", r"\leq", r"\geq", r"\subseteq")
 
 
 def doubts_before_search(problem: Problem, *, may_lack_behaviour: bool) -> Iterator[Notice]:
@@ -41,6 +43,20 @@ def doubts_before_search(problem: Problem, *, may_lack_behaviour: bool) -> Itera
         cure = "name an INVARIANT or a PROPERTY in a configuration, or give `--invariant`"
         yield Notice(WarningKind.EMPTY, text, "formulas", cure=cure)
     yield from mistaken_names(problem)
+    yield from _forgotten_primes(problem)
+
+
+def _forgotten_primes(problem: Problem) -> Iterator[Notice]:
+    """Yield a doubt for each action property that compares a part of the state with itself, as `[][x >= x]_x` does."""
+    for formula in problem.action_properties:
+        for node in nodes_of(problem, formula.expr):
+            if not (isinstance(node, ir.Builtin) and node.operator.name in COMPARISONS):
+                continue
+            left, right = node.args
+            is_repeated = left.span != right.span and formula_at(left.span).split() == formula_at(right.span).split()
+            if is_repeated and isinstance(left, ir.Expr) and problem.levels.level_of(left) is ir.Level.STATE:
+                text = f"in {formula.name}, `{node.span.brief()}` compares a value with itself"
+                yield Notice(WarningKind.SLIP, text, formula.name, cure="prime one side").located(node.span)
 
 
 def lacks_behaviour(problem: Problem) -> bool:

@@ -25,6 +25,7 @@ from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violati
 from ..interpreted.untested import FALSE_PREMISE, UNFAIR
 from ..liveness.formula import FALSE, And, Atom, Formula, Literal, Or
 from ..liveness.plan import Obligation, atoms, initial_reason, rests_on_false_premises, untried_premises
+from ..liveness.waiting import cut_while_waiting, waiting
 from ..results.check_result import Violation
 from .doubts import initial_states_until
 from .run import Run
@@ -177,18 +178,17 @@ class TemporalCheck:
         constraints = ", ".join(run.problem.constraint_names)
         if not constraints:
             return
-        from ..liveness.waiting import cut_while_waiting
 
         def is_cut(obligation: Obligation) -> bool:
             with run.program.registers.muted():
                 return any(map(graph.has_behaviour, cut_while_waiting(obligation.formula)))
 
-        waiting = dict.fromkeys(each.name for each in run.obligations() if each.violations and is_cut(each))
-        if waiting:
+        names = dict.fromkeys(each.name for each in run.obligations() if each.violations and is_cut(each))
+        if names:
             # A checkpoint does not record where steps were cut, so all its states count.
             is_resumed = run.checkpointing is not None and run.checkpointing.resume is not None
             cuts = "may have cut a step before the checkpoint, or later," if is_resumed else "cuts a step"
-            text = f"{constraints} {cuts} while {' or '.join(waiting)} is still waiting, so it may hide a livelock"
+            text = f"{constraints} {cuts} while {' or '.join(names)} is still waiting, so it may hide a livelock"
             yield Notice(WarningKind.CUT_FAIRNESS, text, constraints, cure=CUT_CURE)
 
     def _why_untested(self, obligation: Obligation, graph: GraphQueries) -> str | None:
@@ -203,6 +203,10 @@ class TemporalCheck:
             return "its premise is FALSE in each initial state, and without `[]` it is read only there"
         if _holds_in_each_initial_state(self._run.program, initial_reason(obligation.formula)):
             return "each initial state satisfies it already"
+        # Without fairness, a behaviour may stop wherever the property waits.
+        stops = waiting(obligation.formula)
+        if stops is not None and self._is_pure() and not any(map(graph.has_behaviour, stops)):
+            return "it never waits: its right side holds whenever its left side does"
         return None
 
     def _reliable_violations(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:

@@ -12,11 +12,13 @@ import glob
 import io
 import os
 from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from ...model.diagnostics import InputError, SpecError, quantity
+from ...model.problem import Problem
 from ...model.warning_kinds import Notice, WarningKind
 from ..checking import Request, run_check
 from ..control.interface import Interrupted, Limits
@@ -32,6 +34,7 @@ from ..targets.expected_warnings import (
     count_topics,
     topics_table,
 )
+from .evidence import Evidence, evidence_of
 
 COUNTS = ("generated", "distinct", "depth")
 
@@ -61,6 +64,7 @@ class Finding:
     """The labels that the entry's configuration or core accepts."""
     has_finding: bool = False
     """True if the verdict is an expected violation."""
+    evidence: Evidence = field(default_factory=Evidence)
 
 
 def _describe_verdict(result: CatalogModel | CatalogSearch | CheckResult) -> str:
@@ -82,7 +86,8 @@ def _describe_difference(expected: CatalogModel | CatalogSearch, result: CheckRe
 
 def check_model(model: CatalogModel, request: Request, *, records: bool) -> Finding:
     """Check a model, and compare the result with the expected one. Raise SpecError if the check ends in an error."""
-    result = _run_model(model, request)
+    problems: list[Problem] = []
+    result = _run_model(model, request, problems.append)
     report = io.StringIO()
     print_result(report, result, model.name)
     report.writelines(f"{warning}\n" for warning in result.warnings if warning.kind is WarningKind.HIDDEN_BY_REDUCTION)
@@ -104,13 +109,17 @@ def check_model(model: CatalogModel, request: Request, *, records: bool) -> Find
     untested = tuple(name for name, _ in result.untested)
     finding = _compare_warnings(model, result, verdict, records=records)
     return dataclasses.replace(
-        finding, untested=untested, accepted=result.accepted, has_finding=result.verdict not in NOTHING_VIOLATED
+        finding,
+        untested=untested,
+        accepted=result.accepted,
+        has_finding=result.verdict not in NOTHING_VIOLATED,
+        evidence=evidence_of(problems[0], result),
     )
 
 
-def _run_model(model: CatalogModel, request: Request) -> CheckResult:
+def _run_model(model: CatalogModel, request: Request, loaded: Callable[[Problem], None]) -> CheckResult:
     try:
-        result = run_check(model.target(), request)
+        result = run_check(model.target(), request, loaded=loaded)
     except Interrupted as interrupt:
         # A stop must not lose a violation. But it cannot confirm an expected one, whose counts may be partial.
         if not interrupt.result.is_violated or model.verdict is not Verdict.PASS:

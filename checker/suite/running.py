@@ -1,7 +1,7 @@
 """Runs tests, each in a process of its own, and compares their results with the expected ones.
 
-`entry_checks.py` runs an entry and judges its verdict, which gives a `Finding`. `_test` then compares the counts,
-has the warnings weighed, and returns the `Outcome` that the reports show.
+`entry_checks.py` runs an entry and judges its verdict, which gives a `Finding`. `_judge` then compares the counts,
+has the warnings weighed that no other test settles (`evidence.py`), and returns the `Outcome` that the reports show.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...model.diagnostics import InputError, InternalError, SpecError, error_object
 from ...model.exit_codes import REFUTED, SUCCESS
@@ -32,6 +32,7 @@ from ..targets.expected_warnings import UNRECORDABLE
 from ..targets.loading import locate_in_suite
 from .cases import ADOPT_HINT, Case
 from .entry_checks import COUNTS, Finding, check_code, check_model, check_proof, check_traces
+from .evidence import Fact, needed_acceptances
 
 UNDECIDED = "undecided"
 
@@ -56,8 +57,30 @@ Tested = tuple[Outcome, dict[str, Any]]
 """The outcome of a test, and its measured fields. It has none if its verdict is not the expected one."""
 
 
+class _Ended(NamedTuple):
+    finding: Finding
+    seconds: float
+
+
 def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[int, Tested]]:
-    """Yield each test's key and result as soon as it ends."""
+    """Yield each test's key and result as soon as it ends. One whose warnings a later test may settle waits for all."""
+    shown: set[Fact] = set()
+    waiting: dict[int, _Ended] = {}
+    for key, ended in _run_all(cases, options):
+        if isinstance(ended, Outcome):
+            yield key, (ended, {})
+            continue
+        waiting[key] = ended
+        shown |= ended.finding.evidence.shown | needed_acceptances(ended.finding.warnings)
+        for earlier, (finding, _) in list(waiting.items()):
+            if shown.issuperset(finding.evidence.wanted.values()):
+                yield earlier, _judge(cases[earlier], waiting.pop(earlier), shown, options)
+    for key, ended in waiting.items():
+        yield key, _judge(cases[key], ended, shown, options)
+
+
+def _run_all(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[int, _Ended | Outcome]]:
+    """Yield each test's key as soon as it ends, with its finding, or with the outcome of a test that has none."""
     threads = max(1, options.workers // len(cases))
     prepare_forks(case.entry for case in cases.values())
     options = dataclasses.replace(options, shared_modules=_simulated_repeatedly(case.entry for case in cases.values()))
@@ -69,10 +92,10 @@ def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[
             yield key, end.result
         elif isinstance(end, Stopped):
             text = "stopped by --stop-after, without a result"
-            yield key, (Outcome(case.label, "error", "stopped", text, case.place, options.stop_after or 0.0), {})
+            yield key, Outcome(case.label, "error", "stopped", text, case.place, options.stop_after or 0.0)
         else:
             text = "its process ended without a result; it may have run out of memory"
-            yield key, (Outcome(case.label, "error", "error", text, case.place), {})
+            yield key, Outcome(case.label, "error", "error", text, case.place)
 
 
 def _simulated_repeatedly(entries: Iterable[Entry]) -> frozenset[Path]:
@@ -104,7 +127,7 @@ def error_outcome(name: str, error: SpecError, place: tuple[str, int]) -> Outcom
     return Outcome(name, "error", "error", str(error), place, error=error_object(error))
 
 
-def _test(case: Case, options: RunOptions, threads: int) -> Tested:
+def _test(case: Case, options: RunOptions, threads: int) -> _Ended | Outcome:
     """Run one test, in its own process. Any exception becomes its outcome, so that the other tests go on."""
     start = time.monotonic()
     try:
@@ -115,17 +138,21 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
     except SpecError as error:
         if isinstance(case.entry, CatalogModel | CatalogProof):
             locate_in_suite(error, case.entry)
-        return error_outcome(case.label, error, case.place), {}
+        return error_outcome(case.label, error, case.place)
     except (OSError, MemoryError) as error:
-        return error_outcome(case.label, InputError(str(error) or "out of memory"), case.place), {}
+        return error_outcome(case.label, InputError(str(error) or "out of memory"), case.place)
     except Exception as error:
-        return error_outcome(case.label, InternalError(error), case.place), {}
+        return error_outcome(case.label, InternalError(error), case.place)
+    return _Ended(finding, time.monotonic() - start)
 
-    seconds = time.monotonic() - start
+
+def _judge(case: Case, ended: _Ended, shown: set[Fact], options: RunOptions) -> Tested:
+    """Compare the counts of a test, and weigh the warnings that the facts in `shown` do not settle."""
+    finding, seconds = ended
     failure = finding.failure.rstrip() or _changed_counts(case, finding, options)
     decision = decide(
         REFUTED if failure else SUCCESS,
-        finding.warnings,
+        [warning for warning in finding.warnings if finding.evidence.wanted.get(warning) not in shown],
         (*options.accepted, *case.entry.accept, *finding.accepted),
         recorded=finding.recorded,
         is_strict=options.is_strict,

@@ -15,10 +15,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 
 OTHER = "other"
-UNRECORDABLE = (WarningKind.HUNTS_LEFT_OUT, WarningKind.FALLBACK)
-"""These kinds depend on the machine."""
+UNRECORDABLE = (
+    WarningKind.HUNTS_LEFT_OUT,
+    WarningKind.FALLBACK,
+    WarningKind.UNUSED_ACCEPTANCE,
+    WarningKind.UNCHECKED_ALGORITHM,
+)
+"""These kinds depend on the machine or on the other entries, or a record would outlast the text that it excuses."""
 KINDS = tuple(kind.key for kind in WarningKind if kind not in UNRECORDABLE)
-UNREAD = ("switched_off",)
+UNREAD = ("switched_off", WarningKind.UNCHECKED_ALGORITHM.key)
 """The keys that a stored suite may have, and that no warning matches."""
 OF_COPIES = frozenset(kind.key for kind in WarningKind if kind.doubt is Doubt.EDIT)
 """The keys of the warnings that only `check` gives, since the run of a suite compares no copy with its original."""
@@ -93,5 +98,6 @@ def expected_among(warnings: Sequence[Notice], expected: Counter[Topic]) -> tupl
     """Return the expected warnings. If a topic has too many, any of them may be the new one, so none is returned."""
     if not expected:
         return ()  # without compiling the patterns
+    warnings = [warning for warning in warnings if warning.kind not in UNRECORDABLE]
     covered = {topic for topic, count in count_topics(warnings, expected).items() if count <= expected[topic]}
     return tuple(warning for warning in warnings if _topic_of(warning, expected) in covered)

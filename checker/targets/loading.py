@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...model.build import build_problem
-from ...model.config import ModelConfig, read_config, read_constants
+from ...model.config import read_config, read_constants
 from ...model.diagnostics import SemanticError, SpecError, UnknownName
 from ...model.files import is_file, read_source
 from ...model.gc_pause import gc_paused
@@ -15,7 +15,6 @@ from ...model.source import Source
 from ...model.structs import replace
 from ...model.warning_kinds import Notice, WarningKind
 from ..control.interface import Simulation
-from ..control.notices import warn
 from .acceptance import labels_of
 from .catalog import NO_SETTINGS, CatalogModel, CatalogProof, Suite, Target, specs_folder
 from .installed import describe_entry, substituting
@@ -238,13 +237,22 @@ def configuration(target: Target, module: ResolvedModule) -> Source:
 
 def _build_with_settings(target: Target, module: ResolvedModule, text: Source) -> Problem:
     """Build the problem of a target that has settings, or no configuration file. `text` is its `configuration`."""
-    from .settings import add_checks, default_configuration, default_notice, option_name, with_true_places
+    from .settings import (
+        add_checks,
+        default_configuration,
+        default_notice,
+        option_name,
+        require_quotes,
+        with_true_places,
+    )
 
     settings = target.settings
     has_file = is_file(target.config)
     original = read_source(target.config) if has_file else default_configuration(DEFAULT, module)
     config = with_true_places(text, original, settings, module)
-    _check_quotes(target, module, config, original)
+    if settings.constants:
+        entry = target.model or target.proof
+        require_quotes(settings.constants, entry.settings.constants if entry else (), config, original, module)
 
     cinit = None if settings.cinit is None else option_name("--cinit", settings.cinit)
     problem = build_problem(module, config, cinit=cinit, action_invariants=settings.action_invariants)
@@ -252,24 +260,3 @@ def _build_with_settings(target: Target, module: ResolvedModule, text: Source) -
     if not (has_file or settings.invariants or settings.properties):
         problem.warnings.append(default_notice(target, config))
     return problem
-
-
-def _check_quotes(target: Target, module: ResolvedModule, config: ModelConfig, original: Source) -> None:
-    """Look for a setting like `Mode = fast`, which makes a model value where the string "fast" may be meant.
-
-    That is an error in a suite's entry, and a warning on the command line.
-    """
-    from .settings import constant_options, lost_quotes, require_quotes
-
-    constants = target.settings.constants
-    entry = target.model or target.proof
-    of_entry = []
-    if entry is not None:
-        of_entry = [text for text in entry.settings.constants if text in constants]
-        require_quotes(constant_options(of_entry, module), config, read_config(original), module)
-
-    of_command_line = [text for text in constants if text not in of_entry]
-    if of_command_line:
-        for warning in lost_quotes(constant_options(of_command_line, module), read_config(original), module):
-            config.warnings.append(warning)
-            warn(warning)  # also in the commands that print no warnings of the configuration

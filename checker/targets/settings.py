@@ -191,53 +191,44 @@ def constant_options(texts: Sequence[str], module: ResolvedModule) -> list[Model
     return [read_constants(Source("--constant", text)) for text in _assignments(texts, module).values()]
 
 
-def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: ResolvedModule) -> Iterator[Notice]:
-    """Warn of each new model value that replaces a string, or is spelled like one. A shell removes double quotes.
+def require_quotes(
+    texts: Sequence[str], of_entry: Sequence[str], config: ModelConfig, original: Source, module: ResolvedModule
+) -> None:
+    """Refuse a new model value that replaces a string, or is spelled like one.
 
-    For example, `--constant Mode="fast"` arrives as `Mode=fast`. `options` has one parsed `--constant` each, and
-    `written` is the configuration file.
+    A shell, TOML and Python each remove the quotes of `Mode="fast"`. `texts` are the assignments that have changed the
+    configuration `original` into `config`, and `of_entry` those that a suite's entry has given.
     """
+    written = read_config(original)
     before = written.value_texts()
     declared = {*written.model_values, *module.constants}
-    for option in options:
+    for option in constant_options(texts, module):
         for name, text in option.value_texts().items():
             new = [value for value in option.model_values if value not in declared and value != name]
             # New names in a set are what `--symmetry auto` advises. They can clash only with strings of the model.
             if '"' in before.get(name, "") and not text.startswith("{"):
                 reason = f"the configuration has strings for {name}"
             else:
-                new = [value for value in new if _has_string(value, module, written)]
+                new = [value for value in new if _has_string(value, module, written, config)]
                 reason = "the model has a string of that name"
-            if new:
-                alternatives = "|".join(map(re.escape, new))
-                quoted = re.sub(rf'(?<!")\b({alternatives})\b(?!")', r'"\1"', text)
-                yield Notice(
-                    WarningKind.CONFIGURATION,
-                    f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
-                    f"for a string, write --constant '{name}={quoted}'",
-                )
+            if not new:
+                continue
+            quoted = re.sub(rf'(?<!")\b({"|".join(map(re.escape, new))})\b(?!")', r'"\1"', text)
+            outer = "TOML" if option.source.text in of_entry else "the shell or of Python"
+            raise ConfigError(
+                f"`{new[0]}` is a new model value, which equals no string, but {reason}",
+                option.source.place(0),
+                hint=f"a string needs quotes inside those of {outer}, as in '{quoted}'. "
+                "For a model value, choose another name, or list it in the configuration",
+            )
 
 
-def require_quotes(
-    options: Sequence[ModelConfig], config: ModelConfig, written: ModelConfig, module: ResolvedModule
-) -> None:
-    """Refuse an entry's new model value that is spelled like a string: `Mode = "fast"` has only TOML's quotes."""
-    declared = {*written.model_values, *module.constants}
-    for option in options:
-        for value in option.model_values:
-            if value not in {*declared, *option.value_texts()} and _has_string(value, module, config):
-                raise ConfigError(
-                    f'`{value}` is a new model value, which does not equal the string "{value}" of the model',
-                    option.source.place(0),
-                    hint=f"""a string needs quotes inside those of TOML, as in '"{value}"'; or rename the value""",
-                )
-
-
-def _has_string(name: str, module: ResolvedModule, config: ModelConfig) -> bool:
+def _has_string(name: str, module: ResolvedModule, *configs: ModelConfig) -> bool:
     """Test whether the model has the string `name`. The texts are searched first, but may have it in a comment."""
-    if any(f'"{name}"' in text for text in config.value_texts().values()):
+    if any(f'"{name}"' in text for config in configs for text in config.value_texts().values()):
         return True
-    is_quoted = any(f'"{name}"' in source.text for source in module.sources)
+    is_label = any(name in algorithm.labels for algorithm in module.algorithms)
+    is_quoted = not is_label and any(f'"{name}"' in source.text for source in module.sources)
     return is_quoted and any(name in strings_in(definition.body) for definition in module.definitions.values())
 
 

@@ -15,7 +15,7 @@ from __future__ import annotations
 from ..diagnostics import ConfigError, ErrorTag, ParseError, did_you_mean
 from ..semantics.operators import CANONICAL_SYMBOLS
 from ..syntax.words import KEYWORDS as RESERVED_WORDS
-from ..warning_kinds import Notice, WarningKind
+from ..warning_kinds import Doubt, Notice, WarningKind
 from .literals import LiteralParser
 from .statements import KEYWORDS, Assignment, ConfigName, Expression, ModelConfig, Replacement
 from .tokens import NO_COMMAS, Cursor
@@ -153,7 +153,9 @@ class Constants:
                         WarningKind.CONFIGURATION,
                         "in a configuration a backslash is an ordinary character: "
                         f"this string has {len(token.text) - 2} characters",
-                    ).located(token.span)
+                    )
+                    .located(token.span)
+                    .as_doubt(Doubt.SLIP, "define the string in a module", token.text[1:-1])
                 )
 
     def _parse_name(self) -> ConfigName:

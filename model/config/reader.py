@@ -113,11 +113,8 @@ class _Reader:
         elif keyword.text in IGNORED_STATEMENTS:
             name = self._parse_one_name(keyword)
             reason = IGNORED_STATEMENTS[keyword.text]
-            self._config.warnings.append(
-                Notice(WarningKind.CONFIGURATION, f"{keyword.text} {name.name} is ignored: {reason}").located(
-                    keyword.span
-                )
-            )
+            warning = Notice(WarningKind.CONFIGURATION, f"{keyword.text} {name.name} is ignored: {reason}")
+            self._config.warnings.append(warning.located(keyword.span))
         elif keyword.text == "CHECK_DEADLOCK":
             self._parse_check_deadlock(keyword)
         else:

@@ -12,6 +12,7 @@ has those that Comitia generates.
 from __future__ import annotations
 
 import re
+import zlib
 from collections.abc import Callable, Sequence
 from pathlib import PurePath
 from typing import Any
@@ -91,6 +92,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
         return Translated(module)
 
     present = [unit for unit in host.units if unit.span.line in lines]  # the translation that is in the file
+    label = _label(source, header, site)
     has_variables = any(isinstance(unit, tree.Variables) for unit in host.units)
     try:
         options = read_options(source)
@@ -102,7 +104,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
         if prefers_algorithm or not (present or has_variables):
             raise
         text = f"the PlusCal algorithm has an error, so only the TLA+ in the file is checked: {error.message}"
-        return Translated(module, warnings=(_unchecked(error.span or source.place(header.start()), text),))
+        return Translated(module, warnings=(_unchecked(error.span or source.place(header.start()), text, label),))
 
     if present:
         identical = _match_units(present, units)
@@ -111,14 +113,14 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
             notes = unstated_options(source, header, options, present, differing)
             # Without the options that the file does not state, a new translation would mean something else.
             is_stale = not notes and is_outdated(source, translation)
-            warnings = (_difference_warning(present, units, differing, notes, is_stale=is_stale),)
+            warnings = (_difference_warning(present, units, differing, notes, label, is_stale=is_stale),)
         else:
             warnings = tuple(dict.fromkeys(translation.warnings))
         changed = replace(host, units=tuple(identical.get(unit, unit) for unit in host.units))
         return Translated(_replace_module(module, host, changed), warnings=warnings, names=translation.names(lines))
 
     if has_variables:
-        warning = _unmarked_warning(source, host, translation, units, prefers_algorithm=prefers_algorithm)
+        warning = _unmarked_warning(source, host, translation, units, label, prefers_algorithm=prefers_algorithm)
         if warning is not None:
             return Translated(module, warnings=(warning,))
 
@@ -131,7 +133,13 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
 
 
 def _unmarked_warning(
-    source: Source, host: tree.Module, translation: Translation, ours: tuple[tree.Unit, ...], *, prefers_algorithm: bool
+    source: Source,
+    host: tree.Module,
+    translation: Translation,
+    ours: tuple[tree.Unit, ...],
+    label: str,
+    *,
+    prefers_algorithm: bool,
 ) -> tuple[Span, Notice] | None:
     """Return a warning if the module has a translation without markers, which is checked instead of the algorithm."""
     declared = {name for unit in host.units for name in declared_names(unit)}
@@ -145,14 +153,24 @@ def _unmarked_warning(
         return None
     if marker_error is not None:
         text = f"{marker_error.message}, so only the TLA+ in the file is checked, and not the PlusCal algorithm"
-        return _unchecked(marker_error.span or translation.algorithm.span, text)
+        return _unchecked(marker_error.span or translation.algorithm.span, text, label)
     text = f"the PlusCal algorithm is not checked, because the module itself declares `{min(clashes)}`"
-    return _unchecked(translation.algorithm.span, text)
+    return _unchecked(translation.algorithm.span, text, label)
 
 
-def _unchecked(span: Span, text: str, kind: WarningKind = WarningKind.UNCHECKED_ALGORITHM) -> tuple[Span, Notice]:
-    """Return a warning that the algorithm is not checked. Its subject is the module of the file."""
-    return span, Notice(kind, text, PurePath(span.source.name).stem)
+def _label(source: Source, header: re.Match[str], site: Site) -> str:
+    """Return the module's name and a checksum of its algorithm, so that an acceptance ends when that changes."""
+    end = site.start if site.start > header.start() else len(source.text)
+    lines = source.text[header.start() : end].splitlines()
+    algorithm = "\n".join(line.rstrip() for line in lines if not re.search(BEGIN, line)).encode(errors="surrogatepass")
+    return f"{PurePath(source.name).stem} {zlib.crc32(algorithm):08x}"
+
+
+def _unchecked(
+    span: Span, text: str, label: str, kind: WarningKind = WarningKind.UNCHECKED_ALGORITHM
+) -> tuple[Span, Notice]:
+    """Return a warning that the algorithm is not checked."""
+    return span, Notice(kind, text, label)
 
 
 def _module_text(source: Source, module: tree.Module, site: Site, translation: Translation) -> str:
@@ -222,7 +240,13 @@ def _differing_names(
 
 
 def _difference_warning(
-    present: list[tree.Unit], ours: tuple[tree.Unit, ...], names: list[str], notes: list[str], *, is_stale: bool
+    present: list[tree.Unit],
+    ours: tuple[tree.Unit, ...],
+    names: list[str],
+    notes: list[str],
+    label: str,
+    *,
+    is_stale: bool,
 ) -> tuple[Span, Notice]:
     shown = ", ".join(f"`{name}`" for name in names[:SHOWN_NAMES])
     if len(names) > SHOWN_NAMES:
@@ -233,7 +257,7 @@ def _difference_warning(
         "`comitia translate` updates it, and `--retranslate` checks the algorithm instead"
     )
     kind = WarningKind.STALE_TRANSLATION if is_stale else WarningKind.UNCHECKED_ALGORITHM
-    return _unchecked(span, ". Note that ".join([text, *notes]), kind)
+    return _unchecked(span, ". Note that ".join([text, *notes]), label, kind)
 
 
 def unstated_options(

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from ..source import Span
 from ..structs import Struct, field
-from ..warning_kinds import Notice, WarningKind
+from ..warning_kinds import Doubt, Notice, WarningKind
 from . import ir
 from .resolver import Elaboration, Resolver, clash
 from .state import State
@@ -89,11 +89,14 @@ class Site(Struct, frozen=False):
 def duplicate_warning(text: str, used: Symbol, ignored: Symbol) -> Notice:
     """Return the warning about two symbols of one name.
 
-    It is a doubt if a bundled protocol displaces the user's definition, as it can after gaining a name in an upgrade.
+    It is a doubt if a definition displaces another with a different text, as a bundled one may after an upgrade.
     """
-    if isinstance(used, Defined) and isinstance(ignored, Defined) and _is_bundled(used) and not _is_bundled(ignored):
-        cure = "rename your definition, or edit a copy of the protocol to change the bundled one"
-        return Notice(WarningKind.SLIP, text, used.name, cure=cure)
+    if isinstance(used, Defined) and isinstance(ignored, Defined):
+        if _is_bundled(used) and not _is_bundled(ignored):
+            cure = "rename your definition, or edit a copy of the protocol to change the bundled one"
+            return Notice(WarningKind.SLIP, text, used.name, cure=cure)
+        if not (used.unit and ignored.unit) or used.unit.span.text.split() != ignored.unit.span.text.split():
+            return Notice(WarningKind.NAMING, text).as_doubt(Doubt.SLIP, "rename or delete one of them", used.name)
     return Notice(WarningKind.NAMING, text)
 
 

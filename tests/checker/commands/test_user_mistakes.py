@@ -40,7 +40,7 @@ def run(command):
         ("check A.tla --invariant x#2 --invariant x#20 --continue --max-states 9", 12, "stopped before the end"),
         ("sweep A.tla --constant N=3 --property x<2", 3, "checked in initial states only"),
         ("sweep A.tla --constant N=3..1", 2, "is empty"),
-        ("sweep A.tla --constant N=1,2 --constant N=3", 0, "given more than once"),
+        ("sweep A.tla --constant N=1,2 --constant N=3", 2, "given more than once"),
     ],
 )
 def test_the_mistake_is_reported(command, code, text):

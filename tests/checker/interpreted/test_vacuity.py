@@ -126,7 +126,6 @@ def test_coverage_and_why_do_not_change_the_warnings(tmp_path: Path) -> None:
         ("Tried", []),
         ("Beyond", ["in Beyond, the left side of `=>` was never TRUE: `x > 10` (Vacuous.tla:19:11)"]),
         ("Within", ['in Within, the left side of `=>` was never TRUE: `m.kind = "b"` (Vacuous.tla:20:31)']),
-        ("Switched", []),
         ("Bounded", ["the invariant Bounded depends on no variable"]),
         ("Half", ["in the invariant Half, `Limit > 0` (Vacuous.tla:23:9) depends on no variable"]),
         ("TypeOK Same", ["the invariants TypeOK and Same are identical"]),

@@ -59,8 +59,9 @@ def test_a_pass_lists_what_it_checked():
 
 
 @pytest.mark.parametrize("command", ["check", "sweep", "kills", "eval 1 --spec"])
-def test_lost_quotes_get_a_warning(command):
-    assert LOOSE in run(f"{command} Gate.tla --constant Mode=loose").stderr
+def test_lost_quotes_are_an_error(command):
+    result = run(f"{command} Gate.tla --constant Mode=loose")
+    assert result.exit_code and """as in '"loose"'""" in result.stderr
 
 
 def test_only_suspicious_model_values_get_a_warning():
@@ -205,4 +206,4 @@ def test_the_repl_names_the_constraint_that_excludes_an_action():
 def test_new_names_may_replace_a_set_of_strings():
     Path("Gate.cfg").write_text(CONFIG.replace("{a, b}", '{"a", "b"}') + "INVARIANT Alone")
     assert run("check Gate.tla --constant People={p1,p2} --symmetry auto").stderr == ""
-    assert """'People={"a",p2}'""" in run("check Gate.tla --constant People={a,p2}").stderr
+    assert """'{"a",p2}'""" in run("check Gate.tla --constant People={a,p2}").stderr

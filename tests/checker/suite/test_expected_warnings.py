@@ -88,7 +88,7 @@ def test_each_kind_matches_its_warning(tmp_path: Path) -> None:
         ("false_premise", "Premise"),
         ("constant", "Fixed"),
         ("implied_by_types", "Weak"),
-        ("unchecked_algorithm", "Vacuous"),
+        ("unchecked_algorithm", "the PlusCal algorithm is not checked, because the module itself declares `Init`"),
         ("confined", "Bound"),
         ("outside_constraint", "Partly"),
     }

@@ -1,6 +1,7 @@
 """Tests `comitia test` and `comitia new`. Above all, a suite must not pass if something was not run or not compared."""
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -453,10 +454,11 @@ def test_a_model_is_inconclusive_if_its_algorithm_is_not_checked(old: str, new: 
     Path("mine/C.cfg").write_text("SPECIFICATION Spec")
     assert run("translate", str(path)).exit_code == 0 and run_suite(MODEL).exit_code == 0
     path.write_text(path.read_text().replace(old, new))
-    result, line = run_suite(MODEL, "--record"), 'accept = ["slip C"]'
-    assert result.exit_code == 3 and line in result.stdout and "warnings" not in Path("mine/models.toml").read_text()
-    for acceptance in (line, "warnings.unchecked_algorithm = ['C']"):
-        assert run_suite(MODEL + acceptance, "--strict").exit_code == 0
+    result = run_suite(MODEL, "--record")
+    assert result.exit_code == 3 and "warnings" not in Path("mine/models.toml").read_text()
+    (line,) = re.findall(r'accept = \["slip C \w+"]', result.stdout)
+    assert run_suite(MODEL + line, "--strict").exit_code == 0
+    assert run_suite(MODEL + "warnings.unchecked_algorithm = ['C']").exit_code == 3
 
 
 def test_a_file_among_the_runs_is_not_skipped_silently() -> None:

@@ -38,7 +38,7 @@ def test_each_source_of_acceptance_counts_and_none_excuses_a_failure(finding, en
     found = Finding("pass", warnings=(DOUBT,), measured={"distinct": 1}, **finding)
     monkeypatch.setattr(running, "_run", lambda *_: found)
     case = Case(SimpleNamespace(**{"KIND": "model", "name": "m", "accept": ()} | entry), ("models.toml", 1))
-    outcome, measured = running._test(case, replace(OPTIONS, **options), 1)
+    outcome, measured = running._judge(case, running._test(case, OPTIONS, 1), set(), replace(OPTIONS, **options))
     assert (outcome.status, outcome.verdict) == expected
     assert measured == ({} if found.failure else found.measured)
 

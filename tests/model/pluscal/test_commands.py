@@ -88,7 +88,7 @@ def test_an_outdated_translation_does_not_pass(run, edit):
 def test_a_difference_that_an_option_of_the_translator_explains_is_a_doubt(run):
     run("translate", text=LOCK)
     code, output = run("check", edit=("fair process", "process"))
-    assert code == 3 and "inconclusive (slip Lock)" in output
+    assert code == 3 and "inconclusive (slip Lock c786472e)" in output
     assert run("check", "--retranslate")[0] == 13
 
 
