@@ -166,8 +166,8 @@ class HostLoop(VirtualLoop):
     def note_forgotten_tasks(self) -> None:
         """Record the exceptions of the tasks that nobody has awaited."""
         for task in self._failed_tasks:
-            if task._log_traceback:
-                self._note_unhandled(task._exception, self.describe(task._exception))
+            if task._log_traceback and (error := task.exception()) is not None:
+                self._note_unhandled(error, self.describe(error))
 
     def note_call_error(self, process: Program, function: str, error: BaseException) -> None:
         """Fail the run for an exception of the test's `function`, unless it is a refusal or a fault explains it."""
