@@ -52,6 +52,7 @@ from .top_level import runs_code
 IMPORT_PREFIX = "import "
 """Begins the entry of a name that is imported from a library."""
 TOP_LEVEL_ENTRY = "the top-level statements"
+_COMITIA, _, _ = __name__.partition(".")
 NO_ENTRY = ""
 """The name under which a top-level statement is followed. Its digest goes to another entry, with its position."""
 
@@ -209,7 +210,9 @@ class TextSearch(MethodSearch):
         unused = self._earlier_modules - self.modules
 
         def counts(module: object) -> bool:
-            return self._is_own(module) and module not in unused
+            # In an editable installation, Comitia's other packages look like the program's own.
+            package, _, _ = str(variables_of(module).get("__name__")).partition(".")
+            return self._is_own(module) and package != _COMITIA and module not in unused
 
         imports = (statements_in_order(root, sys.modules.get, counts) for root in self._loaded_modules())
         statements = [located for located in dict.fromkeys(chain(*imports)) if self._is_counted(*located)]

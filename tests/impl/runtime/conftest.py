@@ -9,6 +9,6 @@ def without_top_level_code_of_tests(monkeypatch):
     from comitia.impl.runtime.classes import text, top_level
 
     def runs_code(statement, module):
-        return ".test_" not in f".{module.__name__}" and top_level.runs_code(statement, module)
+        return not module.__name__.startswith("tests.") and top_level.runs_code(statement, module)
 
     monkeypatch.setattr(text, "runs_code", runs_code)

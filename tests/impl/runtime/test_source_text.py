@@ -205,6 +205,7 @@ def test_a_top_level_statement_that_runs_code_counts_whatever_it_changes(tmp_pat
 
 def test_a_top_level_statement_that_only_binds_names_does_not_count(tmp_path, monkeypatch):
     top = """
+import comitia.impl.raft
 LIMIT: typing.Final[int] = 3
 Table = dict[str, typing.Optional[int]]
 def helper(a: list[int] = None): print(a)
