@@ -10,7 +10,7 @@ from unittest import mock
 
 from comitia.checker.hosts.virtual.loop import Process
 from comitia.impl.runtime import NotLeader, OutcomeUnknown, connect_async, version
-from comitia.impl.runtime.classes import code
+from comitia.impl.runtime.classes import code, history
 from comitia.impl.runtime.classes.history import History
 from comitia.impl.runtime.classes.saved_states import version_in
 from comitia.impl.runtime.classes.service import Service
@@ -76,7 +76,7 @@ class ClassDeployment(Deployment):
 
     async def launch(self, release: Release) -> None:
         # All programs come from one source text.
-        code.build_of = code.text_of = lambda kind, *_methods: {"": str(kind.BUILD)}
+        code.build_of = code.text_of = history.released_text_of = lambda kind, *_methods: {"": str(kind.BUILD)}
         for host in self.hosts.values():
             host.program = Program()
             host.start()

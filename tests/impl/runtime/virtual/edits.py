@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from comitia.checker.hosts.virtual.loop import Process
 from comitia.impl.runtime import NotLeader, OutcomeUnknown, command, connect_async, query
-from comitia.impl.runtime.classes import code
+from comitia.impl.runtime.classes import code, history
 from comitia.impl.runtime.errors import WrongCode
 
 from .deployment import CLIENTS, Deployment
@@ -55,7 +55,7 @@ class EditedDeployment(Deployment):
 
     async def launch(self, release: Release) -> None:
         # All programs come from one source file.
-        code.build_of = code.text_of = lambda kind, *_methods: {"pay": kind.TEXT}
+        code.build_of = code.text_of = history.released_text_of = lambda kind, *_methods: {"pay": kind.TEXT}
         for host in self.hosts.values():
             host.program = Text()
             host.may_refuse = True
