@@ -226,6 +226,7 @@ def test_the_plugin_fails_every_test_that_records_a_broken_run(pytester: pytest.
 def test_a_constant_that_prints_is_evaluated_once(enter) -> None:
     enter("print", {"steps.ndjson": "".join(f'{{"n": {n}}}\n' for n in range(1, 9))})
     arguments = ["check", "Replay.tla", "--engine", "interpreted", "--accept", "empty formulas"]
+    arguments += ["--accept", "left_out log"]
     result = CliRunner().invoke(main, arguments, env={"TRACE": None})
     assert result.exit_code == 0 and result.output.count('"default"') == 1
 
