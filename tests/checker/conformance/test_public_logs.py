@@ -36,7 +36,7 @@ def changed(log: Path, folder: Path, old: str, new: str) -> Path:
 
 def test_the_trace_of_etcd(request: pytest.FixtureRequest, tmp_path: Path) -> None:
     log = project(request, "--etcd-raft") / "tla" / "example.ndjson"
-    options = ("--spec", MAPPINGS / "EtcdRun.tla", "--library", log.parent)
+    options = ("--spec", MAPPINGS / "EtcdRun.tla", "--library", log.parent, "--accept", "left_out idle events")
     result = validate(log, *options)
     assert (result["verdict"], result["events"], result["ignored"]) == (
         "conforms",

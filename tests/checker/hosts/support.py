@@ -40,7 +40,7 @@ async def main():
 if __name__ == "__main__":
     asyncio.run(main())
 """
-MAPPING = 'unobserved = ["last"]\n[log]\nnode = "node"\n[events]\nAnnounce = "Announce"\n'
+MAPPING = 'unobserved = ["last"]\nnode_is = "*"\n[log]\nnode = "node"\n[events]\nAnnounce = "Announce"\n'
 SPEC = """---- MODULE Count ----
 EXTENDS Naturals
 VARIABLE last
