@@ -46,7 +46,7 @@ NO_STRINGS = (*EQUALITIES, *MEMBERSHIPS, SUBSET, r"\lnot", "=>", "Len", "Cardina
 """The operators whose result contains no string of their operands."""
 ANY_STRING = ("STRING", "ToString", "TLCGet", "TLCGetOrDefault")
 """The operators whose result may contain a string that the module does not spell out."""
-INPUT_MODULES = ("Json", "CSV", "IOUtils")
+INPUT_MODULES = ("Json", "CSV", "CBOR", "IOUtils")
 PC = "pc"
 FINAL_LABELS = ("Done", "Error")
 """The values of `pc` at the end of a process and of a procedure. PlusCal has them even if nothing ends there."""

@@ -179,6 +179,14 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
             fast_path="csv_write_record",
         ),
     },
+    "CBOR": {
+        "ToCBOR": Row("cbor.to_cbor", arity=1),
+        "FromCBOR": Row("cbor.from_cbor", traits=Trait.CREATES_STRING, arity=1),
+        "CBORDeserialize": Row("registers.files.cbor_deserialize", effect=Effect.ONCE, traits=_READS, arity=1),
+        "CBORSerialize": Row(
+            "registers.files.cbor_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
+        ),
+    },
     "IOUtils": {
         "IOEnv": Row("registers.environment", traits=Trait.CREATES_STRING, arity=0),
         "IOExec": Row("registers.files.io_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=1),

@@ -122,7 +122,7 @@ SIGNATURES: dict[Key, Callable[..., Sort]] = {
 
 FAITHFUL_MODULES = frozenset({"SequencesExt", "FiniteSetsExt", "Functions", "BagsExt"})
 """The native operators of these modules differ from their bundled definitions only where those use CHOOSE."""
-SOURCES_OF_VALUES = frozenset({("TLC", "Any"), ("TLCExt", "TLCModelValue")})
+SOURCES_OF_VALUES = frozenset({("TLC", "Any"), ("TLCExt", "TLCModelValue"), ("CBOR", "FromCBOR")})
 MESSAGE_POSITIONS = {"Assert": 1, "Print": 0, "PrintT": 0}
 ASSERTIONS = frozenset({"Assert", "AssertEq"})
 PARTIAL = ASSERTIONS | {"Head", "Tail", "SubSeq", "%", r"\div"}

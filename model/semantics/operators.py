@@ -99,6 +99,7 @@ FALLBACK: dict[str, list[Operator]] = {
         },
     ),
     "CSV": _rows("CSV", {1: "CSVRecords", 3: "CSVWrite CSVRead", 4: "CSVWriteRecord"}),
+    "CBOR": _rows("CBOR", {1: "ToCBOR FromCBOR CBORDeserialize", 2: "CBORSerialize"}),
     "IOUtils": _rows(
         "IOUtils",
         {
@@ -149,6 +150,7 @@ EXPORTS: dict[str, tuple[str, ...]] = {
     "RealTime": ("Naturals", "Integers", "Reals", "RealTime"),
     "Json": ("Json",),
     "CSV": ("CSV",),
+    "CBOR": ("CBOR",),
     "IOUtils": ("IOUtils",),
     "TLAPS": ("TLAPS",),
     "FiniteSetTheorems": ("FiniteSets", "Sequences"),

@@ -30,6 +30,7 @@ def _points() -> Type:
 
 _NATIVES: Final[dict[tuple[str, str], Callable[[], Type]]] = {
     **{("Bitwise", name): lambda: INT for name in ("&", "|", "^^", "Not", "shiftR")},
+    **{("CBOR", name): lambda: AnyType(Reason("it is CBOR")) for name in ("ToCBOR", "FromCBOR", "CBORDeserialize")},
     ("CSV", "CSVRead"): lambda: FROM_A_FILE,
     ("Combinatorics", "choose"): lambda: INT,
     ("TransitiveClosure", "Warshall"): lambda: AnyType(Reason("it is a transitive closure")),

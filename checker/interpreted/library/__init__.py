@@ -9,7 +9,7 @@ That table is `checker/operators/table.py`. A function takes the operator's argu
 - `limited` wraps a long loop, so that a limit on evaluation steps can end it.
 
   pure operators    bags, functions, graphs, numbers, pictures, sequences, sets, tlc
-  input and output  files, json_text, streams, journal
+  input and output  files, cbor, json_text, streams, journal
   the run's state   registers, progress, schedule
 
 Arithmetic and the basic operators of Sequences are in `../runtime.py`.

@@ -1,4 +1,4 @@
-"""The Json, CSV and IOUtils modules: file I/O and external programs.
+"""The Json, CSV, CBOR and IOUtils modules: file I/O and external programs.
 
 As in TLC, paths are relative to the working directory. An input file that is not found there is also looked up next to
 the root module. Output files have TLC's format. Unlike TLC, Comitia runs external programs only if COMITIA_IOEXEC is
@@ -165,6 +165,10 @@ class Files:
     def write(self, operator: str, path: Value, text: str, mode: str = "w", encoding: str = "utf-8") -> Value:
         return self.write_all(operator, _text(operator, path), [text], mode, encoding)
 
+    def write_bytes(self, operator: str, path: Value, data: bytes) -> Value:
+        # Latin-1 maps each byte to one character, so the bytes pass unchanged through the code for text.
+        return self.write(operator, path, data.decode("latin-1"), encoding="latin-1")
+
     def write_all(self, operator: str, name: str, texts: Sequence[str], mode: str, encoding: str = "utf-8") -> Value:
         """Write several texts in turn. Unless they are appended, only the last one remains in a regular file."""
         _require_effects(f"write the file {name}")
@@ -266,6 +270,23 @@ class Files:
     def csv_records(self, path: Value) -> Value:
         return len(self.lines("CSVRecords", path)) if self._has_csv("CSVRecords", path) else 0
 
+    # --- CBOR ---------------------------------------------------------------------------------------------------------
+
+    def cbor_serialize(self, path: Value, value: Value) -> Value:
+        from . import cbor
+
+        return self.write_bytes("CBORSerialize", path, cbor.encode(value))
+
+    @_reading
+    def cbor_deserialize(self, path: Value) -> Value:
+        from . import cbor
+
+        name = _text("CBORDeserialize", path)
+        try:
+            return cbor.decode(self.input(name).read_bytes(), name)
+        except OSError as error:
+            raise _failed("CBORDeserialize", name, error) from error
+
     # --- IOUtils ------------------------------------------------------------------------------------------------------
 
     def io_serialize(self, value: Value, path: Value, compress: Value) -> Value:
@@ -274,9 +295,7 @@ class Files:
         from . import streams
 
         data = streams.encode(value)
-        data = gzip.compress(data, mtime=0) if compress is TRUE else data
-        # Latin-1 maps each byte to one character, so the bytes pass unchanged through the code for text.
-        return self.write("IOSerialize", path, data.decode("latin-1"), encoding="latin-1")
+        return self.write_bytes("IOSerialize", path, gzip.compress(data, mtime=0) if compress is TRUE else data)
 
     @_reading
     def io_deserialize(self, path: Value, compressed: Value) -> Value:

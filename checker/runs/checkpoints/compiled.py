@@ -50,6 +50,7 @@ READING_OPERATORS = {
     ("Json", "JsonDeserialize"),
     ("Json", "ndJsonDeserialize"),
     ("CSV", "CSVRead"),
+    ("CBOR", "CBORDeserialize"),
     ("IOUtils", "IODeserialize"),
     ("IOUtils", "Deserialize"),
 }

@@ -55,7 +55,7 @@ def hide_arguments(problem: Problem) -> int:
         if isinstance(target, ir.Definition) and not is_shipped(target):
             pending.append(target.body)
         elif (isinstance(node, ir.Call) and isinstance(target, ir.Definition)) or (
-            isinstance(node, ir.Builtin) and node.operator.module in ("Json", "CSV", "IOUtils")
+            isinstance(node, ir.Builtin) and node.operator.module in ("Json", "CSV", "CBOR", "IOUtils")
         ):
             index = ir.VariableRef(node.span, problem.module.variables[0])
             args = [

@@ -11,7 +11,7 @@ UNKNOWN = {
     *(("TLCExt", "ToTrace"), ("TLCExt", "TLCGetOrDefault"), ("TLCExt", "TLCGetAndSet")),
     ("Randomization", "TestRandomSetOfSubsets"),
 }
-UNKNOWN_MODULES = {"Reals", "RealTime", "Json", "CSV", "IOUtils", "TLAPS", "_Possible"}
+UNKNOWN_MODULES = {"Reals", "RealTime", "Json", "CSV", "CBOR", "IOUtils", "TLAPS", "_Possible"}
 """Modules whose operators have no type rule: they read external data, depend on the run, or are never evaluated."""
 
 
