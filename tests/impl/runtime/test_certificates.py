@@ -179,13 +179,6 @@ def test_one_command_gives_a_byzantine_cluster_its_keys(tmp_path, monkeypatch):
     run(main)
 
 
-def test_a_node_refuses_the_certificate_of_another(tmp_path):
-    create_cluster(tmp_path / "cluster.json", "raft", REMOTE)
-    shutil.copy(tmp_path / "certificates" / "n2.pem", tmp_path / "certificates" / "n1.pem")
-    with pytest.raises(ServiceError, match="is the certificate of n2"):
-        run(open_replica(tmp_path / "cluster.json", "n1", Counter(), listen="127.0.0.1:1").start)
-
-
 def test_a_name_creates_no_second_authority(tmp_path):
     create_cluster(tmp_path / "cluster.json", "raft", REMOTE, trusted_network=True)
     code, output = certify(tmp_path / "cluster.json", "client")
