@@ -9,6 +9,7 @@ import sys
 import tempfile
 from collections import Counter
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 
 from ..impl.runtime.upgrades.comparison import OTHER_WIRE_PROTOCOLS, RELEASES, compare
@@ -30,6 +31,10 @@ def _load_release(name: str, folder: Path) -> Release:
     return load_previous(folder, RELEASES[name]) or sys.exit(f"the history of this repository lacks {RELEASES[name]}")
 
 
+def _folder_format(release: Release) -> int:
+    return import_module(f"{release.runtime.__name__}.storage.disk").FORMAT
+
+
 def main() -> int:
     """Run the seeds that the results file lacks, and print a summary. Return 1 if any seed has a finding."""
     options = _parse()
@@ -38,7 +43,10 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
         release = _load_release(options.release, Path(folder, "release"))
         candidate = _load_release(options.candidate, Path(folder, "candidate")) if options.candidate else load()
-        plans = {str(seed): generate_plan(options.release, seed) for seed in options.seeds or seeds_of(options)}
+        # A release refuses a later format of folders. With --candidate, that is one of the findings to reproduce.
+        may_go_back = bool(options.candidate) or _folder_format(release) == _folder_format(candidate)
+        seeds = options.seeds or seeds_of(options)
+        plans = {str(seed): generate_plan(options.release, seed, may_go_back=may_go_back) for seed in seeds}
         if options.release in OTHER_WIRE_PROTOCOLS and not options.candidate:
             plans = {seed: all_at_once(plan) for seed, plan in plans.items()}
         cases = {seed: partial(compare, plans[seed], release, candidate, is_verbose=options.verbose) for seed in plans}

@@ -43,7 +43,7 @@ class Plan:
     last_edit: str
 
 
-def generate_plan(release: str, seed: int) -> Plan:
+def generate_plan(release: str, seed: int, *, may_go_back: bool) -> Plan:
     """Return a plan that begins with `release`, and upgrades all members and the client in some order."""
     name = f"{release} {seed}"
     draw = Random(name)
@@ -70,7 +70,7 @@ def generate_plan(release: str, seed: int) -> Plan:
         if habit == "local value":
             # The release refuses to replay it.
             steps = [step._replace(members=dict.fromkeys(step.members, False)) for step in steps]
-    if draw.random() < 0.3:
+    if draw.random() < 0.3 and may_go_back:
         steps = _with_way_back(steps, members)
     # Clusters of later releases refuse a rolling edit.
     if draw.random() < 0.3 and release in ("0.4.0", "0.5.0"):

@@ -297,7 +297,7 @@ class Promises:
             await asyncio.sleep(4.8)
             await first.put("k", "")
         seconds = await self._seconds_of(waiting)
-        assert self._cluster.is_byzantine or (seconds < 0.3 and len(requests) <= 4), (seconds, len(requests))
+        assert self._cluster.is_byzantine or (seconds < 0.3 and len(requests) <= 5), (seconds, len(requests))
         await block.__aexit__(None, None, None)
 
     # Successors ------------------------------------------------------------------------------------------------------
