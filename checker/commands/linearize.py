@@ -189,7 +189,7 @@ def _check_history(checker: HistoryChecker, path: Path, *, draws: bool, is_quiet
     outcome = Outcome(str(path), status, result.verdict, str(result), place, result.seconds, advice)
     page = history_data(checker, history, result) if draws else {}
     code = exit_codes.SUCCESS if decision.verdict else decision.exit_code
-    return _Checked(code, result.data(), outcome, page, (*result.warnings, *decision.accepted))
+    return _Checked(code, result.data(), outcome, page, (*result.notices, *decision.accepted))
 
 
 def _report_error(path: Path, error: SpecError) -> _Checked:

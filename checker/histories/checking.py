@@ -105,7 +105,7 @@ class HistoryChecker:
             verdict=LINEARIZABLE,
             operations=counts,
             ignored=dict(history.ignored),
-            warnings=(*history.warnings, *unused_for_histories(self.rules.mapping)),
+            notices=(*history.warnings, *unused_for_histories(self.rules.mapping)),
             steps=0,
             seconds=0.0,
             order=history.order,
@@ -114,7 +114,7 @@ class HistoryChecker:
             result = self._search(history, result)
             if result:
                 doubts = (*self._unanswered_reads(history), *self._order_doubts(history, result))
-                result = replace(result, warnings=(*result.warnings, *doubts))
+                result = replace(result, notices=(*result.notices, *doubts))
         result = self._decided(result)
         return replace(result, seconds=round(time.perf_counter() - started, 6))
 
@@ -152,18 +152,18 @@ class HistoryChecker:
         """Yield a doubt if a pass rests on an order that is not stated, or on calls of one client that overlap."""
         if history.order is None:
             yield UNSTATED
-        if history.strict is not None and not (strict := self._search(history.strict, replace(result, warnings=()))):
+        if history.strict is not None and not (strict := self._search(history.strict, replace(result, notices=()))):
             place = "" if strict.operation is None else f" (line {strict.operation['end_line']})"
             text = f"if each client's calls keep their order where their times are equal, it is {strict.verdict}{place}"
             cure = "Log finer times. If all clients append to this file, add `--order lines`."
             yield Notice(WarningKind.ORDER, text, "time", cure=cure)
 
     def _decided(self, result: HistoryResult) -> HistoryResult:
-        decision = decide(EXIT_CODES[result.verdict], result.warnings, self.accepted, is_strict=self._is_strict)
+        decision = decide(EXIT_CODES[result.verdict], result.notices, self.accepted, is_strict=self._is_strict)
         return replace(
             result,
             verdict=decision.verdict or result.verdict,
-            warnings=(*decision.reasons, *decision.advice),
+            notices=(*decision.reasons, *decision.advice),
             decision=decision,
             explanation=tuple(map(printable, decision.explanation(self.acceptance))),
         )
@@ -173,7 +173,7 @@ class HistoryChecker:
         accepted = {key for key, is_linearizable in by_zones.items() if is_linearizable}
         rest = replace(history, operations=_without_repeated_forms(history, accepted))
         effects = Effects(self._module, self.rules, rest, self._constants)
-        result = replace(result, warnings=(*result.warnings, *effects.warnings))
+        result = replace(result, notices=(*result.notices, *effects.warnings))
         if self.rules.is_independent:
             _require_keys(history)
 
@@ -323,7 +323,7 @@ class HistoryChecker:
         return replace(
             result,
             verdict=NOT_LINEARIZABLE,
-            warnings=(*result.warnings, *(Notice(WarningKind.ON_FAILURE, hint) for hint in hints)),
+            notices=(*result.notices, *(Notice(WarningKind.ON_FAILURE, hint) for hint in hints)),
             operation=operation_data(stuck, history, self.rules),
             states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
             part=tuple(operation_data(pairs[index][0], history, self.rules) for index in sorted(part.calls)),

@@ -41,7 +41,7 @@ class HistoryResult:
     verdict: Literal["linearizable", "not linearizable", "inconclusive", "warnings"]
     operations: dict[str, int]
     ignored: dict[str, int]
-    warnings: tuple[Notice, ...]
+    notices: tuple[Notice, ...]
     steps: int
     seconds: float
     operation: dict[str, Any] | None = None
@@ -60,6 +60,10 @@ class HistoryResult:
     """The order that is stated, as in `History`."""
 
     @property
+    def warnings(self) -> tuple[str, ...]:
+        return tuple(map(str, self.notices))
+
+    @property
     def exit_code(self) -> int:
         return self.decision.exit_code
 
@@ -71,8 +75,8 @@ class HistoryResult:
     def data(self) -> dict[str, Any]:
         """Return the result as JSON data."""
         names = [one.name for one in fields(self) if not one.kw_only]
-        data = {name: getattr(self, name) for name in names}
-        return data | {"warnings": tuple(map(str, self.warnings))} | self.decision.data()
+        names[names.index("notices")] = "warnings"
+        return {name: getattr(self, name) for name in names} | self.decision.data()
 
     @property
     def report(self) -> str:
