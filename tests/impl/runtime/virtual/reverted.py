@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import msgspec
 from comitia.impl.runtime.bundler import Bundler
 from comitia.impl.runtime.classes.history import History
 from comitia.impl.runtime.classes.records import Records
@@ -25,7 +26,7 @@ def _trust_the_node_list() -> None:
 
     def forget_origin(self, notebook, origin, **options) -> None:
         read_notes(self, notebook, origin, **options)
-        self.origin = origin
+        self.origin = msgspec.structs.replace(origin, founders={}) if options["is_joining"] else origin
 
     Metadata.__init__ = forget_origin
     Origin.difference = lambda _self, _other: None
