@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from .config import Assignment, ModelConfig, Replacement
 from .config_names import has_value_true
 from .problem import Problem
-from .semantics.ir import Expr, Level
+from .semantics.ir import Expr
 from .semantics.names import structure_key
 from .values import ModelValue, model_value
 from .warning_kinds import Doubt, Notice, WarningKind
@@ -38,12 +38,11 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
     """Warn about a PROPERTY that is TRUE, is only a state predicate, or only repeats the specification's fairness."""
     all_parts = [*problem.invariants, *problem.action_properties, *problem.temporal_properties]
     for name in config.properties:
-        definition = problem.module.definitions.get(name.name)
         parts = [part for part in all_parts if part.span is name.span]
         if has_value_true(problem, name):
             constant = Notice(WarningKind.CONSTANT, f"the property {name.name} depends on no variable", name.name)
             yield constant.as_doubt(Doubt.UNTESTED, "check its definition, or remove it from the configuration")
-        elif definition is not None and problem.levels.definition_level(definition) == Level.STATE:
+        elif not parts and any(part.span is name.span for part in problem.initial_properties):
             yield Notice(
                 WarningKind.SLIP,
                 f"the property {name.name} is checked in initial states only; "

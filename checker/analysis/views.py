@@ -25,12 +25,12 @@ def is_view_proved(program: AnalysedProblem) -> bool:
     """Test whether the VIEW of a model merges only states that behave alike."""
     problem = program.problem
     assert problem.view is not None and problem.next is not None
-    kept = _whole_variables(problem, problem.view.expr)
-    if len(kept) == len(problem.module.variables):
+    if not omits_variables(problem):
         return True
     # An operator such as `Trace` may read an omitted variable without naming it.
     if any(literal_key(use.node) != "level" for use in deciding_uses(program, searched(problem))):
         return False
+    kept = _whole_variables(problem, problem.view.expr)
     omitted = _Omitted(program, {variable.index for variable in problem.module.variables if variable not in kept})
     properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
     formulas = (*problem.invariants, *properties, *problem.constraints, *problem.action_constraints)
@@ -41,6 +41,11 @@ def is_view_proved(program: AnalysedProblem) -> bool:
     except _IsRead:
         return False
     return True
+
+
+def omits_variables(problem: Problem) -> bool:
+    assert problem.view is not None
+    return len(_whole_variables(problem, problem.view.expr)) < len(problem.module.variables)
 
 
 def _whole_variables(problem: Problem, node: ir.Node) -> set[ir.Variable]:

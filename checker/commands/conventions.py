@@ -192,9 +192,13 @@ class Command(click.Command):
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Turn an added `--spec X` into the first positional argument. The option stays, but click drops its value."""
         targets: list[str] = []
+        chosen: dict[str, str] = {}
         for name, value in self._option_values(ctx, args):
             if name == "--spec" and self._adds_spec:
                 targets.append(value)
+            # Click would keep the last value, and the model of the first would pass unchecked.
+            elif name in ("--config", "--mapping", "--spec") and chosen.setdefault(name, value) != value:
+                raise click.UsageError(f"{name} is given more than once", ctx)
         return super().parse_args(ctx, [*targets, *args])
 
     def _option_values(self, ctx: click.Context, args: list[str]) -> Iterator[tuple[str, str]]:

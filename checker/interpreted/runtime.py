@@ -16,6 +16,7 @@ Generated code sees every public name of this module, including the imported one
 from __future__ import annotations
 
 import itertools
+import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import product as combinations  # noqa: F401
 from types import CellType, FunctionType
@@ -295,6 +296,8 @@ def _outside_domain(function: Value, argument: Value) -> NoReturn:
 
     fields = function[0].keys_in_order
     if type(argument) is str and fields and all(type(field) is str for field in fields):
+        if os.environ and os.environ.keys() <= set(fields):  # this is IOEnv, whose other values may be secrets
+            raise EvaluationError(f"the environment has no variable `{argument}`")
         named = [f"`{field}`" for field in fields[:SHOWN_FIELDS]]
         if len(fields) > SHOWN_FIELDS:
             named.append("…")

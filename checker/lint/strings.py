@@ -38,6 +38,7 @@ from .outline import Finding, Outline
 
 MAX_FIELD_DEPTH = 2
 """Longer paths are cut. This ends the walk for an assignment such as `x' = x.next`."""
+SIMILAR = 0.7
 EQUALITIES = ("=", "#")
 MEMBERSHIPS = (r"\in", r"\notin")
 SUBSET = r"\subseteq"
@@ -347,13 +348,15 @@ def impossible_strings(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]
 
 
 def mistaken_values(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]) -> Iterator[Finding]:
-    """Yield a doubt for each value of the configuration that differs from a compared string only in case or quotes."""
+    """Yield a doubt for each value of the configuration that only resembles a string with which it is compared."""
     problem = outline.problem
     values = {atom for value in (*problem.constants.values(), *problem.overrides.values()) for atom in _atoms_of(value)}
     # Following the other side is slow, so select the few strings that can matter first.
     literals = {node.value for node in outline.nodes(*formulas) if isinstance(node, ir.Literal)}
-    strings = [(text, text.lower()) for text in literals if isinstance(text, str)]
-    suspects = {text for value in values for text, lower in strings if value != text and _spelling(value) == lower}
+    strings = [text for text in literals if isinstance(text, str)]
+    # A string that the module spells out anywhere, as in an ASSUME, is meant.
+    values -= set(problem.module.strings)
+    suspects = {text for value in values for text in _resembled(value, strings)}
     for node in comparisons(outline, formulas) if suspects else ():
         for written_side, configured_side in (node.args, node.args[::-1]):
             written = flow.origins(written_side, until_variable=True)
@@ -361,16 +364,19 @@ def mistaken_values(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]) -
                 continue
             other = flow.origins(configured_side)
             unmatched = written.strings.keys() - other.strings.keys() - other.configured.keys()
-            spellings = {string.lower(): string for string in sorted(unmatched)}
-            for value, name in other.configured.items():
-                string = spellings.get(_spelling(value))
-                if string is not None and value not in written.strings:
+            for value in values & other.configured.keys():
+                name = other.configured[value]
+                for string in _resembled(value, sorted(unmatched))[:1]:
                     text = f"the configuration gives {name} the value {show(value)}, which is not {show(string)}"
-                    yield written.strings[string], Notice(WarningKind.SLIP, text, name, cure=f"write {show(string)}")
+                    cure = f"write {show(string)}, or list the values of {name} in an ASSUME"
+                    yield written.strings[string], Notice(WarningKind.SLIP, text, name, cure=cure)
 
 
-def _spelling(value: str | ModelValue) -> str:
-    return (value if isinstance(value, str) else value.name).lower()
+def _resembled(value: str | ModelValue, strings: Sequence[str]) -> list[str]:
+    """Return the strings that a string resembles, or that a model value spells without quotes."""
+    if isinstance(value, ModelValue):
+        return [string for string in strings if string.lower() == value.name.lower()]
+    return [string for string in strings if difflib.get_close_matches(value.lower(), [string.lower()], cutoff=SIMILAR)]
 
 
 def _needs_a_string(outline: Outline, flow: Flow, comparison: ir.Builtin) -> bool:
@@ -416,7 +422,7 @@ def _unassigned(outline: Outline, flow: Flow) -> Iterator[Finding]:
         for text in compared.strings.keys() - flow.stored.keys() - state.strings.keys():
             # Beside the similar string, as in `state \in {"locked", "blocked"}`, it is just unused.
             spellings = {string.lower(): string for string in sorted(state.strings.keys() - compared.strings.keys())}
-            near = difflib.get_close_matches(text.lower(), spellings, n=1, cutoff=0.7)
+            near = difflib.get_close_matches(text.lower(), spellings, n=1, cutoff=SIMILAR)
             # PlusCal compares pc with "Done" even if the algorithm never ends.
             is_generated = text == "Done" and any(variable.name == PC for variable in state.variables)
             # An open value may hold any string, so it gets a warning only if it is known to hold a similar one.

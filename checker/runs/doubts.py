@@ -13,10 +13,11 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.source import formula_at
 from ...model.structs import replace
+from ...model.values import model_value
 from ...model.values.steps import TooCostly, step_limit
 from ...model.warning_kinds import Doubt, Notice, WarningKind
-from ..analysis.reachable import definition_of, nodes_of, searched
-from ..analysis.repeatable import deciding_uses
+from ..analysis.reachable import definition_of, evaluated, nodes_of, searched
+from ..analysis.repeatable import effect_uses
 from ..interpreted.action_warnings import NO_STEP_CURE
 from ..interpreted.borrowing import uncounted
 from ..interpreted.failures import prepared_interpreter
@@ -44,6 +45,32 @@ def doubts_before_search(problem: Problem, *, may_lack_behaviour: bool) -> Itera
         yield Notice(WarningKind.EMPTY, text, "formulas", cure=cure)
     yield from mistaken_names(problem)
     yield from _forgotten_primes(problem)
+    yield from _unused_overrides(problem)
+
+
+def _unused_overrides(problem: Problem) -> Iterator[Notice]:
+    """Yield a doubt for each definition that the configuration replaces, although the check never evaluates it."""
+    stand_ins = set(problem.module.stand_ins.values())  # a bound such as `Nat <- 0..9` is only a precaution
+    # A specification or a temporal property is taken apart, so its name is not among the nodes.
+    replaced = [key for key in problem.overrides if key not in stand_ins and key.level is not ir.Level.TEMPORAL]
+    if not replaced:
+        return
+    nodes = set(nodes_of(problem, *evaluated(problem), *(each.expr for each in (*problem.watches, *problem.goals))))
+    targets = {node.target for node in nodes if isinstance(node, ir.Call | ir.OperatorRef)}
+
+    def is_used(key: ir.Definition) -> bool:
+        value = problem.resolve(key)
+        if isinstance(value, ir.Definition):
+            return key in targets or not nodes.isdisjoint(ir.conjoined(value.body))
+        return key in targets or value == model_value(key.name)  # `Nil = Nil` only declares a model value
+
+    # Each INSTANCE has a copy of a definition, and one line replaces them all.
+    used = {key.name.rpartition("!")[2] for key in replaced if is_used(key)}
+    for name in dict.fromkeys(key.name.rpartition("!")[2] for key in replaced):
+        if name not in used:
+            text = f"the configuration replaces {name}, but the model never uses that definition"
+            cure = f"delete the line, or name the module whose own definition is used, as in `{name} <- [M] Other`"
+            yield Notice(WarningKind.SLIP, text, name, cure=cure)
 
 
 def _forgotten_primes(problem: Problem) -> Iterator[Notice]:
@@ -85,7 +112,7 @@ def _has_formula(problem: Problem) -> bool:
 
 def random_draws(program: Program) -> Iterator[Notice]:
     """Yield a doubt for each operator with which a search that is meant to be complete may draw a random value."""
-    uses = {use.name: use for use in deciding_uses(program, searched(program.problem)) if "Random" in use.name}
+    uses = {use.name: use for use in effect_uses(program, searched(program.problem)) if "Random" in use.name}
     for name, use in uses.items():
         text = f"{name} at {use.node.span.place} tries only the values that it has drawn, as in TLC"
         yield Notice(WarningKind.LEFT_OUT, text, name, cure="write \\E to try all, or use `--simulate`")

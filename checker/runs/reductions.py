@@ -5,7 +5,7 @@ model is searched again without each reduction that is not proved. If that *seco
 doubt remains. An acceptance excuses this doubt, but never the search. A symmetry that can hide only evaluation errors
 is searched for them, but leaves no doubt.
 
-The proof of a symmetry does not cover an evaluation error that depends on the order of a set. A small sample of the
+Neither proof covers evaluation errors, in another order of a set or in an omitted variable. A small sample of the
 unreduced model looks for those (`interpreted/unreduced.py`).
 """
 
@@ -20,7 +20,7 @@ from ...model.values.limits import ValueTooLarge
 from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.reachable import searched
 from ..analysis.repeatable import deciding_uses, literal_key, unrepeatable_uses
-from ..analysis.views import is_view_proved
+from ..analysis.views import is_view_proved, omits_variables
 from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..control.interface import PROVED, TRUST, Interrupted, Limits, Options
 from ..interpreted.action_warnings import IDLE
@@ -94,10 +94,11 @@ def _unproved_reductions(run: Run) -> dict[str, str]:
 
 
 def _reads_statistics(program: Program) -> bool:
-    """Test whether a checked formula depends on the counts of the search. The VIEW is then part of its meaning."""
-    problem = program.problem
-    formulas = *problem.invariants, *problem.initial_properties, *problem.action_properties
-    uses = deciding_uses(program, (formula.expr for formula in (*formulas, *problem.temporal_properties)))
+    """Test whether a temporal property depends on the counts of the search. The VIEW is then part of its meaning.
+
+    An invariant does not count. It usually just limits the search, and must not excuse the VIEW for the others.
+    """
+    uses = deciding_uses(program, (formula.expr for formula in program.problem.temporal_properties))
     return any(use.name == "TLCGet" and literal_key(use.node) in STATISTICS for use in uses)
 
 
@@ -160,8 +161,15 @@ def _refuted(run: Run, passed: CheckResult, second: CheckResult) -> CheckResult:
     return replace(second, warnings=()).with_reports_of(first)
 
 
+def has_proved_reduction(run: Run) -> bool:
+    """Test whether a proof alone vouches for the states that the search has merged."""
+    if run.symmetry.is_proved and run.options.symmetry != TRUST:
+        return True
+    return run.problem.view is not None and omits_variables(run.problem) and is_view_proved(run.program)
+
+
 def order_dependent_failure(searching: Program, engine: str) -> CheckResult | None:
-    """Return the error or violation in a sample of a model without its proved symmetry, if there is one."""
+    """Return the error or violation in a sample of a model without its proved reductions, if there is one."""
     if not _is_repeatable(searching):
         return None
     # If the model reads TLCGet("level"), a walk would reach states at other levels than a breadth-first search does.

@@ -343,10 +343,10 @@ class Run(OpenModel):
         result = replace(self.search.explore(limits), symmetry=self._symmetry_use())
         if result.verdict is not Verdict.PASS:
             return result
-        if self.options.seeks_doubts and self.symmetry.is_proved and self.options.symmetry != TRUST:
-            from .reductions import order_dependent_failure
+        if self.options.seeks_doubts and (self.symmetry.is_proved or self.problem.view is not None):
+            from .reductions import has_proved_reduction, order_dependent_failure
 
-            if (hidden := order_dependent_failure(self.program, self.search.name)) is not None:
+            if has_proved_reduction(self) and (hidden := order_dependent_failure(self.program, self.search.name)):
                 self.hunted.record(lambda: hidden)
         if self.hunted.refutes():
             # The search has missed a violation, so its warnings about what never happens are unreliable. Drop them.

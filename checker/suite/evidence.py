@@ -10,6 +10,7 @@ import os
 from collections.abc import Iterable
 
 from ...model.problem import Problem
+from ...model.semantics import ir
 from ...model.structs import Struct, field
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..lint import assigned_strings
@@ -55,9 +56,10 @@ def _needed(label: str) -> Fact:
 
 def _tested(problem: Problem, name: str) -> Fact:
     """Name a property by the module that defines it, since each entry may have a root module of its own."""
-    definition = problem.module.definitions.get(name)
-    source = definition.span.source if definition and definition.span else problem.module.sources[0]
-    return Doubt.UNTESTED, name, os.path.realpath(source.name)
+    definition = problem.resolve(problem.module.definitions.get(name))
+    if isinstance(definition, ir.Definition) and definition.span is not None:
+        return Doubt.UNTESTED, definition.name, os.path.realpath(definition.span.source.name)
+    return Doubt.UNTESTED, name, os.path.realpath(problem.module.sources[0].name)
 
 
 def _tested_properties(result: CheckResult) -> set[str]:

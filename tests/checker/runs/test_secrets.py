@@ -81,3 +81,15 @@ def test_the_cache_is_private(tmp_path, monkeypatch):
     named.chmod(0o777)
     monkeypatch.setenv(caching.CACHE_VARIABLE, str(named))
     assert caching.writable_cache_folder() == named and named.stat().st_mode & 0o777 == 0o777
+
+
+@pytest.mark.parametrize("size", [None, "200"])
+def test_no_report_shows_the_environment(counter, monkeypatch, size):
+    counter(COMPUTED)
+    module = Path("Counter.tla")
+    module.write_text(module.read_text().replace("Fits == x < 100", 'Env == IOEnv  Fits == x < 3 \\/ Env.SIZE = "1"'))
+    monkeypatch.setenv("AAA_TOKEN", SECRET)
+    monkeypatch.setenv("SIZE", size) if size else monkeypatch.delenv("SIZE")
+    result = run("check", "Counter.tla", "--json", "r.json", "--html", "r.html", "--junit", "r.xml")
+    assert ("Fits is violated" if size else "no variable `SIZE`") in result.output
+    assert leaks(".") == [] and "_TOKEN" not in result.output + Path("r.json").read_text()

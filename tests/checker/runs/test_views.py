@@ -21,6 +21,7 @@ Next == \E n \in Node : Enter(n) \/ Leave(n)
 Spec == Init /\ [][Next]_vars /\ WF_vars(Next)
 Alone == Cardinality(inside) <= 1
 Short == Len(log) < 3
+Modest == TLCGet("distinct") < 1000
 Leaves == inside # {} ~> inside = {}
 View == <<inside>>
 Symmetry == Permutations(Node)
@@ -78,6 +79,14 @@ def test_a_view_that_omits_what_a_step_reads_is_searched_again(check, step):
 def test_fairness_and_constraints_count_as_reading(check, monkeypatch, config):
     monkeypatch.setattr(reductions, "MOST_STATES", 4)
     assert check(APPEND, config).doubts == ("reduction View",)
+
+
+def test_an_invariant_on_the_counts_does_not_excuse_the_view(check):
+    assert check(APPEND, "INVARIANT Short Modest").doubts == ("reduction View",)
+
+
+def test_a_sample_finds_an_error_in_an_omitted_variable(check):
+    assert check("log' = IF Len(log) < 2 THEN Append(log, n) ELSE <<log[3]>>").verdict == "error"
 
 
 def test_an_acceptance_excuses_the_doubt_but_not_the_search(check):

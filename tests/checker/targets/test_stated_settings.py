@@ -11,7 +11,7 @@ from ...support import run
 pytestmark = pytest.mark.pinned
 
 MODULE = r"""---- MODULE M ----
-EXTENDS Naturals, TLC
+EXTENDS Naturals, Randomization, TLC
 CONSTANTS Mode, Faults, Busy
 VARIABLES used, state
 vars == <<used, state>>
@@ -33,6 +33,10 @@ Working == used > 0 \/ state # Busy
 Resting == used = 0 \/ state # "paused"
 Lemma == TypeOK /\ state # "gone"
 Grows == [][used >= used]_used
+Few == 0..9
+Some == RandomSubset(1, 0..1)
+Drawn == used \in Some /\ state = "idle"
+THEOREM Initially == Spec => Fits
 Settles == used = 2 ~> used > 0
 ====
 """
@@ -66,6 +70,14 @@ def check(**options):
         ("", {"Mode": "burst"}, "slip Mode"),
         ("", {"Mode": '"Burst"'}, "slip Mode"),
         ("", {"Mode": "calm"}, None),
+        ("", {"Mode": '"brust"'}, "slip Mode"),
+        ("", {"Faults": '{"dupp"}'}, "slip Faults"),
+        ("Lossy = TRUE", {}, "slip Lossy"),
+        ("Draw <- Paused", {}, "slip Draw"),
+        ("Init <- Paused", {}, None),
+        ("Fits <- TypeOK", {}, None),
+        ("First = First Nat <- Few", {}, None),
+        ("PROPERTY Initially", {}, "slip Initially"),
         ("", {"Faults": "{dup}"}, "slip Faults"),
         ("", {"Faults": '{"loss"}'}, None),
         ("", {"Mode": r'"a\\b"'}, r"slip a\\b"),
@@ -106,6 +118,16 @@ def test_a_constant_may_be_given_once(command):
 def test_a_complete_search_that_draws_is_inconclusive(options):
     configure(behaviour="INIT Init NEXT Draw")
     assert check(**options).doubts == ("left_out RandomElement",)
+
+
+def test_a_draw_in_a_constant_counts_too():
+    configure(behaviour="INIT Drawn NEXT Next")
+    assert check().doubts == ("left_out RandomSubset",)
+
+
+def test_a_second_configuration_is_refused():
+    refused = run("check", "M.tla", "--config", "A.cfg", "--config", "B.cfg")
+    assert refused.exit_code == 2 and "--config is given more than once" in refused.output
 
 
 def test_a_draw_that_only_simulations_make_is_no_doubt():
@@ -180,9 +202,11 @@ def test_an_entry_that_omits_a_property_or_has_another_one_settles_nothing():
     configure("INVARIANT Strict", name="Off.cfg")
     configure(name="On.cfg")
     Path("N.tla").write_text(MODULE.replace("MODULE M", "MODULE N").replace('Mode = "strict" => used <= 1', "used < 3"))
-    suite(OFF, 'name = "on"\nconfig = "On.cfg"', 'name = "other"\nmodule = "N.tla"\nconfig = "Off.cfg"')
+    configure("Strict <- TypeOK INVARIANT Strict", name="Replaced.cfg")
+    replaced = 'name = "replaced"\nconfig = "Replaced.cfg"'
+    suite(OFF, replaced, 'name = "on"\nconfig = "On.cfg"', 'name = "other"\nmodule = "N.tla"\nconfig = "Off.cfg"')
     result = run("test", ".", "--workers", "1")
-    assert result.exit_code == 3 and "1 inconclusive, 2 passed" in result.output
+    assert result.exit_code == 3 and "1 inconclusive, 3 passed" in result.output
 
 
 def test_a_string_that_one_entry_assigns_is_no_slip_in_the_others():
