@@ -16,7 +16,7 @@ from ...model.structs import replace
 from ...model.values import model_value
 from ...model.values.steps import TooCostly, step_limit
 from ...model.warning_kinds import Doubt, Notice, WarningKind
-from ..analysis.reachable import definition_of, evaluated, nodes_of, searched
+from ..analysis.reachable import definition_of, evaluated, nodes_of, reachable, searched
 from ..analysis.repeatable import effect_uses
 from ..interpreted.action_warnings import NO_STEP_CURE
 from ..interpreted.borrowing import uncounted
@@ -28,6 +28,7 @@ from ..results.check_result import CheckResult, Verdict
 
 PROBE_STEPS = 100_000
 """The evaluation steps after which the search for a first step gives up."""
+INFINITE = ("Nat", "Int", "STRING", "Seq")
 COMPARISONS = ("=", "#", "<", ">", r"\leq", r"\geq", r"\subseteq")
 
 
@@ -50,9 +51,9 @@ def doubts_before_search(problem: Problem, *, may_lack_behaviour: bool) -> Itera
 
 def _unused_overrides(problem: Problem) -> Iterator[Notice]:
     """Yield a doubt for each definition that the configuration replaces, although the check never evaluates it."""
-    stand_ins = set(problem.module.stand_ins.values())  # a bound such as `Nat <- 0..9` is only a precaution
     # A specification or a temporal property is taken apart, so its name is not among the nodes.
-    replaced = [key for key in problem.overrides if key not in stand_ins and key.level is not ir.Level.TEMPORAL]
+    replaced = [key for key in problem.overrides if key.level is not ir.Level.TEMPORAL]
+    replaced = [key for key in replaced if not _is_precaution(problem, key)]
     if not replaced:
         return
     nodes = set(nodes_of(problem, *evaluated(problem), *(each.expr for each in (*problem.watches, *problem.goals))))
@@ -71,6 +72,15 @@ def _unused_overrides(problem: Problem) -> Iterator[Notice]:
             text = f"the configuration replaces {name}, but the model never uses that definition"
             cure = f"delete the line, or name the module whose own definition is used, as in `{name} <- [M] Other`"
             yield Notice(WarningKind.SLIP, text, name, cure=cure)
+
+
+def _is_precaution(problem: Problem, replaced: ir.Definition) -> bool:
+    """Test whether a replacement bounds an infinite set. If it misses, enumerating that set is an error."""
+    parts = reachable([replaced.body], ir.children) if replaced.level is ir.Level.CONSTANT else ()
+    called = {replaced, *(part.target for part in parts if isinstance(part, ir.Call))}
+    if not called.isdisjoint(problem.module.stand_ins.values()):  # a built-in set that the configuration replaces
+        return True
+    return any(isinstance(part, ir.Builtin) and part.operator.name in INFINITE for part in parts)
 
 
 def _forgotten_primes(problem: Problem) -> Iterator[Notice]:

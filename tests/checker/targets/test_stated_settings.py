@@ -34,6 +34,7 @@ Resting == used = 0 \/ state # "paused"
 Lemma == TypeOK /\ state # "gone"
 Grows == [][used >= used]_used
 Few == 0..9
+Many == Nat \ {0}
 Some == RandomSubset(1, 0..1)
 Drawn == used \in Some /\ state = "idle"
 THEOREM Initially == Spec => Fits
@@ -76,7 +77,7 @@ def check(**options):
         ("Draw <- Paused", {}, "slip Draw"),
         ("Init <- Paused", {}, None),
         ("Fits <- TypeOK", {}, None),
-        ("First = First Nat <- Few", {}, None),
+        ("First = First Nat <- Few Many <- Few", {}, None),
         ("PROPERTY Initially", {}, "slip Initially"),
         ("", {"Faults": "{dup}"}, "slip Faults"),
         ("", {"Faults": '{"loss"}'}, None),
