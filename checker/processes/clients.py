@@ -504,7 +504,7 @@ def _describe(error: BaseException) -> str:
         message = f"{message[:ERROR_HEAD]} ... {message[-ERROR_TAIL:]}"
     text = f"{type(error).__name__}: {message}".strip().removesuffix(":")
     _, *user_frames = traceback.walk_tb(error.__traceback__)
-    if isinstance(error, OSError | Refused) or not user_frames:
+    if isinstance(error, Refused) or (isinstance(error, OSError) and is_outage(error)) or not user_frames:
         return text
     frame, line = user_frames[0]
     return f"{text} ({Path(frame.f_code.co_filename).name}:{line})"

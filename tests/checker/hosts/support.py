@@ -20,6 +20,8 @@ class Counter:
             self.announce(udp)
         with open("count", "a") as file:
             file.write("x")
+            file.flush()
+            os.fsync(file.fileno())
         if not os.environ.get("EARLY"):
             self.announce(udp)
 

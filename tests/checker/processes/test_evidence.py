@@ -264,7 +264,7 @@ def test_an_old_key_that_only_one_node_has_lost_is_found(set_schedule, monkeypat
 )
 def test_a_pass_that_has_seen_too_little_is_in_doubt(kind, answering, reads, warning):
     strikes = [Strike(Fault(kind, ("n0",), 1), 0, answering=answering), Strike(Fault(kind, ("n1",), 1), 0)]
-    lines = list(warnings_of(STORE, [RunResult(strikes, Counter({("read", "ok"): reads}), [], set())]))
+    lines = list(map(str, warnings_of(STORE, [RunResult(strikes, Counter({("read", "ok"): reads}), [], set())])))
     assert lines == ([f"{warning}, which is too little to show a stale read"] if warning else [])
 
 

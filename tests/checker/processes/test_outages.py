@@ -1,8 +1,12 @@
 """Tests which exceptions stand for a lost connection or a timeout."""
 
 import asyncio
+import errno
 import http.client
+import io
+import socket
 import subprocess
+import urllib.error
 
 import pytest
 from comitia.checker.fault_tests.outages import is_outage
@@ -34,6 +38,15 @@ def raised(statement):
         (raised("{}['peer']"), False),
         (raised("raise AssertionError from timeout"), False),
         (ValueError(), False),
+        (OSError("on purpose"), True),
+        (OSError(errno.EHOSTUNREACH, "no route"), True),
+        (socket.gaierror(-3, "lookup"), True),
+        (urllib.error.URLError("refused"), True),
+        (urllib.error.HTTPError("/", 404, "not found", None, io.BytesIO()), False),
+        (FileNotFoundError(), False),
+        (PermissionError(errno.EACCES, "denied"), False),
+        (OSError(errno.ENOSPC, "full"), False),
+        (io.UnsupportedOperation("not writable"), False),
     ],
     ids=repr,
 )
