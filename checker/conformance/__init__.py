@@ -42,6 +42,7 @@ Other files
   run_search.py      searches the segments of one run, and `result.py` holds the verdict
   spec_lookup.py     finds the module that `--spec` names
   batch.py           validates many runs for the commands and the API; `recorded.py` takes a run that is in memory
+  larger_sets.py     validates a run again with more elements in the sets that were collected from its log
   acceptance.py      explains the doubts about a run, with the lines of a mapping that accept them
   judgement.py       the outcome of a run as plain data, which the processes of `workers.py` send back
   pytest_hooks.py    the pytest plugin, which `pytest_plugin.py` loads

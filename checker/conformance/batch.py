@@ -30,11 +30,12 @@ from ..results.decision import Acceptance, by_argument, decide
 from ..results.escaping import printable
 from . import bundled_validators
 from .acceptance import explanation
-from .binding.configured_checks import with_configured_checks
+from .binding.configured_checks import with_configured_checks, with_configured_formulas
 from .binding.expectations import unobserved
 from .binding.logged_sets import with_logged_sets
 from .early_end import UNJUDGED, has_judged_enough
 from .judgement import Judgement, error_judgement
+from .larger_sets import judge_with_larger_sets
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.foreign import is_foreign, unknown_format
 from .logs.layouts import layout_error
@@ -60,7 +61,7 @@ from .reports.text import (
 )
 from .result import Result, Verdict
 from .spec_lookup import SPECS, find_module, general_target, names_protocol
-from .trace import Event, NoTrace
+from .trace import Event, NoTrace, Trace
 from .validation import HINT_SECONDS, Validator, defines_actions, load_validator
 from .workers import follow_in_processes, validate_all
 
@@ -292,6 +293,7 @@ class Judge:
 
     def _validate(self, path: Path, announce: Callable[[str], None] | None) -> Judgement:
         run, validator = self._open_run(path)
+        first = run.first
         searches: list[Search] = []
         with closing(self.progress(printable(path.name))) as display:
 
@@ -300,15 +302,22 @@ class Judge:
                 if announce is not None:
                     announce(text_report(result).partition("\n")[0])
 
-            result = validator.validate(
-                run,
-                covering=self.covering,
-                announce=announce_refusal,
-                searched=searches.append,
-                progress=display.show,
-                provisional=lambda result: display.dead_end(provisional_report(result)),
-                interrupted=lambda result: self._keep_unfinished(path, result),
-            )
+            def validate(batches: Iterable[Trace]) -> Result:
+                return validator.validate(
+                    batches,
+                    covering=self.covering,
+                    announce=None if first.collected else announce_refusal,  # A larger set may yet match.
+                    searched=searches.append,
+                    progress=display.show,
+                    provisional=lambda result: display.dead_end(provisional_report(result)),
+                    interrupted=lambda result: self._keep_unfinished(path, result),
+                )
+
+            if first.collected:
+                probe = partial(validator.validate, explained=False, progress=display.show)
+                run, result = judge_with_larger_sets(run, first, validator.mapping, validate, probe)
+            else:
+                result = validate(run)
         self._last_search = result, searches[-1]
 
         judgement = self._judgement(path, result)
@@ -329,7 +338,9 @@ class Judge:
             judgement = replace(judgement, page=_page_data(judgement, None, self.diagram))
         self.unfinished.append(judgement)
 
-    def _continue_with_waivers(self, judgement: Judgement, validator: Validator, run: Run, result: Result) -> Judgement:
+    def _continue_with_waivers(
+        self, judgement: Judgement, validator: Validator, run: Iterable[Trace], result: Result
+    ) -> Judgement:
         """Waive each broken rule in turn and replay the run again, until it ends or fails for another reason."""
         texts = [judgement.text]
         # This list is extended in place, which also updates the judgement's JSON data.
@@ -421,7 +432,8 @@ class Judge:
         def load() -> Validator:
             validator = load_validator(module, self.mapping, self.max_steps, self.library)
             validator.hint_seconds = self.hint_seconds
-            mapping = self._with_order(with_configured_checks(validator.module, validator.mapping))
+            mapping = with_configured_formulas(validator.module, validator.mapping)
+            mapping = self._with_order(with_configured_checks(validator.module, mapping))
             mapping = replace(mapping.waiving(self.waivers), overrides=self.constants)
             validator.mapping = with_logged_sets(validator.module, mapping)
             return validator

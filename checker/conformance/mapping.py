@@ -53,6 +53,7 @@ EVENT_FORMS = ("action", "sequence", "any", "stutter")
 PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 """Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
 CHECKS = ("invariants", "properties")
+FORMULAS = ("init", "next", "specification")
 UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "constants_from", "at_end", "unwaivable")
 """Top-level keys that are unlikely to be meant as an entry of a table."""
 SITUATION_NAME = re.compile(r"\w[\w-]*")
@@ -80,7 +81,8 @@ DERIVED_SETTINGS = (
     "waiver_conditions",
     "stops",
     "excuses",
-    "named_checks",
+    "named_formulas",
+    "unapplied",
     "configured",
     "logged_sets",
 )
@@ -230,6 +232,8 @@ class Argument(NamedTuple):
     event: str
     field: str
     may_be_node: bool
+    besides: frozenset[object] = frozenset()
+    """The values that the parameter may take besides those of its set."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -239,8 +243,8 @@ class LoggedSet:
     arguments: tuple[Argument, ...]
     configured: frozenset[object] | None
     """Its elements in the `.cfg` file, as a log would write them."""
-    needs_all_elements: bool
-    """True if a step may depend on elements that no event names, as a quorum does."""
+    reserved: frozenset[object]
+    """The elements of all sets in that file, and its model values."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -257,8 +261,10 @@ class Mapping:
     next: str = "Next"
     specification: str | None = None
     invariants: tuple[str, ...] = ()
-    named_checks: tuple[str, ...] = field(default=(), compare=False)
-    """Those of CHECKS that the mapping or its base has as a key, even with an empty list."""
+    named_formulas: tuple[str, ...] = field(default=(), compare=False)
+    """Those of CHECKS and FORMULAS that the mapping or its base has as a key, even with an empty list."""
+    unapplied: tuple[Notice, ...] = ()
+    """A doubt for each INIT, NEXT or SPECIFICATION of the `.cfg` file that is neither used nor replaced."""
     configured: tuple[str, ...] = ()
     """The invariants and properties that validation has taken from the `.cfg` file instead."""
     logged_sets: dict[str, LoggedSet] = field(default_factory=dict)
@@ -430,7 +436,7 @@ class _Reader:
             next=self._text(data.get("next", "Next"), "next"),
             specification=self._optional_text(data, "specification"),
             invariants=tuple(self._texts(data.get("invariants", []), "invariants")),
-            named_checks=tuple(key for key in CHECKS if key in data),
+            named_formulas=tuple(key for key in (*CHECKS, *FORMULAS) if key in data),
             properties=tuple(self._texts(data.get("properties", []), "properties")),
             unobserved=tuple(self._texts(data.get("unobserved", []), "unobserved")),
             node_is=self._node_is(data["node_is"]) if "node_is" in data else None,

@@ -301,6 +301,12 @@ class Validator:
         refusals = find_refusals(search, self.hint_seconds)
         if result.verdict is Verdict.DOES_NOT_CONFORM and _lacks_silent_steps(search):
             result = replace(result, warnings=(*result.warnings, BUDGETS_USED_UP))
+        if search.findings.frontier:
+            from .diagnosis.field_types import small_model_hints
+
+            hints = dict.fromkeys(small_model_hints(search.subject, search.events[search.findings.refused]))
+            notices = (Notice(WarningKind.ON_FAILURE, hint) for hint in hints)
+            result = replace(result, warnings=(*result.warnings, *notices))
         loop = run_search.first_batch.loop
         if loop and (search.findings.refused or 0) >= loop[-1]:
             # Hints would edit events that are not in the file.

@@ -15,11 +15,12 @@ from typing import Any
 from ....model.config import Assignment, ModelConfig, Replacement, read_config
 from ....model.diagnostics import SpecError, TraceError, did_you_mean
 from ....model.files import is_file, read_source
+from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
+from ....model.source import Source
 from ....model.structs import Struct, field
 from ....model.values import Value, model_value
 from ....model.warning_kinds import Notice, WarningKind
-from ...control.notices import warn
 from ..mapping import Mapping, MappingError
 from ..mapping_base import SUFFIX
 from ..trace import Trace
@@ -70,11 +71,12 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
     if legacy is not None:
         constants.data.update(legacy.constants)
     missing = [constant for constant in module.constants.values() if constant.name not in constants.data]
-    path = config_path(module, mapping) if missing else None
+    wanted = {constant.name for constant in missing} | _chosen_values(module, model_config(module, mapping)[1])
+    path = config_path(module, mapping) if wanted else None
     if path is not None:
-        _add_from_config(constants, path, {constant.name for constant in missing})
+        _add_from_config(constants, path, wanted)
     if mapping.overrides:
-        _override(constants, module, mapping.overrides)
+        _override(constants, module, mapping.overrides, Source("", "") if path is None else read_source(path))
 
     if unset := {constant.name for constant in missing} - constants.configured:
         _inherit(constants, mapping, unset)
@@ -91,6 +93,13 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
                 notes=[("it is declared here", constant.span)],
             )
     return constants
+
+
+def _chosen_values(module: ResolvedModule, config: ModelConfig) -> set[str]:
+    r"""Return the definitions such as `Nil == CHOOSE v : v \notin S`, which have no value but the configuration's."""
+    names = (line.name for line in config.assignments if line.module is None and line.name in module.definitions)
+    bodies = {name: module.definitions[name].body for name in names}
+    return {name for name, body in bodies.items() if isinstance(body, ir.UnboundedQuantifier)}
 
 
 def _check_names(module: ResolvedModule, mapping: Mapping, trace: Trace) -> None:
@@ -142,14 +151,13 @@ def _add_names(config: ModelConfig, other: ModelConfig) -> None:
         setattr(config, key, list(dict.fromkeys([*getattr(config, key), *getattr(other, key)])))
 
 
-def _override(constants: Constants, module: ResolvedModule, texts: tuple[str, ...]) -> None:
-    """Apply the assignments of `--constant`. Raises ConfigError."""
-    from ...targets.settings import constant_options, lost_quotes
+def _override(constants: Constants, module: ResolvedModule, texts: tuple[str, ...], written: Source) -> None:
+    """Apply the assignments of `--constant` to the configuration `written`. Raises ConfigError."""
+    from ...targets.settings import constant_options, require_quotes
 
     options = constant_options(texts, module)
     config = constants.config
-    for warning in lost_quotes(options, config, module):
-        warn(warning)
+    require_quotes(texts, (), config, written, module)
 
     for option in options:
         names = {line.name for line in (*option.assignments, *option.replacements)}
@@ -173,7 +181,7 @@ def model_config(module: ResolvedModule, mapping: Mapping) -> tuple[str, ModelCo
 def unused_replacements(module: ResolvedModule, name: str, config: ModelConfig) -> list[Notice]:
     """Return a warning if the `.cfg` file overrides definitions of the module, because validation ignores that."""
     lines = [*config.assignments, *config.replacements]
-    defined = {*module.definitions, *module.operators}
+    defined = {*module.definitions, *module.operators} - _chosen_values(module, config)
     names = [line.name for line in lines if line.module or line.name in defined]
     if not names:
         return []

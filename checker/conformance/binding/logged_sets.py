@@ -1,13 +1,14 @@
 r"""Finds the constant sets that logged arguments range over, so that the reader of a log can collect their elements.
 
 In `\E c \in Client : Hello(c)`, the field that supplies `c` gives the elements of `Client`. A `.cfg` file usually has
-the set of a small model, so that set stays only if it has every logged value.
+the set of a small model, so that set stays only if it has every logged value. `larger_sets.py` tests the verdict.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from ....model.config import ModelConfig
 from ....model.semantics import ir
@@ -18,6 +19,13 @@ from .constants import model_config
 
 Parameter = tuple[str, str]
 """The names of an action and of its parameter."""
+
+
+class _Range(NamedTuple):
+    """A constant set, to which a quantifier may add some values."""
+
+    constant: str
+    besides: frozenset[object]
 
 
 def with_logged_sets(module: ResolvedModule, mapping: Mapping) -> Mapping:
@@ -33,25 +41,36 @@ def with_logged_sets(module: ResolvedModule, mapping: Mapping) -> Mapping:
         *log.collect,
         *(text.replace("<-", "=").partition("=")[0].strip() for text in mapping.overrides),
     }
-    nodes = list(_reachable(next_action))
-    ranges = parameter_ranges(nodes)
+    ranges = parameter_ranges(reachable(next_action.body))
+    _, config = model_config(module, mapping)
+    scalars = {
+        line.name: _logged_form(line.value)
+        for line in config.assignments
+        if line.name not in fixed and type(line.value) in (int, str, ModelValue)
+    }
 
-    sets_by_source: dict[Argument, set[str | None]] = {}
+    sets_by_source: dict[Argument, set[_Range | None]] = {}
     for event, rule in mapping.events.items():
         for member in rule.members:
             for (action, parameter), sets in ranges.items():
                 field = member.args.get(parameter, parameter)
                 if action == member.action and field != OPEN:
                     source = Argument(event, field, parameter in (mapping.node_is or ()))
-                    sets_by_source.setdefault(source, set()).update(map(_constant_name, sets))
+                    sets_by_source.setdefault(source, set()).update(_range(expr, scalars) for expr in sets)
 
-    _, config = model_config(module, mapping)
-    logged: dict[str, LoggedSet] = {}
-    for name in module.constants:
+    sources: dict[str, list[Argument]] = {}
+    for source, alternatives in sets_by_source.items():
         # A value that may belong to either of two sets says nothing about one of them.
-        sources = tuple(source for source, names in sets_by_source.items() if names == {name})
-        if sources and name not in fixed and not _is_computed(config, name):
-            logged[name] = LoggedSet(sources, _configured(config, name), _needs_all_elements(nodes, name))
+        if len(alternatives) == 1 and (only := alternatives.pop()) is not None:
+            sources.setdefault(only.constant, []).append(source._replace(besides=only.besides))
+    reserved = frozenset(config.model_values).union(
+        *(_configured(config, line.name) or () for line in config.assignments)
+    )
+    logged = {
+        name: LoggedSet(tuple(sources[name]), _configured(config, name), reserved)
+        for name in module.constants
+        if name in sources and name not in fixed and not _is_computed(config, name)
+    }
     return replace(mapping, logged_sets=logged)
 
 
@@ -79,10 +98,10 @@ def parameter_ranges(nodes: Iterable[ir.Node]) -> dict[Parameter, list[ir.Expr]]
     return ranges
 
 
-def _reachable(definition: ir.Definition) -> Iterator[ir.Node]:
-    """Yield the nodes of a definition, and of those that it uses."""
-    seen = {definition}
-    pending: list[ir.Node] = [definition.body]
+def reachable(start: ir.Node) -> Iterator[ir.Node]:
+    """Yield the nodes of an expression, and of the definitions that it uses."""
+    seen: set[ir.Definition] = set()
+    pending = [start]
     while pending:
         node = pending.pop()
         yield node
@@ -93,27 +112,51 @@ def _reachable(definition: ir.Definition) -> Iterator[ir.Node]:
             pending.append(target.body)
 
 
-def _constant_name(node: ir.Node) -> str | None:
+def constant_name(node: ir.Node) -> str | None:
     is_constant = isinstance(node, ir.Call) and isinstance(node.target, ir.Constant) and not node.args
     return node.target.name if isinstance(node, ir.Call) and is_constant else None
 
 
-def _needs_all_elements(nodes: list[ir.Node], name: str) -> bool:
-    """Test whether a step uses a set for more than to choose from it, to test membership, or as a domain."""
-    harmless: set[int] = set()
-    for node in nodes:
-        if isinstance(node, ir.FunctionConstructor) or (isinstance(node, ir.Quantifier) and not node.is_forall):
-            harmless.update(id(bound.set) for bound in node.bounds)
-        elif isinstance(node, ir.Builtin) and node.operator.name in ("\\in", "\\notin"):
-            harmless.add(id(node.args[1]))
-    return any(_constant_name(node) == name and id(node) not in harmless for node in nodes)
+def _range(node: ir.Node, scalars: dict[str, object]) -> _Range | None:
+    r"""Read a set of the form `S` or `S \cup {"none", Nil}`. `scalars` has the values of constants such as `Nil`."""
+    names: set[str] = set()
+    besides: set[object] = set()
+    parts = [node]
+    while parts:
+        part = _unfolded(parts.pop())
+        if isinstance(part, ir.Builtin) and part.operator.name == r"\cup":
+            parts += part.args
+        elif isinstance(part, ir.SetEnumeration):
+            for element in map(_unfolded, part.elements):
+                is_literal = isinstance(element, ir.Literal)
+                besides.add(element.value if is_literal else scalars.get(constant_name(element) or ""))
+        elif name := constant_name(part):
+            names.add(name)
+        else:
+            return None
+    return _Range(names.pop(), frozenset(besides)) if len(names) == 1 and None not in besides else None
+
+
+def _unfolded(node: ir.Node) -> ir.Node:
+    """Replace the name of a definition without parameters by its body."""
+    seen: set[ir.Definition] = set()
+    while isinstance(node, ir.Call) and isinstance(node.target, ir.Definition) and not node.args:
+        if node.target in seen:
+            break
+        seen.add(node.target)
+        node = node.target.body
+    return node
+
+
+def _logged_form(value: object) -> object:
+    return value.name if isinstance(value, ModelValue) else value
 
 
 def _configured(config: ModelConfig, name: str) -> frozenset[object] | None:
     """Return the elements that the configuration lists, as a log would write them. Return None if it lists none."""
     for line in config.assignments:
         if line.name == name and isinstance(line.value, frozenset):
-            return frozenset(element.name if isinstance(element, ModelValue) else element for element in line.value)
+            return frozenset(map(_logged_form, line.value))
     return None
 
 

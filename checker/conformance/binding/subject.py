@@ -102,7 +102,10 @@ class Subject(OpenModel):
         check_spec(module, trace)
         constants = constants_of(module, mapping, trace)
         config_name, config = model_config(module, mapping)
-        self.warnings = unused_replacements(module, config_name, config)
+        self.warnings = [*unused_replacements(module, config_name, config), *mapping.unapplied]
+        lines = (*constants.assignments, *constants.replacements)
+        self.configured_constants = frozenset(line.name for line in lines if line.span.source.path is not None)
+        """The constants whose values come from a `.cfg` file."""
         legacy = mapping.legacy_for(trace.header.observed)
         if legacy is not None:
             self.warnings.append(legacy.warning)

@@ -13,11 +13,12 @@ from typing import NamedTuple
 
 from ....model.diagnostics import TraceError
 from ....model.semantics import ir
-from ....model.values import Bool, LazySet, Value, brief, is_member, show
+from ....model.values import Bool, LazySet, ModelValue, Value, brief, is_member, show
 from ....model.values.sets import RecordSet, Sequences, Subset, spelled
 from ...explain.evaluator import attempt, elements_of
 from ...explain.quoting import source_text
 from ..binding.bound import BoundEvent, Step
+from ..binding.logged_sets import constant_name, reachable
 from ..binding.subject import Subject
 from ..logs.formats import field_at
 from ..logs.typed_fields import type_hint
@@ -112,17 +113,41 @@ def _value_errors(subject: Subject, event: Event, name: str, value: Value, sets:
     elif all(_is_of_other_type(value, allowed) for _, allowed in sets):
         place = event.place(("args", name))
         hint = _type_hint(event, name, list if isinstance(sets[0].allowed, Sequences) else None)
-        if elements_of(sets[0].allowed) is not None and isinstance(sets[0].expr, ir.Call):
-            small = f"if `{sets[0].expr.target.name}` is the set of a small model, list the real one under [constants]"
+        problem = "has the wrong type"
+        if small := _small_model_hint(subject, sets):
             hint = small if hint is None else f"{hint}; {small}"
-        yield TraceError(
-            f"`{name}` has the wrong type", place, expected=_describe(sets[0]), got=_json(value), hint=hint
-        )
+            if ModelValue in map(type, elements_of(sets[0].allowed) or ()):  # They stand for values of any type.
+                problem = f"is not in {source_text(sets[0].expr.span)}"
+        yield TraceError(f"`{name}` {problem}", place, expected=_describe(sets[0]), got=_json(value), hint=hint)
     elif all(_names_nodes(subject, expr) and not is_member(value, allowed) for expr, allowed in sets):
         place = event.place(("args", name))
         message = f"{_json(value)} is no node of this run"
         hint = "for no node, write null or leave the field out"
         yield TraceError(message, place, expected=_describe(sets[0]), hint=hint)
+
+
+def small_model_hints(subject: Subject, event: BoundEvent) -> Iterator[str]:
+    """Name the constants of the `.cfg` file that exclude an argument of a refused event, or bound an open one."""
+    for step in (step for steps in event.alternatives for step in steps):
+        if step.action is None or not subject.configured_constants:
+            continue
+        values = dict(zip(step.given, step.values, strict=True))
+        for position in range(len(step.action.params)):
+            sets = _ranges(subject, step.action, tuple(sorted({*values, position})), position)
+            if position in values and any(attempt(partial(is_member, values[position], s.allowed)) for s in sets):
+                continue
+            if hint := _small_model_hint(subject, sets):
+                yield hint
+
+
+def _small_model_hint(subject: Subject, sets: list[_Range]) -> str | None:
+    used = {constant_name(node) for expr, _ in sets for node in reachable(expr)}
+    names = ", ".join(sorted(subject.configured_constants.intersection(used)))
+    return (
+        f"the configuration sets {names}; if that is a small model, list the real one under [constants]"
+        if names
+        else None
+    )
 
 
 def _ranges(subject: Subject, action: ir.Definition, given: tuple[int, ...], position: int) -> list[_Range]:

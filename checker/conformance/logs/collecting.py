@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable, Iterator
 from typing import Any
@@ -19,6 +20,9 @@ from .table import Log
 from .typed_fields import check_node_types
 
 INTEGER = re.compile(r"0|[1-9][0-9]*")
+HOW_TO_STATE_SET = (
+    "List its elements under [constants]. If the log names them all, list its fields under [log.collect]."
+)
 
 
 def collect_constants(reader: LogReader, lines: Iterable[Line]) -> None:
@@ -46,15 +50,21 @@ def collect_constants(reader: LogReader, lines: Iterable[Line]) -> None:
 def _set_logged(reader: LogReader, constant: str, values: list[Any]) -> None:
     """Give a set its logged values, unless the configuration has them all."""
     logged = reader.mapping.logged_sets[constant]
-    meanings = (reader.mapping.values.get(value, value) if type(value) is str else value for value in values)
+    meanings = [reader.mapping.values.get(value, value) if type(value) is str else value for value in values]
     known = logged.configured
-    if known is not None and all(type(value) in (int, str) and value in known for value in meanings):
+    if known is not None and all(_is_among(value, known) for value in meanings):
         return
     reader.constants[constant] = {"#set": _canonical(values)}
-    if logged.needs_all_elements:
-        text = f"`{constant}` was collected from the log, but a step may depend on elements that no event names"
-        cure = "List its elements under [constants]. If the log names them all, list its fields under [log.collect]."
-        reader.account.expect("fields", f"all of {constant}", left_out(f"constant {constant}", text, cure))
+    # A log that shares no value with the configuration shows that this is a small model.
+    if shared := [value for value in meanings if _is_among(value, logged.reserved)]:
+        other = next(value for value in meanings if not _is_among(value, known or frozenset()))
+        text = f"the configuration's `{constant}` lacks {json.dumps(other)}, which may be a bug"
+        text += f", since the log shares {json.dumps(shared[0])} with that file"
+        reader.account.expect("fields", f"all of {constant}", left_out(f"constant {constant}", text, HOW_TO_STATE_SET))
+
+
+def _is_among(value: Any, elements: frozenset[object]) -> bool:
+    return type(value) in (int, str) and value in elements
 
 
 def _noting_arguments(reader: LogReader, lines: Iterable[Line], logged: dict[str, dict[str, Any]]) -> Iterator[Line]:
@@ -69,7 +79,10 @@ def _noting_arguments(reader: LogReader, lines: Iterable[Line], logged: dict[str
             value = field_at(line.fields, argument.field)
             if value is None and (argument.field == NODE or argument.may_be_node):
                 value = _node_value(reader.log, line)
-            if value is not None and repr(value) not in values:
+            if value is None or repr(value) in values:
+                continue
+            meaning = reader.mapping.values.get(value, value) if type(value) is str else value
+            if not _is_among(meaning, argument.besides):
                 values[repr(value)] = value
                 mixture.check(argument.field, value, line)
         yield line

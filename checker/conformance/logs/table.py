@@ -19,6 +19,8 @@ FOLDER = "$folder"
 """With `node = "$folder"`, it is the name of the folder that holds the log."""
 LINES = "lines"
 """The value of `--order` that states the order of the lines. Any other names a field."""
+LINE_ORDERS = (LINES, "file")
+"""That value, and its spelling under [log]."""
 SEQUENCE = "comitia_seq"
 """The field in which a recorder numbers its lines. If it rises from each line to the next, it states their order."""
 FORMATS = ("json", "logfmt", "text", "trace")
@@ -112,9 +114,11 @@ class Log:
 
     def with_order(self, order: str) -> Log:
         """Apply the value of `--order`. Raises InputError if it does not fit."""
-        if order == LINES and self.is_folder:
-            raise InputError("`--order lines` does not order the logs of a folder", hint="name the field with the time")
-        if order == LINES:
+        if order in LINE_ORDERS and self.is_folder:
+            raise InputError(
+                f"`--order {order}` does not order the logs of a folder", hint="name the field with the time"
+            )
+        if order in LINE_ORDERS:
             return replace(self, order="file")
         if self.format == "trace":
             raise InputError(f"`--order {order}` does not apply to a trace, whose `seq` states its order")

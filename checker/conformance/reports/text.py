@@ -248,7 +248,7 @@ def _collected_set_lines(result: Result) -> Iterator[str]:
     if result.trace.collected and result.verdict is not Verdict.CONFORMS:
         names = ", ".join(result.trace.collected)
         yield ""
-        yield f"{INDENT}Only the logged values are in {names}. If the run has others, list them under [constants]."
+        yield f"{INDENT}The log has supplied the elements of {names}. To state them, list them under [constants]."
 
 
 def _configured_check_lines(result: Result) -> Iterator[str]:
@@ -258,7 +258,9 @@ def _configured_check_lines(result: Result) -> Iterator[str]:
     if violation is None or violation.invariant not in configured:
         return
     key = "invariants" if violation.invariant in result.mapping.invariants else "properties"
-    others = json.dumps([name for name in getattr(result.mapping, key) if name != violation.invariant])
+    # A pure liveness property is not checked, so to name it would only cast a doubt.
+    checked = [name for name in getattr(result.mapping, key) if name in result.checks.checked]
+    others = json.dumps([name for name in checked if name != violation.invariant])
     yield ""
     yield f"{INDENT}{violation.invariant} comes from {result.checks.config}. If it only states the bounds of the model,"
     yield f"{INDENT}leave it out by writing at the top of the mapping: {key} = {others}"

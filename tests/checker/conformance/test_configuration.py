@@ -7,6 +7,7 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner
+from comitia.checker.commands.cli import main
 from comitia.checker.commands.validate import validate as command
 
 pytestmark = pytest.mark.pinned
@@ -24,6 +25,9 @@ Next == (\E c \in Client : Act(c)) \/ (\E t \in Term : Adopt(t)) \/ Decide
 NeverFalls == [][term' >= term]_term
 Grows == <>(term = 9)
 Small == term < 3
+Typed == term \in Term
+Agreed == term = 0 \/ \A c \in Client : votes[c] = 1
+WaitsForAll == [][\A c \in Client : votes[c] = 1]_term
 Safe == NeverFalls /\ []Small
 Both == Init /\ NeverFalls /\ WF_term(Decide)
 ====
@@ -80,7 +84,7 @@ def test_a_liveness_property_is_named_and_is_a_doubt_only_if_the_mapping_asks_fo
 
 @pytest.mark.parametrize("config", [SMALL, ""], ids=["small model", "no constants"])
 def test_the_sets_of_logged_arguments_are_collected(config):
-    result = run("vote w1; vote ann; adopt 7", "--strict", config=config)
+    result = run("vote bob; vote ann; adopt 7", "--strict", config=config)
     assert result.exit_code == 0 and "collected from the log: Client, Term" in result.stdout
 
 
@@ -91,15 +95,104 @@ def test_a_set_that_is_fixed_is_not_collected():
     assert "list the real one under [constants]" in run("vote ann", top='constants_from = "Votes.cfg"').stderr
 
 
-def test_no_quorum_passes_because_its_set_was_collected():
-    assert run("vote w1; decide 0", guard=QUORUM).exit_code == 1
-    result = run("vote ann; decide 0", guard=QUORUM)
+@pytest.mark.parametrize(
+    "guard",
+    [
+        QUORUM,
+        r"\A c \in DOMAIN votes : votes[c] = 1",
+        r"votes = [c \in Client |-> 1]",
+        r"(~\E c \in Client : votes[c] = 0)",
+    ],
+)
+def test_no_guard_passes_because_its_set_was_collected(guard):
+    assert run("vote w1; decide 0", guard=guard).exit_code == 1
+    result = run("vote ann; adopt 7; decide 0", guard=guard)
     assert result.exit_code == 3 and "inconclusive (left_out constant Client)" in result.stdout
 
 
-def test_a_failure_names_the_sets_that_were_collected():
-    result = run("vote ann; decide 0", guard=r"\E c \in Client : votes[c] = 0")
-    assert result.exit_code == 1 and "Only the logged values are in Client" in result.stdout
+@pytest.mark.parametrize("check", ["INVARIANT Agreed", "PROPERTY WaitsForAll"])
+def test_no_check_passes_because_its_set_was_collected(check):
+    result = run("vote ann; adopt 7", config=f"{SMALL} {check}")
+    assert result.exit_code == 3 and "inconclusive (left_out constant Client)" in result.stdout
+
+
+@pytest.mark.parametrize(
+    ("script", "name"), [("vote w1; vote bogus", "Client"), ("adopt 1; adopt 7", "Term"), ("adopt w1", "Term")]
+)
+def test_a_log_that_shares_a_value_with_the_configuration_must_stay_within_its_sets(script, name):
+    result = run(script)
+    assert result.exit_code == 3 and f"inconclusive (left_out constant {name})" in result.stdout
+
+
+def test_an_element_that_no_event_names_causes_no_violation():
+    config = "CONSTANTS Client = {w1} Term = {0, 1} INVARIANT Typed"
+    result = run("vote ann; adopt 7", config=config)
+    assert result.exit_code == 3 and "inconclusive (left_out constant Term)" in result.stdout
+    refused = run("adopt 7; adopt 5", config=f"{config} PROPERTY NeverFalls")
+    assert refused.exit_code == 1 and "NeverFalls is false" in refused.stdout
+    assert "The log has supplied the elements of Term" in refused.stdout
+
+
+RANGE = r"""---- MODULE Range ----
+EXTENDS Naturals
+CONSTANTS A, B, N
+VARIABLE x
+Nil == CHOOSE v : v \notin A
+All == A
+Init == x = Nil
+Five == x = 5
+Set(m) == x' = m
+Next == \E m \in %s : Set(m)
+Strict == \E m \in {1} : Set(m)
+Spec == Five /\ [][Strict]_x
+====
+"""
+
+
+def run_range(values, domain, *, formulas="INIT Init NEXT Next", top=""):
+    Path("Range.tla").write_text(RANGE % domain)
+    Path("Range.cfg").write_text(f"{formulas} CONSTANTS A = {{a}} B = {{b}} N = 2 Nil = Nil")
+    Path("Range.trace.toml").write_text(f'{top}\nunobserved = ["x"]\n[log]\norder = "file"\n[events]\nset = "Set"')
+    Path("run.log").write_text("".join(json.dumps({"event": "set", "m": value}) + "\n" for value in values))
+    return CliRunner().invoke(main, ["validate", "run.log", "--spec", "Range.tla", "--hint-seconds", "0", "--strict"])
+
+
+@pytest.mark.parametrize("domain", ["All", r'A \cup {"nil"}', r'{"nil", N} \union All'])
+def test_a_set_is_collected_through_a_name_or_a_union_with_single_values(domain):
+    result = run_range(["z", "nil"], domain)
+    assert result.exit_code == 0 and "collected from the log: A" in result.stdout
+
+
+@pytest.mark.parametrize(("value", "domain", "names"), [("z", r"A \cup B", "A, B"), (7, "1..N", "N")])
+def test_a_refusal_names_the_constants_that_exclude_a_value(value, domain, names):
+    result = run_range([value], domain)
+    assert result.exit_code and f"the configuration sets {names};" in result.output
+    assert "wrong type" not in result.output
+
+
+@pytest.mark.parametrize("formulas", ["INIT Init NEXT Strict", "SPECIFICATION Spec"])
+def test_the_formulas_of_the_configuration_apply_unless_the_mapping_names_others(formulas):
+    assert run_range([2], "1..N", formulas=formulas).exit_code == 1
+    assert run_range([2], "1..N", formulas=formulas, top='init = "Init"\nnext = "Next"').exit_code == 0
+
+
+@pytest.mark.parametrize(("name", "top"), [("Spec", 'init = "Five"'), ("Absent", "")])
+def test_a_formula_of_the_configuration_that_cannot_apply_is_a_doubt(name, top):
+    result = run_range([2], "1..N", formulas=f"SPECIFICATION {name}", top=top)
+    assert result.exit_code and f"SPECIFICATION {name} of Range.cfg was not used" in result.stdout
+
+
+def test_a_constant_that_has_lost_its_quotes_is_an_error():
+    result = run("adopt 1", "--constant", "Client=ann", config='CONSTANTS Client = "ann" Term = {1}')
+    assert result.exit_code and "new model value" in result.stderr
+
+
+def test_the_hint_for_a_false_property_names_no_liveness_property():
+    assert "properties = []" in run("adopt 2; adopt 1", config=f"{SMALL} PROPERTIES NeverFalls Grows").stdout
+
+
+def test_the_order_of_lines_has_the_spelling_of_the_mapping_too():
+    assert run("adopt 1", "--order", "file", "--strict").exit_code == 0
 
 
 def test_a_number_with_a_fraction_is_never_cut():
