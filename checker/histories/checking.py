@@ -20,6 +20,7 @@ from ...model.gc_pause import gc_paused
 from ...model.modules.loader import load_module
 from ...model.structs import replace
 from ...model.warning_kinds import Notice, WarningKind
+from ..conformance.logs.table import LINES
 from ..conformance.mapping import Rule
 from ..conformance.unused_keys import unused_for_histories
 from ..interpreted.failures import prepared_interpreter
@@ -27,10 +28,11 @@ from ..results.decision import INCONCLUSIVE, Acceptance, by_argument, decide
 from ..results.escaping import printable
 from ..targets.java_classes import refuse_java_classes
 from . import zones
+from .client_order import search_in_client_order
 from .effects import Effects
 from .history import History, Operation, read_history
 from .mapping import HistoryMapping, find_specification, parts_read, read_history_mapping
-from .ordering import UNSTATED
+from .ordering import FINER_TIMES, UNSTATED, coarse_times
 from .pruning import is_prunable, merge_unseen_writes, unseen_writes
 from .result import EXIT_CODES, LINEARIZABLE, MAX_STATES_SHOWN, NOT_LINEARIZABLE, HistoryResult
 from .search import Call, Outcome, Search
@@ -152,11 +154,23 @@ class HistoryChecker:
         """Yield a doubt if a pass rests on an order that is not stated, or on calls of one client that overlap."""
         if history.order is None:
             yield UNSTATED
-        if history.strict is not None and not (strict := self._search(history.strict, replace(result, notices=()))):
-            place = "" if strict.operation is None else f" (line {strict.operation['end_line']})"
-            text = f"if each client's calls keep their order where their times are equal, it is {strict.verdict}{place}"
-            cure = "Log finer times. If all clients append to this file, add `--order lines`."
-            yield Notice(WarningKind.ORDER, text, "time", cure=cure)
+        elif history.order != LINES:
+            yield from coarse_times(history.source, history.entries, history.order)
+        if history.strict is None or self._search(history.strict, replace(result, notices=())):
+            return
+        effects = Effects(self._module, self.rules, history, self._constants)
+        steps = self._max_steps
+        for pairs in self._calls_by_key(history, effects).values():
+            outcome = search_in_client_order(pairs, effects.initial, effects.step, steps)
+            steps -= outcome.steps
+            if outcome.is_linearizable:
+                continue
+            verdict = "the search reaches its limit"
+            if outcome.stuck is not None:
+                verdict = f"it is {NOT_LINEARIZABLE} (line {pairs[outcome.stuck][0].end_line})"
+            text = f"if each client's calls keep their order where their times are equal, {verdict}"
+            yield Notice(WarningKind.ORDER, text, "time", cure=FINER_TIMES)
+            return
 
     def _decided(self, result: HistoryResult) -> HistoryResult:
         decision = decide(EXIT_CODES[result.verdict], result.notices, self.accepted, is_strict=self._is_strict)

@@ -43,6 +43,9 @@ TEXT_ENTRY = re.compile(rf"(?:^\s*|{_PREFIX_END})(?P<process>{_PROCESS})\s+:({_T
 _ENTRY_FRAGMENTS = (
     rf"(?:^\s*|{_LOGGER}\W+)\d+(?:\s+:|\s*$)",  # a process number, alone or before a keyword: `3 :o`
     rf"(?:^|[\s\d]):(?:{_TYPE})(?![\w?-])",  # a type: `:ok`, but not `:ok-count`
+    rf"{_LOGGER}\W.*\w\t",  # any of an entry's columns
+    r"(?:^|\t):[\w-]+\t",  # a function in its column
+    rf"{_LOGGER}[\s-]+(?:\w+\s+)?:[\w-]+\s",  # a function, after the remains of a type
     r"\binvoke\b",
     rf'"type"\s*:\s*"(?:{_TYPE})"',  # a type in JSON
     rf"\d\s+(?:{_TYPE})\t",  # a process and a type without its colon

@@ -14,7 +14,7 @@ from ...model.files import MAX_FILE_BYTES
 from ...model.source import Source, Span
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.logs.files import Recording, cut_line, read_recording
-from ..conformance.logs.table import LINES
+from ..conformance.logs.table import LINE_ORDERS, LINES
 from .faults import Fault, faults_text, read_faults
 from .formats import TYPES, Entry, is_nemesis, line_place, read_entries
 from .ordering import index_gaps, orders_by_time, own_order
@@ -115,7 +115,7 @@ def read_history(path: Path, *, has_key_pairs: bool = False, order: str | None =
         text = f"line {recording.last_line} has no newline, so its value may be truncated"
         history.warnings.append(Notice(WarningKind.RECORDING, text, "last line"))
 
-    history.order = order or own_order(entries)
+    history.order = LINES if order in LINE_ORDERS else order or own_order(entries)
     if history.order is None or history.order == LINES:
         history.warnings += index_gaps(recording.source, entries)
         return history

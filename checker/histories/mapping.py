@@ -12,6 +12,7 @@ from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file
 from ...model.semantics.resolved import ResolvedModule
 from ...model.warning_kinds import Notice, WarningKind
+from ..conformance.binding.configured_checks import with_configured_formulas
 from ..conformance.logs.table import Log
 from ..conformance.mapping import OPEN, STUTTER, Mapping, MappingError, Member, Rule, read_mapping
 from ..targets.catalog import specs_folder
@@ -68,7 +69,7 @@ def find_specification(target: str, mapping: Path | None) -> tuple[Path, Path]:
 
 def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
     """Read a mapping for histories. Raises InputError or MappingError."""
-    mapping = read_mapping(path)
+    mapping = with_configured_formulas(module, read_mapping(path))
     _reject_unsupported(mapping)
     table = _history_table(mapping)
     events = {name: _with_all_sources(mapping, rule, module) for name, rule in mapping.events.items()}

@@ -1,7 +1,8 @@
 """Puts a history's entries into the order that is stated: that of the lines, or that of a field which is one clock.
 
 Calls that touch at one instant of that clock overlap, so that a violation is certain. That also lets two calls of one
-client overlap, which may hide a violation. So a pass must also hold in the *strict* order, which keeps those apart.
+client overlap, which may hide a violation. So a pass must also hold if each client's calls keep their order. The
+*strict* order is one such order, and quick to check. If it fails, `client_order.py` tries them all.
 """
 
 from __future__ import annotations
@@ -17,13 +18,14 @@ from ...model.source import Source
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.logs.formats import field_at
 from ..conformance.logs.table import LINES
-from ..conformance.logs.times import NUMERAL, Times
+from ..conformance.logs.times import NUMERAL, RECENT_SECONDS, SECOND, Times
 from .formats import Entry, entry_type, is_nemesis, line_place
 
 TIME_FIELDS = ("time", "seconds")
 RECORDER_KEYS = ["process", "type", "f", "value", "node", "seconds"]
 """The keys of an entry, in their order, by which a `Recorder` signed its histories before it wrote an `index`."""
 HOW_TO_STATE = "If all clients append to this file, add `--order lines`. For times from one clock, add `--order FIELD`."
+FINER_TIMES = "Log milliseconds or finer. If all clients append to this file, add `--order lines`."
 UNSTATED = Notice(WarningKind.ORDER, "nothing states the order of the calls", LINES, cure=HOW_TO_STATE)
 """Even one `process` may be several clients, since the number of each may start at 0 in its own file."""
 
@@ -78,6 +80,31 @@ def orders_by_time(source: Source, entries: list[Entry], name: str) -> tuple[lis
     overlapping = sorted(positions, key=lambda position: keys[position][:2])
     strict = sorted(positions, key=lambda position: (keys[position][0], keys[position][2], keys[position][1]))
     return overlapping, strict
+
+
+def coarse_times(source: Source, entries: list[Entry], name: str) -> Iterator[Notice]:
+    """Yield a doubt if two clients log only whole seconds and share one, or if their clock never advances."""
+    times = _read_times(source, entries, name)
+    calls = [(entries[position], time) for position, time in times.items() if not is_nemesis(entries[position])]
+    is_constant = len({time for _, time in calls}) == 1
+
+    def is_whole_second(entry: Entry, time: float) -> bool:
+        if not isinstance(_logged(entry, name), int | float):
+            return time % SECOND == 0
+        # A number has no fixed unit, and may well count the ticks of a simulator.
+        return time % 1 == 0 and (name == "seconds" or int(time) in RECENT_SECONDS)
+
+    fine = {entry.fields["process"] for entry, time in calls if not (is_constant or is_whole_second(entry, time))}
+    first_at: dict[float, Entry] = {}
+    for entry, time in calls:
+        if entry.fields["process"] in fine:
+            continue
+        first = first_at.setdefault(time, entry)
+        if first.fields["process"] != entry.fields["process"]:
+            problem = "never advances" if is_constant else "is in whole seconds"
+            text = f"`{name}` {problem}, so it does not order lines {first.line} and {entry.line}"
+            yield Notice(WarningKind.ORDER, text, "whole seconds", cure=FINER_TIMES)
+            return
 
 
 def _read_times(source: Source, entries: list[Entry], name: str) -> dict[int, float]:

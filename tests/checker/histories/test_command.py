@@ -145,6 +145,51 @@ def test_equal_calls_of_different_processes_have_different_effects_on_a_lock(cal
     assert run(text(*lines), "--accept", "order time", spec="lock").exit_code == code
 
 
+def timed(*lines, time=int):
+    """Build a history from lines such as `0 ok read 1 7`, whose last word is the time."""
+    rows = (
+        {"process": int(process), "type": kind, "f": function, "value": json.loads(value), "time": time(moment)}
+        for process, kind, function, value, moment in map(str.split, lines)
+    )
+    Path("h").write_text("".join(f"{json.dumps(row)}\n" for row in rows))
+    return comitia.linearize("h", "register")
+
+
+@pytest.mark.pinned
+def test_equal_times_keep_the_order_of_one_client_but_not_of_several():
+    writes = [f"{p} {kind} write {v} 1" for p, v in ((2, 10), (2, 12), (0, 13)) for kind in ("invoke", "ok")]
+    for value, doubts in ((13, ()), (12, ()), (10, ("order time",))):
+        assert timed(*writes, "0 invoke read null 2", f"0 ok read {value} 2").doubts == doubts
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    ("time", "doubts"),
+    [
+        (lambda moment: 0, ("order whole seconds",)),
+        (lambda moment: f"2027-01-01T00:00:0{moment}Z", ("order whole seconds",)),
+        (lambda moment: 1_800_000_000 + int(moment), ("order whole seconds",)),
+        (lambda moment: f"2027-01-01T00:00:00.00{moment}Z", ()),
+        (int, ()),
+    ],
+    ids=["constant", "dates", "epoch", "milliseconds", "ticks"],
+)
+def test_times_that_are_too_coarse_cast_a_doubt(time, doubts):
+    lines = "0 invoke write 1 1", "0 ok write 1 2", "1 invoke read null 2", "1 ok read 1 3"
+    assert timed(*lines, time=time).doubts == doubts
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize("rest", ["jepsen.util k\t:read\t9", "jepsen.util - :read 9", "jepsen.util ad\t9", ":read\t9"])
+def test_a_line_that_has_lost_its_process_and_type_is_refused(rest):
+    result = run(f"{WRITE}{READ}2\t:invoke\t:read\tnil\n{rest}\n{READ}")
+    assert result.exit_code and "looks like an operation" in result.output
+
+
+def test_the_order_of_lines_may_be_spelt_as_in_a_mapping_for_logs():
+    assert run(WRITE + READ, "--order", "file", "--strict").exit_code == 0
+
+
 def test_constants():
     zero = text("0 invoke read nil", "0 ok read 0")
     assert [run(zero, *more).exit_code for more in ([], ["--constant", "Initial=0"])] == [1, 0]
