@@ -114,6 +114,7 @@ def test_a_validator_is_shared_only_under_equal_settings(settings, monkeypatch):
     monkeypatch.setattr(bundled_validators, "_validators", {})
     monkeypatch.setattr(batch, "load_validator", lambda *_: SimpleNamespace(module=None, mapping=Mapping()))
     monkeypatch.setattr(batch, "with_configured_checks", lambda _, mapping: mapping)
+    monkeypatch.setattr(batch, "with_configured_formulas", lambda _, mapping: mapping)
     special = validator(**settings)
     assert validator() is not special and validator(**settings) is special
     assert validator(library=(SPECS,)) is not validator(library=(SPECS,))
