@@ -32,7 +32,8 @@ Moves == []<>(\E n \in Node : x[n] = 1)
 EachMoves == \A n \in Node : []<>(x[n] = 1)
 Both == Permutations(Node) \cup Permutations(Data)
 Bits == x \in [Node -> 0..1]
-Visible == <<x, last>>
+Visible == <<{x}, last>>
+Whole == <<x, last>>
 ====
 """
 CONFIG = "SPECIFICATION Spec CHECK_DEADLOCK FALSE CONSTANTS a = a b = b c = c Node = {a, b, c} Data = {d, e} "
@@ -80,6 +81,7 @@ def test_auto_permutes_the_values_that_no_formula_tells_apart(tmp_path, guard, p
         (CONFIG, "auto", 4, "symmetry: proved for Node, Data\n"),
         (DECLARED, None, 4, "symmetry: proved for Node, Data\n"),
         (DECLARED + "PROPERTY Moves", None, 4, "symmetry: proved for Node, Data\n"),
+        (DECLARED + "VIEW Whole", None, 4, "symmetry: proved for Node, Data\n"),
         (DECLARED + "VIEW Visible", None, 4, "symmetry: assumed for Node, Data: the VIEW"),
         (CONFIG + "VIEW Visible", "auto", 16, "symmetry: none: for Node, the VIEW"),
         (CONFIG.replace("{d, e}", "{D_1, e}"), "auto", 8, "symmetry: proved for Node\n"),
@@ -144,7 +146,7 @@ def test_the_sample_of_an_assumed_set_runs_the_code_of_the_search(tmp_path):
     with mock.patch.object(Program, "install", autospec=True, side_effect=Program.install) as install:
         assert (
             "assumed for Node"
-            in check(tmp_path, DECLARED + "INVARIANT Bits", FIRST_OF_ITS_KIND, accept=["reduction Both"]).report
+            in check(tmp_path, DECLARED + "INVARIANT Bits", FIRST_OF_ITS_KIND, symmetry="trust").report
         )
     prefixes = [printed(call.args[2])[0] for call in install.call_args_list]
     assert (prefixes.count("A"), prefixes.count("P")) == (1, 1)
