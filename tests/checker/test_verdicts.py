@@ -7,6 +7,7 @@ import json
 import re
 from functools import partial
 from pathlib import Path
+from unittest import mock
 from xml.etree import ElementTree
 
 import comitia
@@ -31,7 +32,7 @@ Init == x = 0 /\ r = [role |-> "leader"] /\ h = 0
 NoInit == Init /\ x \in 1..0
 Wrap == x' = (x + 1) % N /\ UNCHANGED <<r, h>>
 Stuck == x > N /\ Wrap
-Count == x' = (x + 1) % N /\ h' = h + 1 /\ UNCHANGED r
+Count == h >= 0 /\ x' = (x + 1) % N /\ h' = h + 1 /\ UNCHANGED r
 Jump == x = 2 /\ x' = 0 /\ h' = 7 /\ UNCHANGED r
 Back == x > 0 /\ x' = 0 /\ UNCHANGED <<r, h>>
 Both == x' = 0 /\ UNCHANGED vars
@@ -40,6 +41,7 @@ Field == Wrap \/ (r' = [r EXCEPT !.rol = "none"] /\ UNCHANGED <<x, h>>)
 Guessing == x' = Guess({0, 1, 2} \ {x}) /\ UNCHANGED <<r, h>>
 Rare == Wrap \/ Stuck
 Spec == Init /\ [][Wrap]_vars /\ WF_vars(Wrap)
+Unfair == Spec /\ []<>(x > N)
 Returning == Init /\ [][Wrap \/ Back]_vars /\ WF_vars(Wrap)
 Beyond == Init /\ [][Wrap \/ Back]_vars /\ WF_vars(Wrap) /\ WF_vars(Jump)
 Small == x < N
@@ -64,7 +66,7 @@ DOUBTS = {
     "empty states": "INIT NoInit NEXT Wrap INVARIANT Small",
     "empty steps": f"{SAFETY} Stuck CHECK_DEADLOCK FALSE",
     "empty formulas": "INIT Init NEXT Wrap CHECK_DEADLOCK FALSE",
-    "empty fairness": "SPECIFICATION Spec PROPERTY Moves CONSTRAINT Low",
+    "empty fairness": "SPECIFICATION Unfair PROPERTY Moves",
     "untested Premise": "INIT Init NEXT Wrap INVARIANT Premise",
     "untested Served": "SPECIFICATION Spec PROPERTY Served",
     "untested Stable": "SPECIFICATION Spec PROPERTY Stable",
@@ -438,7 +440,8 @@ def test_the_second_search_withdraws_a_doubt_of_the_first():
     write("INIT Init NEXT Hidden INVARIANT Rarely VIEW Visible")
     define(r"""Hidden == Wrap \/ (h' = 1 - h /\ UNCHANGED <<x, r>>)
 Rarely == h = 1 => x < N""")
-    assert comitia.check("M.tla", accept=["reduction Visible"]).doubts == ("untested Rarely",)
+    with mock.patch.object(reductions, "MOST_STATES", 2):
+        assert comitia.check("M.tla", accept=["reduction Visible"]).doubts == ("untested Rarely",)
     result = comitia.check("M.tla")
     assert result and "never TRUE" not in result.report
     assert len(comitia.check("M.tla", invariants=["x > N => h = 2"]).warnings) == len(result.warnings) + 1

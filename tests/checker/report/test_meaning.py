@@ -64,8 +64,8 @@ def test_lost_quotes_are_an_error(command):
     assert result.exit_code and """as in '"loose"'""" in result.stderr
 
 
-def test_only_suspicious_model_values_get_a_warning():
-    assert """'People={a,"loose"}'""" in run("check Gate.tla --constant People={a,loose}").stderr
+def test_only_suspicious_model_values_are_refused():
+    assert """'{a,"loose"}'""" in run("check Gate.tla --constant People={a,loose}").stderr
     assert run("check Gate.tla --constant People={a,c}").stderr == ""
     assert comitia.load("paxos/answers-two-servers").warnings == ()  # no shell has touched models.toml
 
