@@ -311,12 +311,13 @@ def _read_first_state(file: Path, cluster: Cluster) -> dict[str, Any]:
             "lock_seconds": backup.lock_seconds,
             "saved_by": backup.saved_by,
             "withholds_keys": backup.withholds_keys,
+            "is_handover": backup.is_handover,
         }
     if not cluster.initial_state:
         return {}
     state = file.parent / cluster.initial_state
     try:
-        return {"initial_state": state.read_bytes()}
+        return {"initial_state": state.read_bytes(), "is_handover": False}
     except OSError as error:
         raise ServiceError(f"{state}: {reason_of(error)}") from error
 

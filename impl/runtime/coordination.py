@@ -300,7 +300,7 @@ class Coordination:
         this state, and at least `lock_seconds`. They may have claimed any key too, so it also `withholds_keys`.
         That is False only for the log of an earlier release, which has no such lease at all without `lock_seconds`.
 
-        A state that has reached `first_revision` is from after the loss, and stays as it is.
+        A state that has reached `first_revision` stays as it is. `skip_ahead` has no such exception.
         """
         if self.revision >= first_revision:
             return
@@ -317,9 +317,10 @@ class Coordination:
             self._leases[GRACE_LEASE] = _Lease(max(MIN_TTL_SECONDS, lock_seconds or 0.0, *ttls), 0.0)
             self._renew(GRACE_LEASE)
 
-    def skip_ahead(self, lock_seconds: float | None, withholds_keys: bool) -> None:
-        """Continue as after a loss of writes, far beyond the revisions and tokens in this state."""
-        self.skip_to(max(self.revision, self._last_number) + REVISION_GAP, lock_seconds, withholds_keys)
+    def skip_ahead(self, lock_seconds: float | None, withholds_keys: bool, first_revision: int) -> None:
+        """Continue after a loss of writes, far beyond the numbers in this state, and at least at `first_revision`."""
+        beyond_state = max(self.revision, self._last_number) + REVISION_GAP
+        self.skip_to(max(first_revision, beyond_state), lock_seconds, withholds_keys)
 
     @property
     def is_in_grace(self) -> bool:

@@ -34,6 +34,8 @@ class Beginning:
     lock_seconds: float | None = None
     saved_by: Saves = UNKNOWN_SAVES
     withholds_keys: bool | None = None
+    is_handover: bool = False
+    """See `Backup`."""
     is_kept: bool = False
     """True if the folder has it."""
 
@@ -83,9 +85,15 @@ def choose_beginning(given: Beginning, folder: Path, cluster: str) -> Beginning:
         raise StorageDamaged(folder / FIRST_STATE, 0, reason) from error
     if given.state not in (None, kept.state):
         return given
-    first_revision, is_successor = settings.first_revision, settings.is_successor
     return Beginning(
-        kept.state, first_revision, is_successor, kept.lock_seconds, kept.saved_by, kept.withholds_keys, is_kept=True
+        kept.state,
+        settings.first_revision,
+        settings.is_successor,
+        kept.lock_seconds,
+        kept.saved_by,
+        kept.withholds_keys,
+        kept.is_handover,
+        is_kept=True,
     )
 
 
@@ -95,7 +103,9 @@ def keep_beginning(beginning: Beginning, folder: Path) -> None:
         return
     settings = msgspec.to_builtins(_Settings(beginning.first_revision, beginning.is_successor))
     withholds_keys = bool(beginning.withholds_keys)
-    backup = Backup("", settings, beginning.state, beginning.lock_seconds, beginning.saved_by, withholds_keys)
+    backup = Backup(
+        "", settings, beginning.state, beginning.lock_seconds, beginning.saved_by, withholds_keys, beginning.is_handover
+    )
     try:
         os.close(replace(folder / FIRST_STATE, encode_backup(backup)))
     except OSError as error:

@@ -118,9 +118,9 @@ class GuardedMachine:
             self.checked.load(state)
         if state is not None and isinstance(self.machine, Resumable):
             beginning = self.beginning
-            self.machine.resume_numbers(
-                beginning.first_revision, beginning.is_successor, beginning.lock_seconds, bool(beginning.withholds_keys)
-            )
+            withholds_keys = bool(beginning.withholds_keys)
+            is_successor = beginning.is_successor and (beginning.is_handover or not withholds_keys)
+            self.machine.resume_numbers(beginning.first_revision, is_successor, beginning.lock_seconds, withholds_keys)
 
     def make_member(
         self, protocol: Consensus, checked: CheckedMachine, recovered: Recovered, founders: Mapping[str, str]

@@ -187,11 +187,11 @@ class KeyValueStore:
         self, first_revision: int, is_successor: bool, lock_seconds: float | None, withholds_keys: bool
     ) -> None:
         """Keep revisions and tokens from repeating, and locks and keys from a second holder; see `Resumable`."""
-        if first_revision:
+        # The state's own cluster may have gone on after it was saved. Earlier releases noticed that less often.
+        if not is_successor and (withholds_keys or (self.coordination is not None and not first_revision)):
+            self._ensure_coordination().skip_ahead(lock_seconds, withholds_keys, first_revision)
+        elif first_revision:
             self._ensure_coordination().skip_to(first_revision, lock_seconds, withholds_keys)
-        elif not is_successor and (withholds_keys or self.coordination is not None):
-            # The state's own cluster may have gone on after it was saved.
-            self._ensure_coordination().skip_ahead(lock_seconds, withholds_keys)
 
     def save(self) -> bytes:
         return b"".join(self._frame_values([_encode(self._table.values)]))
@@ -227,6 +227,18 @@ class KeyValueStore:
         self.coordination = None if saved is None else Coordination(self._table, saved)
         if self.coordination is not None and timed is not None:
             self.coordination.load_timed(timed, earlier)
+
+
+def highest_number_in(state: bytes) -> int:
+    """Return the highest revision or token in a saved store, or 0 for the state of another machine."""
+    try:
+        if state.startswith(TIMED_STORE_MARK):
+            _, _, saved, _ = msgspec.msgpack.decode(state, type=tuple[int, msgspec.Raw, Saved, Timed])
+        else:
+            _, saved = decode_store(state)
+    except ValueError:
+        return 0
+    return 0 if saved is None else max(saved.revision, saved.last_number)
 
 
 STORE_CLASS = KeyValueStore.__name__

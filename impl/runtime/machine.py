@@ -77,7 +77,10 @@ class Resumable(Protocol):
     def resume_numbers(
         self, first_revision: int, is_successor: bool, lock_seconds: float | None, withholds_keys: bool
     ) -> None:
-        """Adapt the initial state. `is_successor` is True if the cluster replaces another; see `Replica`."""
+        """Adapt the initial state. `is_successor` is True if the cluster continues another without a loss.
+
+        Without `withholds_keys`, an earlier release has begun the log, and it is True after a loss too; see `Replica`.
+        """
         ...
 
 

@@ -116,8 +116,8 @@ class Replica(Receiver):
     cluster may have taken the place of others, which it `replaces`: it then stops their members when they connect, and
     moves their data in `folder` to a subfolder. If the initial state of a key-value store lacks writes of an earlier
     cluster, `first_revision` exceeds all of its revisions and tokens. The store's locks end, and it withholds new ones,
-    unless the cluster replaces another and has no `first_revision`. `lock_seconds`, `saved_by` and `withholds_keys` are
-    those of the `Backup` that the state comes from.
+    unless the cluster replaces another and the state `is_handover`, as by default without a `first_revision`. That,
+    `lock_seconds`, `saved_by` and `withholds_keys` are those of the `Backup` that the state comes from.
 
     Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
     folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
@@ -145,6 +145,7 @@ class Replica(Receiver):
         lock_seconds: float | None = None,
         saved_by: Saves = UNKNOWN_SAVES,
         withholds_keys: bool | None = None,
+        is_handover: bool | None = None,
         trusted_network: bool = False,
         without_notes: bool = False,
         add_nodes: Callable[[Mapping[str, str]], None] = _cannot_add_nodes,
@@ -172,7 +173,11 @@ class Replica(Receiver):
         self._seal = Seal()
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
-        beginning = Beginning(initial_state, first_revision, bool(replaces), lock_seconds, saved_by, withholds_keys)
+        if is_handover is None:
+            is_handover = not first_revision
+        beginning = Beginning(
+            initial_state, first_revision, bool(replaces), lock_seconds, saved_by, withholds_keys, is_handover
+        )
         if isinstance(self._storage, DiskStorage):
             beginning = choose_beginning(beginning, self._storage.folder, cluster)
         self._guarded = GuardedMachine(name, self.nodes, cluster, self._protocol, machine, self._storage, beginning)

@@ -304,7 +304,7 @@ async def recover(found: Survey) -> Cluster:
     if read_cluster(found.file) != found.cluster:
         raise ServiceError(f"{found.file} has changed since the survey")
     await require_stopped(found.cluster)
-    successor = after_loss(successor_of(found.cluster))
+    successor = after_loss(successor_of(found.cluster), found.state)
     folders = {*(survivor.folder for survivor in found.survivors), *folders_beside(found.file, found.cluster)}
     backup = make_backup(found.cluster, found.state, saved_by=found.saved_by)
     install(found.file, successor, backup, sorted(folders))

@@ -172,7 +172,7 @@ async def _move_to_successor(
         with _translate_file_errors(file):
             if cluster.protocol in BYZANTINE:
                 successor = _with_new_key(key, successor, name)
-            prepare(file, successor, backup)
+            prepare(file, successor, backup, is_handover=True)
             write_cluster(draft, successor)
             await seal(is_final=True)
             if draft.with_suffix(CANCELLED).exists():

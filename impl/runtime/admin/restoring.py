@@ -79,7 +79,7 @@ async def restore(
     if origin not in (old.cluster, *old.replaces):
         raise ServiceError(f"{source} is a backup of the cluster {origin!r}, not of {old.cluster!r} in {file}")
     await require_stopped(old)
-    successor = after_loss(successor_of(old))
+    successor = after_loss(successor_of(old), saved.state)
     install(file, successor, saved, folders_beside(file, old))
     return successor
 
@@ -88,7 +88,7 @@ def _restore_elsewhere(saved: Backup, file: Path, nodes: Mapping[str, str] | Non
     if file.exists():
         raise ServiceError(f"{file}: there is a cluster already; name a new file, or replace it with --in-place")
     try:
-        cluster = after_loss(renamed(parse_cluster(saved.cluster)))
+        cluster = after_loss(renamed(parse_cluster(saved.cluster)), saved.state)
         cluster = replace(cluster, nodes=dict(cluster.nodes if nodes is None else nodes))
         check_nodes(cluster.nodes)
         for name in (*cluster.nodes, KEYS_FOLDER) if cluster.public_keys else cluster.nodes:

@@ -14,13 +14,15 @@ from dataclasses import asdict, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
+from ..classes.saved_states import split_state, strip_label
 from ..clock import wall_clock
 from ..cluster import Cluster, write_cluster
 from ..coordination import REVISION_GAP
 from ..errors import ServiceError, StorageDamaged, reason_of
+from ..keyvalue import highest_number_in
 from ..machine import UNKNOWN_SAVES, Saves
 from ..network.handshake import parse_address
-from ..storage.backups import Backup, write_backup
+from ..storage.backups import CLASS_MARK, Backup, write_backup
 from ..storage.disk import fence, file_name, read_owner
 from ..storage.files import copy_access, create
 
@@ -46,9 +48,17 @@ def successor_of(cluster: Cluster) -> Cluster:
     return replace(renamed(cluster), replaces=(*cluster.replaces, cluster.cluster))
 
 
-def after_loss(cluster: Cluster) -> Cluster:
-    """Return `cluster` with a first revision above every revision and fencing token that lost writes may have had."""
-    return replace(cluster, first_revision=max(cluster.first_revision, wall_clock()) + REVISION_GAP)
+def after_loss(cluster: Cluster, state: bytes) -> Cluster:
+    """Return `cluster` with a first revision above every revision and token of the lost writes after `state`.
+
+    The state may be far ahead of the cluster file, which does not record the gap after an export.
+    """
+    store = strip_label(state)
+    if store.startswith(CLASS_MARK):
+        _, _, view = split_state(store)
+        store = bytes(view)
+    highest = max(cluster.first_revision, wall_clock(), highest_number_in(store))
+    return replace(cluster, first_revision=highest + REVISION_GAP)
 
 
 def install(file: Path, successor: Cluster, backup: Backup, folders: Iterable[Path] = ()) -> None:
@@ -65,9 +75,9 @@ def install(file: Path, successor: Cluster, backup: Backup, folders: Iterable[Pa
         raise ServiceError(f"{error.filename or file}: {reason_of(error)}") from error
 
 
-def prepare(file: Path, successor: Cluster, backup: Backup) -> None:
+def prepare(file: Path, successor: Cluster, backup: Backup, *, is_handover: bool = False) -> None:
     """Write the first state of `successor`, and keep a copy of `file`. Raises ServiceError and OSError."""
-    write_backup(file.parent / successor.backup, backup)
+    write_backup(file.parent / successor.backup, backup, is_handover=is_handover)
     # The members run as the owner of the cluster file, who may not be this user.
     copy_access(file, file.parent / successor.backup, 0o600)
     keep(file, file.with_name(f"{file_name(successor.replaces[-1])}.json"))

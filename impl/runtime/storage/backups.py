@@ -21,7 +21,7 @@ from ..machine import UNKNOWN_SAVES, Saves
 from .files import create
 
 FORMAT = 5
-"""Format 4 adds `lock_seconds`, and 5 `withholds_keys`. Both change how a cluster begins."""
+"""Format 4 adds `lock_seconds`, and 5 `withholds_keys` and `is_handover`. All change how a cluster begins."""
 TIMED_STORE_MARK = b"\x94\x03"
 CLASS_MARK = b"\xc1comitia:class:1\xc1"
 LABEL_MARK = b"\xc1comitia:label:1\xc1"
@@ -37,6 +37,9 @@ class Backup(NamedTuple):
     Likewise, one that began with a file of format 4 or earlier has not withheld leased keys.
 
     `saved_by` describes the state of a machine of bytes, as far as it is known.
+
+    `is_handover` is True only for the state of a sealed cluster, which no write can have followed. Its successor keeps
+    the locks, whereas every other start from a saved state withholds them.
     """
 
     taken: str
@@ -45,6 +48,7 @@ class Backup(NamedTuple):
     lock_seconds: float | None = None
     saved_by: Saves = UNKNOWN_SAVES
     withholds_keys: bool = True
+    is_handover: bool = False
 
 
 class _Head(msgspec.Struct):
@@ -53,19 +57,23 @@ class _Head(msgspec.Struct):
     lock_seconds: float | None = None
     saved_by: Saves = UNKNOWN_SAVES
     withholds_keys: bool = False
+    is_handover: bool = False
 
 
-def write_backup(path: Path, backup: Backup) -> None:
+def write_backup(path: Path, backup: Backup, *, is_handover: bool = False) -> None:
     """Write a new backup file durably, for a cluster with today's rules. Raises ServiceError, also if it exists."""
+    backup = backup._replace(lock_seconds=backup.lock_seconds or 0.0, withholds_keys=True, is_handover=is_handover)
     try:
-        create(path, encode_backup(backup._replace(lock_seconds=backup.lock_seconds or 0.0, withholds_keys=True)))
+        create(path, encode_backup(backup))
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
 
 
 def encode_backup(backup: Backup) -> list[bytes]:
     """Return the parts of a backup file."""
-    fields = _Head(backup.taken, backup.cluster, backup.lock_seconds, backup.saved_by, backup.withholds_keys)
+    fields = _Head(
+        backup.taken, backup.cluster, backup.lock_seconds, backup.saved_by, backup.withholds_keys, backup.is_handover
+    )
     head = b"%b%d\n%b\n" % (_MAGIC, FORMAT, msgspec.json.encode(fields))
     return [head, backup.state, _checksum(head, backup.state)]
 
@@ -87,7 +95,9 @@ def read_backup(path: Path) -> Backup:
         head = msgspec.json.decode(head_line, type=_Head)
     except (OSError, ValueError) as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
-    return Backup(head.taken, head.cluster, state, head.lock_seconds, head.saved_by, head.withholds_keys)
+    return Backup(
+        head.taken, head.cluster, state, head.lock_seconds, head.saved_by, head.withholds_keys, head.is_handover
+    )
 
 
 def _checksum(head: bytes, state: bytes) -> bytes:

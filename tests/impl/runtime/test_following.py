@@ -22,7 +22,7 @@ from .support import run, until
 
 
 def restored(cluster):
-    return after_loss(successor_of(cluster))
+    return after_loss(successor_of(cluster), b"")
 
 
 FIRST = Cluster("first", "zab", {"n1": "127.0.0.1:1"})

@@ -289,3 +289,38 @@ def test_a_lock_is_on_record_before_its_holder_gets_an_answer(tmp_path, monkeypa
 
     run(main)
     assert recorded and all(recorded)
+
+
+@pytest.mark.pinned
+def test_every_start_from_saved_state_withholds_locks_and_raises_the_tokens(tmp_path):
+    async def start_and_lock(cluster):
+        await cluster.start()
+        async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
+            assert cluster.replicas["n1"].gauges()["withholds_locks"]
+            await store.resume_locks()
+            (tmp_path / "state").write_bytes(await store.client.export())
+        await back_up(cluster.file, tmp_path / f"{len(tokens)}.backup")
+        _, token = await take_lock(cluster)
+        assert token > tokens[-1]
+        tokens.append(token)
+        await cluster.stop()
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
+            await in_backup(cluster, tmp_path / "0.backup")
+            await start_and_lock(cluster)
+            # The first export keeps the `first_revision` and `replaces` of the restore in its file.
+            for changes in ({"cluster": "edited"}, {"cluster": "written", "first_revision": 0, "replaces": ()}):
+                cluster.wipe("n1")
+                cluster.edit(backup="", initial_state="state.first", **changes)
+                (tmp_path / "state").replace(tmp_path / "state.first")
+                await start_and_lock(cluster)
+            for _ in range(2):
+                await restore(tmp_path / "3.backup", cluster.file, in_place=True)
+                await start_and_lock(cluster)
+            cluster.edit(first_revision=0)
+            await recover(await survey(cluster.file))
+            await start_and_lock(cluster)
+
+    tokens = [0]
+    run(main)
