@@ -41,7 +41,7 @@ from .files import (
     write_all,
     write_draft,
 )
-from .interface import LOCATION, MEMBER, NOTES, REPLACED, Recovered
+from .interface import DISPUTED, LOCATION, MEMBER, NOTES, REPLACED, SAVES, Recovered
 from .segments import (
     SEGMENT_HEADER_BYTES,
     Segment,
@@ -58,8 +58,10 @@ FORMAT = 6
 Format 3 adds Raft's admission, format 4 the checksums of notes, and format 5 incarnations and the note `parting`.
 Format 6 adds the cluster's identity, its first state and its removed members.
 
-Every release refuses a later format. An older folder gets this one before its first write.
+Every release refuses a later format. An older folder gets this one before its first write, except for these notes.
 """
+_REFUSAL_NOTES = DISPUTED, SAVES
+"""A refused start writes them, and the folder's release must still start. Each release reads or ignores them."""
 _FORMAT_FIELDS = {"format": FORMAT, "note": "a later version of Comitia has used this folder and cannot be downgraded"}
 SEGMENT_BYTES = 16 * 2**20
 FIRST_STATE = "first.backup"
@@ -198,7 +200,8 @@ class DiskStorage:
             raise StorageRefused(f"{self.path_of_note(name)}: {reason_of(error)}") from error
 
     def write_note(self, name: str, content: bytes) -> None:
-        self._upgrade()
+        if name not in _REFUSAL_NOTES:
+            self._upgrade()
         data = _with_checksum(content)
         self._attempt_write(lambda: os.close(replace(self.path_of_note(name), [data])))
 

@@ -621,3 +621,19 @@ def test_apply_and_save_may_be_edited_together_once_the_operator_confirms_it(tmp
     node.confirm(edited)
     assert node.serve(edited, "d") == b"4 3"
     assert node.serve(edited, "e") == b"5 3"
+
+
+@pytest.mark.pinned
+def test_a_refused_start_leaves_the_format_of_the_folder(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=Pickling) as cluster:
+            for job in (b"a", b"b"):
+                await add(cluster, job)
+            await cluster.stop()
+            identity = tmp_path / "n1" / "identity.json"
+            earlier = json.dumps(json.loads(identity.read_text()) | {"format": 5})
+            identity.write_text(earlier)
+            await is_refused(cluster, "after its first snapshot")
+            assert identity.read_text() == earlier
+
+    run(main)
