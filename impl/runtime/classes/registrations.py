@@ -32,6 +32,13 @@ def statements_in_order(
 
     Only unconditional imports are followed, since other modules may be loaded in only some processes.
     """
+    return statements_of_import(root.__name__, find, is_own)
+
+
+def statements_of_import(
+    imported_name: str, find: Callable[[str], ModuleType | None], is_own: Callable[[object], bool]
+) -> Iterator[Located]:
+    """Yield the `statements_in_order` for the import of a dotted name."""
     reached: set[ModuleType] = set()
 
     def run_import(dotted_name: str) -> Iterator[Located]:
@@ -45,7 +52,7 @@ def statements_in_order(
                     yield from run_import(imported)
                 yield statement, module
 
-    return run_import(root.__name__)
+    return run_import(imported_name)
 
 
 def _statements_outside_main_block(module: ModuleType) -> Iterator[ast.stmt]:
@@ -63,6 +70,16 @@ def _imported_names(statement: ast.stmt, module: ModuleType) -> Iterator[str]:
     elif isinstance(statement, ast.Try | ast.With):
         for inner in statement.body:
             yield from _imported_names(inner, module)
+
+
+def possible_imports(node: ast.AST, module: ModuleType, may_run: Callable[[ast.stmt], bool]) -> Iterator[str]:
+    """Yield the dotted names that a top-level statement imports in any of its branches."""
+    if isinstance(node, ast.Import | ast.ImportFrom):
+        if may_run(node):
+            yield from _imported_names(node, module)
+    elif not isinstance(node, (*SCOPES, ast.expr)):
+        for child in ast.iter_child_nodes(node):
+            yield from possible_imports(child, module, may_run)
 
 
 def possible_registrations(variable: str, module: ModuleType, statements: Callable[[], list[Located]]) -> list[Located]:

@@ -6,7 +6,7 @@ follows names to their definitions, by the other ways in which source code decid
 - `imports` inside functions, and the alternatives of a conditional import;
 - which library a name is imported from, if any;
 - names and subclasses that are looked up at run time, for which their whole module counts;
-- every `top_level` statement that runs code, in the modules in use and all that these always import;
+- every `top_level` statement that runs code, in the modules in use and all that these may import;
 - the `registrations` of a module that only a function imports;
 - the order of a name's definitions, and which module has which.
 
@@ -23,7 +23,7 @@ from __future__ import annotations
 import ast
 import sys
 from collections import defaultdict
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from functools import cache, partial
 from itertools import chain
 from types import ModuleType
@@ -33,7 +33,7 @@ from .build import Build, MethodSearch
 from .dialects import describe_tree
 from .imports import UnloadedModule, find_module, import_targets, imported_names, is_installed_elsewhere
 from .methods import digest_of, is_service
-from .registrations import Located, possible_registrations, statements_in_order
+from .registrations import Located, possible_imports, possible_registrations, statements_in_order, statements_of_import
 from .syntax import (
     conditions_of,
     imported_module_name,
@@ -215,11 +215,35 @@ class TextSearch(MethodSearch):
             return self._is_own(module) and package != _COMITIA and module not in unused
 
         imports = (statements_in_order(root, sys.modules.get, counts) for root in self._loaded_modules())
-        statements = [located for located in dict.fromkeys(chain(*imports)) if self._is_counted(*located)]
+        certain = list(dict.fromkeys(chain(*imports)))
+        statements = [located for located in certain if self._is_counted(*located)]
+        statements += self._conditional_statements(certain, counts)
         if self.modules:
             # The entry exists without a statement too, so that the first one changes it.
             self._digests[TOP_LEVEL_ENTRY] = set()
             self._include_in_order(TOP_LEVEL_ENTRY, statements)
+
+    def _conditional_statements(self, certain: list[Located], counts: Callable[[object], bool]) -> list[Located]:
+        """Return each statement that may import further own modules, and the statements of these that run code.
+
+        Only some processes may have loaded such a module, so it is read from its file.
+        """
+        known = {module.__name__ for _, module in certain}
+        known.update(module.__name__ for module in self._earlier_modules if module is not None)
+
+        def find(name: str) -> ModuleType | None:
+            return None if name in known else self._find_unloaded(name)
+
+        found: list[Located] = []
+        pending = list(certain)
+        for statement, module in pending:
+            for name in possible_imports(statement, module, _may_run):
+                imported = list(statements_of_import(name, find, counts))
+                pending += [located for located in imported if located not in pending]
+                if imported:
+                    found.append((statement, module))
+                    found += [located for located in imported if self._is_counted(*located)]
+        return list(dict.fromkeys(found))
 
     def _is_counted(self, statement: ast.stmt, module: ModuleType) -> bool:
         return not self._defines_service(statement, module) and runs_code(statement, module)

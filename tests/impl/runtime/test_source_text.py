@@ -282,3 +282,25 @@ def test_equal_files_have_equal_texts_whichever_import_runs(tmp_path, monkeypatc
     first = text_before_and_after_a_command(tmp_path / "first", case, "0", "a")
     monkeypatch.setenv("KIOSK", "1")
     assert text_before_and_after_a_command(tmp_path / "second", case, "0", "a") == first
+
+
+@pytest.mark.pinned
+@pytest.mark.parametrize(
+    "top", ["if T is not None: import booth_settings", "try: import absent\nexcept ImportError: import booth_settings"]
+)
+def test_a_conditional_import_counts_whether_or_not_it_has_run(tmp_path, monkeypatch, top):
+    def text(name, top, value):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "booth_settings.py").write_text(f"if int: import booth_more\nint({value[0]})")
+        (tmp_path / name / "booth_more.py").write_text(f"import booth_settings\nint({value[1]})")
+        monkeypatch.syspath_prepend(tmp_path / name)
+        try:
+            return text_of_module(tmp_path / name / "app", monkeypatch, top)
+        finally:
+            for module in ("booth_settings", "booth_more"):
+                sys.modules.pop(module, None)
+
+    first = text("first", top, "11")
+    assert text("same", top, "11") == first
+    assert text("without", top.replace("import booth_settings", "pass"), "11") != first
+    assert first not in (text("edited", top, "21"), text("indirect", top, "12"))
