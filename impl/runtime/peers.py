@@ -43,7 +43,7 @@ from .releases import WIRE_PROTOCOL
 from .removals import Removals
 from .reproduction import Reproduction
 from .seal import Seal
-from .storage.interface import REPLACED, STOPPED
+from .storage.interface import MEMBERS, REPLACED, STOPPED
 from .storage.lineage import Lineage, Sighting
 from .storage.metadata import MANUAL, Metadata, Origin, listed
 
@@ -137,6 +137,8 @@ class Peers:
         self._confirmers: set[str] = set()
         # For each member whose latest report has failed a check, the reason.
         self._refusals: dict[str, str] = {}
+        # The removed members that have tried to connect while this one had no leader.
+        self._turned_away: set[str] = set()
         # The members that now belong to a successor of this cluster.
         self._superseders: set[str] = set()
         # The members that have met all other founders, including this folder.
@@ -237,13 +239,33 @@ class Peers:
     def is_member(self, name: str, connected: Iterable[str]) -> bool:
         """Return True if the node list, the log or another member names `name` as a member.
 
-        For a removed name, only a `connected` member can tell that it has been added again. A leader that removes
-        itself still has to commit that.
+        For a removed name, only a `connected` member can tell that it has been added again: whatever the node itself
+        says, any holder of the removed certificate could say too. That may cost a majority, so the operator is told.
+        A leader that removes itself still has to commit that.
         """
         removed = self._removals.names
         if name in removed and name != self._member.leader:
-            return any(name in self._members_of.get(peer, ()) for peer in connected if peer not in removed)
+            is_added = any(name in self._members_of.get(peer, ()) for peer in connected if peer not in removed)
+            if is_added:
+                self._turned_away.discard(name)
+            elif self._member.leader is None and name not in self._turned_away:
+                self._turned_away.add(name)
+                self._log.warning("refused a removed member", extra={"reason": self._explain_removal(name)})
+            return is_added
         return any(name in names for names in (self._nodes, self._member.members, *self._members_of.values()))
+
+    @property
+    def refused_as_removed(self) -> dict[str, str]:
+        """The removed members that this one has refused while it lacks a leader, each with the cure."""
+        names = self._turned_away & self._removals.names if self._member.leader is None else ()
+        return {name: self._explain_removal(name) for name in sorted(names)}
+
+    def _explain_removal(self, name: str) -> str:
+        return (
+            f"{name} has been removed, as far as {self._name} knows. If you have added it again, start another member."
+            f" If none can start, stop {self._name}, delete the file `{MEMBERS}` in its folder, and start it with"
+            f" {name} in its cluster file; {MANUAL}"
+        )
 
     def settle_identity(self, reported: Marks = frozenset()) -> None:
         """Take the identity that a peer has `reported`, or form one after meeting a majority. Raises StorageFailed."""

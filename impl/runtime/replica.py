@@ -327,8 +327,8 @@ class Replica(Receiver):
             status["dispute"] = dispute
         if self._peers.awaited:
             status["waits_for"] = self._peers.awaited
-        if self._peers.refusals:
-            status["refuses"] = self._peers.refusals
+        if refusals := self._peers.refusals | self._peers.refused_as_removed:
+            status["refuses"] = refusals
         if self._guarded.reproduction is not None:
             # A digest may give away a small state, and a Byzantine member tells its status to strangers.
             status |= self._guarded.reproduction.status(has_digests=self._member.faults.trusts_peers)
@@ -467,6 +467,8 @@ class Replica(Receiver):
         self._metadata = metadata
         self._router.member = member
         earlier = [*metadata.origin.founders, *(name for name, seen in metadata.sightings.items() if seen.is_retired)]
+        # A folder gets its identity after its note of removals. If that is missing since, the operator has deleted it.
+        earlier = [] if metadata.marks else earlier
         self._removals = self._router.removals = Removals(member, self._guarded.notebook, earlier)
         self._removals.follow()
         history = admission.history

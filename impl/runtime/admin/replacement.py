@@ -36,11 +36,12 @@ from ..exports import ask_each, ask_one
 from ..keyvalue import STORE_CLASS
 from ..network.handshake import Refused
 from ..network.requests import Kind
-from ..network.tls import Tls
+from ..network.tls import OPERATOR, Tls, alternative_names
 from ..protocol import ServiceClient
 from ..seal import SealRequest
 from ..storage.disk import file_name
 from ..storage.files import use_draft
+from ..working_folder import working_folder
 from .restoring import TIMEOUT_SECONDS
 from .status import describe_origin
 from .succession import keep, make_backup, prepare, successor_of
@@ -101,10 +102,23 @@ async def cancel_replacement(file: str | Path, *, tls: Tls | None = None, timeou
         await client.close()
 
 
+def _require_other_certificate(cluster: Cluster, name: str, tls: Tls | None) -> None:
+    """Raise ServiceError if the removal of `name` would void the certificate that must then add it again."""
+    owners = set[str]() if tls is None else alternative_names(working_folder() / tls.certificate)
+    administrators = (OPERATOR,) if cluster.administrators is None else cluster.administrators
+    others = {other.lower() for other in (*(cluster.nodes.keys() - {name}), *administrators)}
+    if name.lower() in owners and owners.isdisjoint(others):
+        raise ServiceError(
+            f"the certificate of {name} cannot replace {name}, because the removal voids it;"
+            " use that of an administrator or of another member"
+        )
+
+
 async def _rejoin(
     file: Path, client: ServiceClient, cluster: Cluster, name: str, tls: Tls | None, timeout: float
 ) -> Cluster:
     """Replace a Raft member: remove it, and add the empty one that runs under its name."""
+    _require_other_certificate(cluster, name, tls)
     address = cluster.nodes[name]
     advice = f"start {name} at {address} with an empty folder and --joining first"
     async with Client({name: address}, cluster=cluster.cluster, tls=tls, timeout=ANSWER_SECONDS) as newcomer:

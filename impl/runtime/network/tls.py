@@ -95,7 +95,7 @@ class ReloadingContext(ssl.SSLContext):
         """Raise ServiceError if the certificate names only others than `member`. That holds for later ones too."""
         self._member = member
         certificate = self._paths[0]
-        names = _alternative_names(certificate)
+        names = alternative_names(certificate)
         _, _, domain = member.partition(".")
         if names and names.isdisjoint({member.lower(), f"*.{domain.lower()}"}):
             raise ServiceError(
@@ -191,7 +191,7 @@ def _forbids(certificate: Path, usage: ssl.Purpose) -> bool:
     return usages is not None and usage.oid not in [allowed.dotted_string for allowed in usages]
 
 
-def _alternative_names(certificate: Path) -> set[str]:
+def alternative_names(certificate: Path) -> set[str]:
     """Return the names in lower case. Without a DNS name, OpenSSL tries the common name, so there are none."""
     names = _extension(certificate, "SubjectAlternativeName") or ()
     has_dns_name = any(type(name).__name__ == "DNSName" for name in names)

@@ -5,7 +5,16 @@ import os
 import shutil
 
 import pytest
-from comitia.impl.runtime import NotLeader, ServiceError, Tls, back_up, open_client, open_replica, restore
+from comitia.impl.runtime import (
+    NotLeader,
+    ServiceError,
+    Tls,
+    back_up,
+    open_client,
+    open_replica,
+    replace_member,
+    restore,
+)
 from comitia.impl.runtime.certificates import write_certificates
 from comitia.impl.runtime.cluster import read_cluster, write_cluster
 
@@ -117,5 +126,48 @@ def test_a_node_refuses_to_start_with_the_certificate_of_another(tmp_path):
         shutil.copy(tmp_path / "certificates" / "n2.pem", tmp_path / "certificates" / "n1.pem")
         with pytest.raises(ServiceError, match="is the certificate of n2"):
             await cluster.start("n1")
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_a_node_that_has_missed_the_return_of_a_member_names_the_cure(tmp_path, caplog):
+    async def main():
+        cluster = Deployment(tmp_path, "raft", size=4)
+        write_certificates(cluster.file, cluster.nodes)
+        await cluster.start()
+        async with client_as(cluster, "operator") as operator:
+            await operator.remove_member("n1")
+            await until(lambda: "n1" in cluster.replicas["n4"]._removals.names, PATIENCE_SECONDS)
+            await cluster.stop("n1", "n4")
+            cluster.wipe("n1")
+            await cluster.start("n1", is_joining=True)
+            await operator.add_member("n1", cluster.nodes["n1"])
+            await operator.remove_member("n3")
+            assert await operator.submit(b"1") == b"1"
+            await cluster.stop("n2", "n3")
+
+            await cluster.start("n4")
+            await until(lambda: "refuses" in cluster.replicas["n4"].status(), PATIENCE_SECONDS)
+            assert "delete the file `members`" in cluster.replicas["n4"].status()["refuses"]["n1"]
+            assert "refused a removed member" in caplog.text
+            await cluster.stop("n4")
+            (tmp_path / "n4" / "members").unlink()
+            await cluster.start("n4")
+            assert await operator.submit(b"1") == b"2"
+            await until(lambda: cluster.replicas["n4"]._removals.names == {"n3"}, PATIENCE_SECONDS)
+        await cluster.stop()
+
+    run(main)
+
+
+@pytest.mark.pinned
+def test_a_member_is_not_replaced_with_its_own_certificate(tmp_path):
+    async def main():
+        cluster = Deployment(tmp_path, "raft")
+        write_certificates(cluster.file, cluster.nodes)
+        pem = tmp_path / "certificates" / "n2.pem"
+        with pytest.raises(ServiceError, match="the certificate of n2 cannot replace n2"):
+            await replace_member(cluster.file, "n2", tls=Tls(pem, pem, pem.with_name("authority.pem")), timeout=1)
 
     run(main)
