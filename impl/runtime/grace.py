@@ -6,7 +6,8 @@ under which it has seen a lock. That note stays in the folder when the cluster i
 
 Only the member that has answered a holder is sure to have seen its lock. So a member lets the lease end only once it
 has the records of all old members, and has run for the longest time in them. Otherwise nobody knows how long a lock
-may last, and the operator must end the lease. A claimed key counts as a lock; see `coordination`.
+may last, and the operator must end the lease. That holds for the record in a copy of a folder too, since the original
+may have seen later locks. A claimed key counts as a lock; see `coordination`.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from collections.abc import Collection
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .keyvalue import KeyValueStore
+from .storage.disk import DiskStorage
 from .storage.interface import LOCKS, Notebook
 from .storage.metadata import read_json_note
 from .timers import MAX_RATE_RATIO
@@ -36,6 +38,12 @@ class Record(msgspec.Struct, frozen=True):
     format: int = FORMAT
 
 
+class _Note(Record, frozen=True):
+    """A record with the `inode` of the folder in which it was written."""
+
+    inode: int = 0
+
+
 class Grace:
     """The `record` of the member `name`, which has `store` and is one of `founders`. Raises ServiceError.
 
@@ -50,7 +58,8 @@ class Grace:
         notebook: Notebook | None,
         first_revision: int,
     ) -> None:
-        self.record = _read_record(notebook)
+        self._inode = notebook.inode if isinstance(notebook, DiskStorage) else 0
+        self.record = _read_record(notebook, self._inode)
         self._name = name
         self._store = store
         self._notebook = notebook
@@ -103,7 +112,8 @@ class Grace:
             self.record = Record(max(lock_seconds, self.record.lock_seconds), members)
             self._prolong()
             if self._notebook is not None:
-                self._notebook.write_note(LOCKS, msgspec.json.encode(self.record, order="deterministic") + b"\n")
+                note = _Note(self.record.lock_seconds, members, inode=self._inode)
+                self._notebook.write_note(LOCKS, msgspec.json.encode(note, order="deterministic") + b"\n")
 
     def _prolong(self) -> None:
         if self._store is not None:
@@ -111,8 +121,9 @@ class Grace:
             self._store.grace_ends_at = math.inf if seconds is None else self._started_at + MAX_RATE_RATIO * seconds
 
 
-def _read_record(notebook: Notebook | None) -> Record:
-    record = None if notebook is None else read_json_note(notebook, LOCKS, Record, FORMAT, oldest_format=1)
-    if record is None:
+def _read_record(notebook: Notebook | None, inode: int) -> Record:
+    note = None if notebook is None else read_json_note(notebook, LOCKS, _Note, FORMAT, oldest_format=1)
+    if note is None:
         return Record()
-    return record if record.format == FORMAT else Record(record.lock_seconds)
+    is_complete = note.format == FORMAT and note.inode == inode
+    return Record(note.lock_seconds, note.members if is_complete else frozenset())

@@ -1,6 +1,7 @@
 """Locks that outlast their cluster or their program: none gets a second holder too early, or blocks an exit."""
 
 import asyncio
+import shutil
 import subprocess
 import sys
 import time
@@ -323,4 +324,20 @@ def test_every_start_from_saved_state_withholds_locks_and_raises_the_tokens(tmp_
             await start_and_lock(cluster)
 
     tokens = [0]
+    run(main)
+
+
+@pytest.mark.pinned
+def test_a_copied_folder_cannot_tell_when_the_locks_have_ended(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
+            await take_lock(cluster, 1)
+            shutil.copytree(tmp_path / "n1", tmp_path / "copy")
+            await cluster.stop()
+            cluster.wipe("n1")
+            (tmp_path / "copy").rename(tmp_path / "n1")
+            await recover(await survey(cluster.file))
+            await cluster.start()
+            assert cluster.replicas["n1"].status()["withholds_locks_until"] == "resume-locks"
+
     run(main)
