@@ -85,7 +85,7 @@ def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[Notice]:
                 continue
             reported.add(name)
             is_whole = isinstance(line.value, ModelValue) and not line.arguments
-            hint = f"; for that, write `{line.name} <- {name}`" if is_whole else ""
+            hint = f"; for that, write `{line.name} <- {name}`" if is_whole and meaning != name.upper() else ""
             warning = Notice(WarningKind.NAMING, f"`{name}` is a model value here, not {meaning}{hint}")
             cure = "for a model value, choose another name"
             yield warning.located(line.value_span or line.span).as_doubt(Doubt.SLIP, cure, name)
@@ -106,6 +106,8 @@ def _meaning(problem: Problem, name: str) -> str | None:
     Return None if no warning is due: the module has no such name, or the configuration says `name = name`.
     """
     module = problem.module
+    if name.upper() in ("TRUE", "FALSE") and name not in module.constants and name not in module.definitions:
+        return name.upper()
     if name in module.constants:
         constant = module.constants[name]
         return None if problem.constants.get(constant) == model_value(name) else "the constant of that name"

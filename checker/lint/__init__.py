@@ -59,7 +59,7 @@ def mistaken_names(problem: Problem, *claimed: ir.Expr, is_proof: bool = False) 
     assert problem.init is not None and problem.next is not None
     outline = Outline(problem, [Behaviour("Next", [problem.init], problem.next)])
     formulas = [*claimed, *(formula for formula, _ in problem.formulas())]
-    checked = {node.span for node in outline.nodes(*formulas) if _is_string(problem, node)}
+    checked = {node.span for node in outline.nodes(*formulas) if _is_string(node, problem)}
     if not checked and not problem.module.algorithms:
         return []
     from .strings import Flow, impossible_strings, is_type_invariant, misspelt_strings, mistaken_values
@@ -94,7 +94,7 @@ def _claims(problem: Problem) -> list[ir.Expr]:
     return [formula.expr for formula in (*problem.invariants, *properties)]
 
 
-def _is_string(problem: Problem, node: object) -> TypeGuard[ir.Literal | ir.Call]:
+def _is_string(node: object, problem: Problem) -> TypeGuard[ir.Literal | ir.Call]:
     """Test for a literal string, or for a constant to which the configuration gives one."""
     if isinstance(node, ir.Call):
         return isinstance(problem.resolve(node.target), str)

@@ -376,7 +376,9 @@ def _resembled(value: str | ModelValue, strings: Sequence[str]) -> list[str]:
     """Return the strings that a string resembles, or that a model value spells without quotes."""
     if isinstance(value, ModelValue):
         return [string for string in strings if string.lower() == value.name.lower()]
-    return [string for string in strings if difflib.get_close_matches(value.lower(), [string.lower()], cutoff=SIMILAR)]
+    # Pairs such as "sync" and "async", or "fifo" and "lifo", differ at their beginning.
+    alike = (string for string in strings if string[:1].lower() == value[:1].lower())
+    return [string for string in alike if difflib.get_close_matches(value.lower(), [string.lower()], cutoff=SIMILAR)]
 
 
 def _needs_a_string(outline: Outline, flow: Flow, comparison: ir.Builtin) -> bool:

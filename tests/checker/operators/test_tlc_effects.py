@@ -508,7 +508,6 @@ def test_an_extension_that_differs_from_tlc_is_named(run, formula, code, message
     [
         ('<<IOEnv.A, Get("B"), LET c == "C" IN Get(c), "D" \\notin DOMAIN IOEnv>>', set("ABCD")),
         ('Get("A" \\o "B")', None),
-        ('<<Get("A"), Cardinality(DOMAIN IOEnv)>>', None),
         ('<<Get("A"), LET Do(F(_)) == F("B") IN Do(Get)>>', None),
     ],
 )

@@ -1,5 +1,6 @@
 """Only the environment variables that a specification names reach a file, and only its owner can read the cache."""
 
+import re
 import sys
 from pathlib import Path
 
@@ -83,13 +84,22 @@ def test_the_cache_is_private(tmp_path, monkeypatch):
     assert caching.writable_cache_folder() == named and named.stat().st_mode & 0o777 == 0o777
 
 
-@pytest.mark.parametrize("size", [None, "200"])
-def test_no_report_shows_the_environment(counter, monkeypatch, size):
-    counter(COMPUTED)
-    module = Path("Counter.tla")
-    module.write_text(module.read_text().replace("Fits == x < 100", 'Env == IOEnv  Fits == x < 3 \\/ Env.SIZE = "1"'))
-    monkeypatch.setenv("AAA_TOKEN", SECRET)
-    monkeypatch.setenv("SIZE", size) if size else monkeypatch.delenv("SIZE")
+@pytest.mark.parametrize(
+    ("read", "message"),
+    [
+        (COMPUTED.replace("ZE", "X"), "no variable `SIX`"),
+        ("LET all == IOEnv IN all.SIX", "SIX"),
+        ('IF "SIZE" \\in IOEnv THEN "1" ELSE "2"', "SIZE"),
+        (f"LET all == IOEnv IN all.SIZE \\o {COMPUTED}", "used as a value"),
+    ],
+)
+def test_no_report_shows_the_environment(counter, read, message):
+    counter(read)
     result = run("check", "Counter.tla", "--json", "r.json", "--html", "r.html", "--junit", "r.xml")
-    assert ("Fits is violated" if size else "no variable `SIZE`") in result.output
-    assert leaks(".") == [] and "_TOKEN" not in result.output + Path("r.json").read_text()
+    assert result.exit_code > 3 and message in result.output
+    assert leaks(".") == [] and not re.search("_TOKEN|PATH", result.output + Path("r.json").read_text())
+
+
+def test_the_environment_as_a_value_has_the_variables_that_the_model_names(counter):
+    counter('IF DOMAIN IOEnv \\subseteq {"SIZE", "_"} THEN LET all == IOEnv IN all.SIZE ELSE "1"')
+    assert "50 distinct" in run("check", "Counter.tla").output

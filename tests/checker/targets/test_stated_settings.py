@@ -72,6 +72,8 @@ def check(**options):
         ("", {"Mode": '"Burst"'}, "slip Mode"),
         ("", {"Mode": "calm"}, None),
         ("", {"Mode": '"brust"'}, "slip Mode"),
+        ("", {"Mode": '"unburst"'}, None),
+        ("", {"Mode": "True"}, "slip True"),
         ("", {"Faults": '{"dupp"}'}, "slip Faults"),
         ("Lossy = TRUE", {}, "slip Lossy"),
         ("Draw <- Paused", {}, "slip Draw"),
