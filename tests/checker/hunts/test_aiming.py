@@ -51,7 +51,7 @@ def test_an_unchanged_copy_takes_few_steps(compiler):
         (("models.toml", 'module = "Gauge.tla"', 'module = "Gauge.tla"\ninvariant = "x < 7"'), (), 1),
         (("MCTank.tla", "level > 0", "level >= 1"), (), 1),
         (None, ("--constant", "Top=2"), 0),
-        (None, ("--invariant", "level < 7"), 0),
+        (None, ("--invariant", "level < 7", "--accept", "left_out hunts"), 0),
         (None, ("--seed", "1"), 0),
     ],
     ids=["config", "hunt", "entry", "model", "constant", "invariant", "seed"],

@@ -117,7 +117,7 @@ def test_finiteness_is_decided_as_in_tlc():
             lambda values: RecordSet({"a": values}),
         ):
             assert [outcome(is_finite_set, wrap(values)) for values in operands] == [expected] * len(operands)
-    assert not is_finite_set(Product((EMPTY, NAT)))
+    assert is_finite_set(Product((EMPTY, NAT)))
 
 
 def test_the_number_of_candidates_is_a_lower_bound():
