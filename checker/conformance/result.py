@@ -115,7 +115,7 @@ class Result:
     time_order: Result | None = None
     """The failure in the order of the timestamps, if the run conforms in another order."""
     coarse_tie: tuple[Event, Event] | None = None
-    """The first two events with the same time, of two nodes that have only whole seconds, if the run conforms."""
+    """The first two events in one second that whole seconds do not order, if the run conforms."""
     unordered: Event | None = None
     """The first event, if the run conforms and nothing orders the events of its logs."""
     other_dead_ends: tuple[tuple[Event, str | None], ...] | None = None

@@ -18,7 +18,7 @@ from ...model.source import Source
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.logs.formats import field_at
 from ..conformance.logs.table import LINES
-from ..conformance.logs.times import NUMERAL, RECENT_SECONDS, SECOND, Times
+from ..conformance.logs.times import DAY, NUMERAL, RECENT_SECONDS, SECOND, UNITS, Times, unix_unit
 from .formats import Entry, entry_type, is_nemesis, line_place
 
 TIME_FIELDS = ("time", "seconds")
@@ -83,28 +83,39 @@ def orders_by_time(source: Source, entries: list[Entry], name: str) -> tuple[lis
 
 
 def coarse_times(source: Source, entries: list[Entry], name: str) -> Iterator[Notice]:
-    """Yield a doubt if two clients log only whole seconds and share one, or if their clock never advances."""
+    """Yield a doubt if a client logs only whole seconds and shares one, or if the clock never advances.
+
+    The rule is that of `CoarseTimeDetector`.
+    """
     times = _read_times(source, entries, name)
     calls = [(entries[position], time) for position, time in times.items() if not is_nemesis(entries[position])]
     is_constant = len({time for _, time in calls}) == 1
+    is_unix = all(unix_unit(time) for _, time in calls)  # Nanoseconds since a start pass through that range too.
 
-    def is_whole_second(entry: Entry, time: float) -> bool:
+    def split(entry: Entry, time: float) -> tuple[float, float]:
+        """Return the second of a time, and the rest."""
         if not isinstance(_logged(entry, name), int | float):
-            return time % SECOND == 0
-        # A number has no fixed unit, and may well count the ticks of a simulator.
-        return time % 1 == 0 and (name == "seconds" or int(time) in RECENT_SECONDS)
+            return divmod(time, SECOND)
+        # Any other number has no known unit, and may well count the ticks of a simulator.
+        unit = unix_unit(time) if is_unix else "s" if name == "seconds" else None
+        return (0, 1) if unit is None else divmod(time, SECOND // UNITS[unit])
 
-    fine = {entry.fields["process"] for entry, time in calls if not (is_constant or is_whole_second(entry, time))}
-    first_at: dict[float, Entry] = {}
-    for entry, time in calls:
-        if entry.fields["process"] in fine:
-            continue
-        first = first_at.setdefault(time, entry)
-        if first.fields["process"] != entry.fields["process"]:
-            problem = "never advances" if is_constant else "is in whole seconds"
-            text = f"`{name}` {problem}, so it does not order lines {first.line} and {entry.line}"
-            yield Notice(WarningKind.ORDER, text, "whole seconds", cure=FINER_TIMES)
-            return
+    parts = [(entry, *((0, 0) if is_constant else split(entry, time))) for entry, time in calls]
+    fine = {entry.fields["process"] for entry, _, rest in parts if rest}
+    counts = Counter(entry.fields["process"] for entry, _ in calls)
+    coarse_at: dict[float, dict[object, Entry]] = {}
+    for entry, second, _ in parts:
+        if entry.fields["process"] not in fine:
+            coarse_at.setdefault(second, {}).setdefault(entry.fields["process"], entry)
+    for entry, second, _ in parts:
+        process = entry.fields["process"]
+        for client, other in coarse_at.get(second, {}).items():
+            if client != process and (process not in fine or (counts[client] > 1 and int(second) in RECENT_SECONDS)):
+                problem = "never advances" if is_constant else "is in whole seconds"
+                first, last = sorted((entry.line, other.line))
+                text = f"`{name}` {problem}, so it does not order lines {first} and {last}"
+                yield Notice(WarningKind.ORDER, text, "whole seconds", cure=FINER_TIMES)
+                return
 
 
 def _read_times(source: Source, entries: list[Entry], name: str) -> dict[int, float]:
@@ -137,7 +148,23 @@ def _read_times(source: Source, entries: list[Entry], name: str) -> dict[int, fl
             if time < latest.get(process, time):
                 raise refusal(entry, "goes back within one `process`")
             latest[process] = time
+    if forms == {False} and (position := _in_other_unit(times)) is not None:
+        raise refusal(entries[position], "is a Unix time in another unit than the first")
     return times
+
+
+def _in_other_unit(times: dict[int, float]) -> int | None:
+    """Return the first position with another unit, if all times are Unix times within a day of each other."""
+    units: dict[str, int] = {}
+    seconds: list[float] = []
+    for position, time in times.items():
+        unit = unix_unit(time)
+        if unit is None:
+            return None
+        units.setdefault(unit, position)
+        seconds.append(time * UNITS[unit] / SECOND)
+    is_mixed = len(units) > 1 and max(seconds) - min(seconds) < DAY / SECOND
+    return list(units.values())[1] if is_mixed else None
 
 
 def _logged(entry: Entry, name: str) -> Any:

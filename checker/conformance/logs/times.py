@@ -123,6 +123,11 @@ class Times:
         return unit, round(value * UNITS[unit])
 
 
+def unix_unit(number: float) -> str | None:
+    """Return the unit in which a number is a recent Unix time, if there is one."""
+    return next((unit for unit, size in UNITS.items() if int(number // (SECOND // size)) in RECENT_SECONDS), None)
+
+
 def _from_format(logged: str, stated: str) -> tuple[str, int]:
     """Parse a time in the `strptime` format `stated`."""
     text = BELOW_MICROSECONDS.sub("", logged)

@@ -7,11 +7,12 @@ may be swapped without any skew, so times in whole seconds cast a doubt too.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from ....model.structs import Struct, field
-from ..logs.times import SECOND
+from ..logs.times import RECENT_SECONDS, SECOND
 from ..trace import Event, Trace
 
 
@@ -31,12 +32,20 @@ class SwapDetector(Struct, frozen=False):
 
 
 class CoarseTimeDetector(Struct, frozen=False):
-    """Notices if two nodes have only whole seconds, and share one. The events must come sorted by time."""
+    """Notices if a node has only whole seconds, and shares one with another. The events must come sorted by time.
+
+    If the other node has finer times, it takes two events with recent dates: one may be whole by chance, and a
+    simulator's clock starts at a whole second.
+    """
 
     _ties: dict[frozenset[str], tuple[Event, Event]] = field(default_factory=dict)
     """For each pair of nodes, their first events in the same whole second."""
     _fine_nodes: set[str] = field(default_factory=set)
     """The nodes that have an event without a time, or with a fraction of a second."""
+    _shared: dict[str, tuple[Event, Event]] = field(default_factory=dict)
+    """For each node, its first recent whole second in which any other node has an event."""
+    _counts: Counter[str] = field(default_factory=Counter)
+    """The number of each node's events at whole seconds."""
     _second: int | None = None
     _in_second: dict[str, Event] = field(default_factory=dict)
     """Each node's latest event at the time `_second`."""
@@ -44,9 +53,17 @@ class CoarseTimeDetector(Struct, frozen=False):
     def add(self, events: Iterable[Event]) -> None:
         for event in events:
             node = _origin(event)
+            second = None if event.time is None else event.time // SECOND
+            if second is not None and second * SECOND == self._second and second in RECENT_SECONDS:
+                for other, earlier in self._in_second.items():
+                    if other != node:
+                        self._shared.setdefault(other, (earlier, event))
+                        if event.time == self._second:
+                            self._shared.setdefault(node, (earlier, event))
             if event.time is None or event.time % SECOND:
                 self._fine_nodes.add(node)
                 continue
+            self._counts[node] += 1
             if event.time != self._second:
                 self._second = event.time
                 self._in_second = {}
@@ -58,7 +75,9 @@ class CoarseTimeDetector(Struct, frozen=False):
     @property
     def tie(self) -> tuple[Event, Event] | None:
         """Return the first two such events."""
-        return next((tie for nodes, tie in self._ties.items() if self._fine_nodes.isdisjoint(nodes)), None)
+        ties = [tie for nodes, tie in self._ties.items() if self._fine_nodes.isdisjoint(nodes)]
+        ties += [tie for node, tie in self._shared.items() if node not in self._fine_nodes and self._counts[node] > 1]
+        return next(iter(ties), None)
 
 
 def _origin(event: Event) -> str:

@@ -121,10 +121,21 @@ def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
         (f"{COARSE}; a put 3001", "", []),
         (f"{COARSE}; c put 3001", "", [3, 4]),
         ("a put 0; a put 0; b take 1000; b take 1000", "", []),
+        ("a put 1800000000000; a put 1800000000000; b take 1800000000100", "", [2, 3]),
+        ("a put 1800000000000; b take 1800000000100", "", []),
         ("a put 5; b take 5", "", []),
         ("a put 0; b take 0", 'message = "ts"\nsending = ["put"]', []),
     ],
-    ids=["whole seconds", "a late fraction", "a finer third node", "no shared time", "milliseconds", "message ids"],
+    ids=[
+        "whole seconds",
+        "a late fraction",
+        "a finer third node",
+        "no shared time",
+        "one coarse node",
+        "whole by chance",
+        "milliseconds",
+        "message ids",
+    ],
 )
 def test_whole_seconds_cast_a_doubt_if_nodes_share_one(script, settings, lines, segments):
     Path("exact.toml").write_text(f"{MAPPING}skew = 0\n{settings}")
@@ -132,7 +143,8 @@ def test_whole_seconds_cast_a_doubt_if_nodes_share_one(script, settings, lines, 
         judgement = Judge("Stock.tla", Path("exact.toml"))(write_run(script))
     assert judgement.exit_code == (3 if lines else 0), judgement.text
     assert [event["line"] for event in judgement.data["coarse_times"] or ()] == lines
-    assert ("too coarse to order run.ndjson:3 and run.ndjson:4" in judgement.text) == bool(lines)
+    places = " and ".join(f"run.ndjson:{line}" for line in lines)
+    assert (f"too coarse to order {places}" in judgement.text) == bool(lines)
 
 
 def test_each_note_is_an_annotation(monkeypatch):

@@ -169,14 +169,28 @@ def test_equal_times_keep_the_order_of_one_client_but_not_of_several():
         (lambda moment: 0, ("order whole seconds",)),
         (lambda moment: f"2027-01-01T00:00:0{moment}Z", ("order whole seconds",)),
         (lambda moment: 1_800_000_000 + int(moment), ("order whole seconds",)),
+        (lambda moment: (1_800_000_000 + int(moment)) * 10**3, ("order whole seconds",)),
+        (lambda moment: (1_800_000_000 + int(moment)) * 10**9, ("order whole seconds",)),
+        (lambda moment: 1_800_000_000_000 + int(moment), ()),
         (lambda moment: f"2027-01-01T00:00:00.00{moment}Z", ()),
         (int, ()),
     ],
-    ids=["constant", "dates", "epoch", "milliseconds", "ticks"],
+    ids=["constant", "dates", "epoch", "epoch as ms", "epoch as ns", "epoch in ms", "milliseconds", "ticks"],
 )
 def test_times_that_are_too_coarse_cast_a_doubt(time, doubts):
     lines = "0 invoke write 1 1", "0 ok write 1 2", "1 invoke read null 2", "1 ok read 1 3"
     assert timed(*lines, time=time).doubts == doubts
+
+
+@pytest.mark.pinned
+def test_one_client_with_whole_seconds_or_another_unit_hides_no_stale_read():
+    def stale_read(*times):
+        lines = "0 invoke write 1 0", "0 ok write 1 1", "1 invoke read null 2", "1 ok read null 3"
+        return timed(*lines, time=lambda moment: times[int(moment)])
+
+    now = 1_800_000_000
+    assert "order whole seconds" in stale_read(now + 0.1, now + 0.2, now, now).doubts
+    assert stale_read(now * 1000 + 100, now * 1000 + 200, now + 0.3, now + 0.4).verdict == "malformed"
 
 
 @pytest.mark.pinned
