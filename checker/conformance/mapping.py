@@ -245,6 +245,10 @@ class LoggedSet:
     """Its elements in the `.cfg` file, as a log would write them."""
     reserved: frozenset[object]
     """The elements of all sets in that file, and its model values."""
+    literals: frozenset[object]
+    """The strings that the specification's formulas spell out."""
+    dependents: tuple[str, ...]
+    """The other constants that the `.cfg` file builds from the set's elements, such as a set of quorums."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -264,7 +268,7 @@ class Mapping:
     named_formulas: tuple[str, ...] = field(default=(), compare=False)
     """Those of CHECKS and FORMULAS that the mapping or its base has as a key, even with an empty list."""
     unapplied: tuple[Notice, ...] = ()
-    """A doubt for each INIT, NEXT or SPECIFICATION of the `.cfg` file that is neither used nor replaced."""
+    """A doubt for each INIT, NEXT or SPECIFICATION of the `.cfg` file that is not used as that file has it."""
     configured: tuple[str, ...] = ()
     """The invariants and properties that validation has taken from the `.cfg` file instead."""
     logged_sets: dict[str, LoggedSet] = field(default_factory=dict)

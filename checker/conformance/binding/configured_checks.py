@@ -11,6 +11,9 @@ from ....model.semantics.resolved import ResolvedModule
 from ..account import left_out
 from ..mapping import CHECKS, FORMULAS, Mapping
 from .constants import config_path, model_config
+from .logged_sets import reachable
+
+HOW_TO_NAME = "Name `init` and `next`, or `specification`, at the top of the mapping."
 
 
 def with_configured_formulas(module: ResolvedModule, mapping: Mapping) -> Mapping:
@@ -35,9 +38,26 @@ def with_configured_formulas(module: ResolvedModule, mapping: Mapping) -> Mappin
             mapping = replace(mapping, **{key: formula.name})
             continue
         text = f"{key.upper()} {formula.name} of {file} was not used, since {reason}"
-        cure = "Name `init` and `next`, or `specification`, at the top of the mapping."
-        mapping = replace(mapping, unapplied=(*mapping.unapplied, left_out(f"formula {formula.name}", text, cure)))
+        mapping = replace(
+            mapping, unapplied=(*mapping.unapplied, left_out(f"formula {formula.name}", text, HOW_TO_NAME))
+        )
+
+    # A mapping that names a formula asks for the module's own definition of it.
+    keys = ("specification",) if mapping.specification else ("init", "next")
+    roots = [module.definitions.get(getattr(mapping, key)) for key in keys if key not in named]
+    used = {definition.name for root in roots if root is not None for definition in _changing_definitions(root)}
+    for line in (*config.assignments, *config.replacements):
+        if line.name in used:
+            text = f"{file} replaces {line.name}, but validation uses the module's own definition"
+            doubt = left_out(f"formula {line.name}", text, HOW_TO_NAME)
+            mapping = replace(mapping, unapplied=(*mapping.unapplied, doubt))
     return mapping
+
+
+def _changing_definitions(root: ir.Definition) -> list[ir.Definition]:
+    """Return a formula and the definitions that it uses, unless they are constant, as the bounds of a model are."""
+    targets = (node.target for node in reachable(root.body) if isinstance(node, ir.Call | ir.OperatorRef))
+    return [one for one in (root, *targets) if isinstance(one, ir.Definition) and one.level > ir.Level.CONSTANT]
 
 
 def _calls(node: ir.Node, name: str) -> bool:

@@ -66,8 +66,14 @@ def with_logged_sets(module: ResolvedModule, mapping: Mapping) -> Mapping:
     reserved = frozenset(config.model_values).union(
         *(_configured(config, line.name) or () for line in config.assignments)
     )
+    formulas = filter(None, (next_action, None if mapping.specification else module.definitions.get(mapping.init)))
+    nodes = (node for formula in formulas for node in reachable(formula.body))
+    # The name of a field is a literal too, but has no quotes.
+    literals = frozenset(node.value for node in nodes if isinstance(node, ir.Literal) and node.span.text[:1] == '"')
     logged = {
-        name: LoggedSet(tuple(sources[name]), _configured(config, name), reserved)
+        name: LoggedSet(
+            tuple(sources[name]), _configured(config, name), reserved, literals, _dependents(config, name, fixed)
+        )
         for name in module.constants
         if name in sources and name not in fixed and not _is_computed(config, name)
     }
@@ -158,6 +164,16 @@ def _configured(config: ModelConfig, name: str) -> frozenset[object] | None:
         if line.name == name and isinstance(line.value, frozenset):
             return frozenset(map(_logged_form, line.value))
     return None
+
+
+def _dependents(config: ModelConfig, name: str, fixed: set[str]) -> tuple[str, ...]:
+    """Return the other constants that have one of the set's names or strings in their values."""
+    elements = {element for element in _configured(config, name) or () if type(element) is str}
+
+    def mentions(value: object) -> bool:
+        return any(map(mentions, value)) if isinstance(value, frozenset) else _logged_form(value) in elements
+
+    return tuple(line.name for line in config.assignments if line.name not in {name, *fixed} and mentions(line.value))
 
 
 def _is_computed(config: ModelConfig, name: str) -> bool:

@@ -81,6 +81,8 @@ class Checks(NamedTuple):
     """The checked invariants and properties that come from `config`, and not from the mapping."""
     liveness: tuple[str, ...] = ()
     """The properties whose liveness part is not checked, since no finite run decides it."""
+    formula: str = ""
+    """The NEXT or SPECIFICATION that comes from `config`, unless it has the usual name."""
 
 
 class Subject(OpenModel):
@@ -159,7 +161,12 @@ class Subject(OpenModel):
         mapped = (*self.mapping.invariants, *self.mapping.properties)
         unchecked = [check.name for check in (*config.invariants, *config.properties) if check.name not in mapped]
         configured = tuple(name for name in self.mapping.configured if name in mapped)
-        return Checks(tuple(dict.fromkeys(checked)), tuple(unchecked), config_name, configured, tuple(monitor.liveness))
+        key, usual = ("specification", "Spec") if self.mapping.specification else ("next", "Next")
+        name, stated = getattr(self.mapping, key), getattr(config, key)
+        is_configured = key not in self.mapping.named_formulas and stated is not None and stated.name == name
+        formula = f"{key.upper()} {name}" if is_configured and name != usual else ""
+        liveness = tuple(monitor.liveness)
+        return Checks(tuple(dict.fromkeys(checked)), tuple(unchecked), config_name, configured, liveness, formula)
 
     def _waived_invariants(self) -> Rules:
         """Return the waived names that are invariants, and no rules. Raises MappingError if one is neither."""

@@ -60,7 +60,12 @@ def _set_logged(reader: LogReader, constant: str, values: list[Any]) -> None:
         other = next(value for value in meanings if not _is_among(value, known or frozenset()))
         text = f"the configuration's `{constant}` lacks {json.dumps(other)}, which may be a bug"
         text += f", since the log shares {json.dumps(shared[0])} with that file"
-        reader.account.expect("fields", f"all of {constant}", left_out(f"constant {constant}", text, HOW_TO_STATE_SET))
+    elif spelt := [value for value in meanings if _is_among(value, logged.literals)]:
+        text = f"the log puts {json.dumps(spelt[0])} into `{constant}`, which may be a bug"
+        text += ", since the specification gives that string a meaning of its own"
+    else:
+        return
+    reader.account.expect("fields", f"all of {constant}", left_out(f"constant {constant}", text, HOW_TO_STATE_SET))
 
 
 def _is_among(value: Any, elements: frozenset[object]) -> bool:

@@ -206,6 +206,7 @@ def _lines(result: Result) -> Iterator[str]:
         yield from _refusal_lines(result)
     yield from _clock_lines(result)
     yield from _collected_set_lines(result)
+    yield from _configured_formula_lines(result)
     yield from _configured_check_lines(result)
     yield from _waiver_lines(result)
     if not result.is_interrupted:
@@ -249,6 +250,18 @@ def _collected_set_lines(result: Result) -> Iterator[str]:
         names = ", ".join(result.trace.collected)
         yield ""
         yield f"{INDENT}The log has supplied the elements of {names}. To state them, list them under [constants]."
+        for name in result.trace.collected:
+            for other in result.mapping.logged_sets[name].dependents:
+                if other not in result.trace.header.constants:
+                    yield f"{INDENT}{other} still has the elements of {name} in {result.checks.config}. State it too."
+
+
+def _configured_formula_lines(result: Result) -> Iterator[str]:
+    """Say how to replace a formula of the configuration, which may allow fewer steps than the system takes."""
+    if result.checks.formula and result.violation is None and result.verdict is Verdict.DOES_NOT_CONFORM:
+        yield ""
+        yield f"{INDENT}{result.checks.formula} comes from {result.checks.config}. If it only bounds the model,"
+        yield f"{INDENT}name `init` and `next` at the top of the mapping."
 
 
 def _configured_check_lines(result: Result) -> Iterator[str]:

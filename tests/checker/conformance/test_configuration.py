@@ -182,6 +182,31 @@ def test_a_formula_of_the_configuration_that_cannot_apply_is_a_doubt(name, top):
     assert result.exit_code and f"SPECIFICATION {name} of Range.cfg was not used" in result.stdout
 
 
+@pytest.mark.parametrize("formulas", ["INIT Init NEXT Next", ""])
+@pytest.mark.parametrize(("name", "other"), [("Next", "Strict"), ("Init", "Five")])
+def test_an_override_of_a_formula_is_a_doubt_unless_the_mapping_names_the_formulas(formulas, name, other):
+    formulas += f" CONSTANT {name} <- {other}"
+    assert f"--accept 'left_out formula {name}'" in run_range([2], "1..N", formulas=formulas).stdout
+    assert run_range([2], "1..N", formulas=formulas, top='init = "Init"\nnext = "Next"').exit_code == 0
+
+
+def test_a_string_of_the_specification_is_not_collected_without_a_doubt():
+    guard = '[ann |-> "nobody"].ann # ""'
+    assert "inconclusive (left_out constant Client)" in run("vote nobody", guard=guard).stdout
+    assert run("vote ann", guard=guard).exit_code == 0
+
+
+def test_a_refusal_names_a_formula_that_comes_from_the_configuration():
+    assert "NEXT Strict comes from Range.cfg" in run_range([2], "1..N", formulas="INIT Init NEXT Strict").stdout
+    assert "comes from" not in run_range([2], "1..N", formulas="INIT Init NEXT Strict", top='next = "Strict"').stdout
+
+
+def test_a_refusal_names_a_constant_that_keeps_the_old_elements_of_a_collected_set():
+    guard = r"\E Q \in Term : Q \subseteq {c \in Client : votes[c] = 1}"
+    result = run("vote ann; decide 0", config="CONSTANTS Client = {w1, w2} Term = {{w1}, {w2}}", guard=guard)
+    assert result.exit_code == 1 and "Term still has the elements of Client in Votes.cfg" in result.stdout
+
+
 def test_a_constant_that_has_lost_its_quotes_is_an_error():
     result = run("adopt 1", "--constant", "Client=ann", config='CONSTANTS Client = "ann" Term = {1}')
     assert result.exit_code and "new model value" in result.stderr

@@ -11,6 +11,7 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.model.diagnostics import TraceError
 
 MANUAL = (Path(__file__).parents[3] / "docs/test-code/linearizability.md").read_text(encoding="utf-8")
 
@@ -190,7 +191,8 @@ def test_one_client_with_whole_seconds_or_another_unit_hides_no_stale_read():
 
     now = 1_800_000_000
     assert "order whole seconds" in stale_read(now + 0.1, now + 0.2, now, now).doubts
-    assert stale_read(now * 1000 + 100, now * 1000 + 200, now + 0.3, now + 0.4).verdict == "malformed"
+    with pytest.raises(TraceError, match="another unit"):
+        stale_read(now * 1000 + 100, now * 1000 + 200, now + 0.3, now + 0.4)
 
 
 @pytest.mark.pinned
