@@ -187,7 +187,8 @@ def test_a_formula_of_the_configuration_that_cannot_apply_is_a_doubt(name, top):
 def test_an_override_of_a_formula_is_a_doubt_unless_the_mapping_names_the_formulas(formulas, name, other):
     formulas += f" CONSTANT {name} <- {other}"
     assert f"--accept 'left_out formula {name}'" in run_range([2], "1..N", formulas=formulas).stdout
-    assert run_range([2], "1..N", formulas=formulas, top='init = "Init"\nnext = "Next"').exit_code == 0
+    named = run_range([2], "1..N", formulas=formulas, top='init = "Init"\nnext = "Next"').stdout
+    assert "A behaviour matches" in named and "left_out formula" not in named
 
 
 def test_a_string_of_the_specification_is_not_collected_without_a_doubt():
