@@ -28,13 +28,14 @@ Fair == Init /\ [][Next]_vars /\ WF_vars(Add(2))
 Small == x < 3
 Moved == x > 0
 Grows == <>(x > 0)
+Recurs == []<>(x > 0)
 Accepted == FALSE
 Symmetry == Permutations(Node)
 Owner == owner
 ====
 """
 SAFETY = "INIT Init NEXT Next"
-ONE_SEARCH = ["--accept", "reduction Symmetry"]
+ONE_SEARCH = ["--symmetry", "trust"]
 PATHS = {
     # The configuration, the options, the verdict, and a text in the report that only this path gives.
     "pass": (SAFETY, [], "pass", ""),
@@ -43,7 +44,7 @@ PATHS = {
     "liveness": ("SPECIFICATION Spec PROPERTY Grows", [], "property", "Add(1)"),
     "unrolled liveness": ("SPECIFICATION Spec PROPERTY Grows SYMMETRY Symmetry", [], "property", '"to": '),
     "liveness with a view": ("SPECIFICATION Spec PROPERTY Grows VIEW Owner", [], "property", "Add(1)"),
-    "fairness at a constraint": ("SPECIFICATION Fair PROPERTY Grows CONSTRAINT Small", [], "inconclusive", ""),
+    "fairness at a constraint": ("SPECIFICATION Fair PROPERTY Recurs CONSTRAINT Small", [], "inconclusive", ""),
     "dead end": ("INIT Init NEXT Count CHECK_DEADLOCK FALSE POSTCONDITION Accepted", [], "assumption", "x + n <= 3"),
     "proved symmetry": (f"{SAFETY} SYMMETRY Symmetry", [], "pass", '"proved": ["Node"]'),
     "assumed symmetry": ("INIT Init NEXT Picking SYMMETRY Symmetry", ONE_SEARCH, "pass", '"assumed": ["Node"]'),

@@ -109,7 +109,7 @@ def test_a_fault_lasts_until_a_write_that_no_victim_can_have_answered(fault, wri
     assert "".join(written) == awaited
     result = RunResult([strike], run.clients.outcomes, [], set())
     doubts = list(warnings_of(replace(settings, functions=["write"], spec="raft"), [result]))
-    assert (warning in doubts[0] and "raise `outage`" in doubts[0].cure) if warning else not doubts
+    assert (warning in doubts[0].text and "raise `outage`" in doubts[0].cure) if warning else not doubts
 
 
 def test_nodes_that_bypass_the_relay_fail(short_waits):

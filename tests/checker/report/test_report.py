@@ -225,7 +225,7 @@ def test_json_is_written_atomically(tmp_path: Path) -> None:
     assert file.read_text() == "old"
     write_json(str(file), {"verdict": "pass"})
     assert json.loads(file.read_text()) == {"verdict": "pass"}
-    assert [one.read_text() for one in tmp_path.iterdir() if one != file] == ["old"]
+    assert list(tmp_path.iterdir()) == [file]
 
 
 def test_an_unwritable_json_file_is_an_input_error(tmp_path: Path) -> None:
