@@ -185,10 +185,8 @@ class TemporalCheck:
 
         names = dict.fromkeys(each.name for each in run.obligations() if each.violations and is_cut(each))
         if names:
-            # A checkpoint does not record where steps were cut, so all its states count.
-            is_resumed = run.checkpointing is not None and run.checkpointing.resume is not None
-            cuts = "may have cut a step before the checkpoint, or later," if is_resumed else "cuts a step"
-            text = f"{constraints} {cuts} while {' or '.join(names)} is still waiting, so it may hide a livelock"
+            # Only "may", since a checkpoint does not record where steps were cut, and so all its states count.
+            text = f"{constraints} may cut a step while {' or '.join(names)} is still waiting, and so hide a livelock"
             yield Notice(WarningKind.CUT_FAIRNESS, text, constraints, cure=CUT_CURE)
 
     def _why_untested(self, obligation: Obligation, graph: GraphQueries) -> str | None:

@@ -209,7 +209,7 @@ def require_quotes(
             if '"' in before.get(name, "") and not text.startswith("{"):
                 reason = f"the configuration has strings for {name}"
             else:
-                new = [value for value in new if _has_string(value, module, written, config)]
+                new = [value for value in new if _has_string(value, module, config)]
                 reason = "the model has a string of that name"
             if not new:
                 continue
@@ -223,9 +223,9 @@ def require_quotes(
             )
 
 
-def _has_string(name: str, module: ResolvedModule, *configs: ModelConfig) -> bool:
+def _has_string(name: str, module: ResolvedModule, config: ModelConfig) -> bool:
     """Test whether the model has the string `name`. The texts are searched first, but may have it in a comment."""
-    if any(f'"{name}"' in text for config in configs for text in config.value_texts().values()):
+    if any(f'"{name}"' in text for text in config.value_texts().values()):
         return True
     is_label = any(name in algorithm.labels for algorithm in module.algorithms)
     is_quoted = not is_label and any(f'"{name}"' in source.text for source in module.sources)

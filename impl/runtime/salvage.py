@@ -12,6 +12,7 @@ from functools import wraps
 from typing import Any, NamedTuple
 
 from .clock import NOT_UPGRADED
+from .errors import StorageDamaged
 from .guarded_machine import GuardedMachine
 from .machine import CheckedMachine
 from .members.member import Member
@@ -57,7 +58,11 @@ class Salvage:
         guarded.checked.files.is_read_only = True
         if machine_of(guarded.notebook) not in [kind.__name__ for kind in guarded.kinds]:
             require_machine(guarded.notebook, guarded.machine_class, "name its class with --machine MODULE:CLASS")
-        if (origin := origin_of(guarded.notebook)) is not None:
+        try:
+            origin = origin_of(guarded.notebook)
+        except StorageDamaged:  # The log may be the last copy of the data, and the folder keeps its first state apart.
+            origin = None
+        if origin is not None:
             guarded.beginning.follow(origin, guarded.beginning.digest(), guarded.name)
         guarded.open_notes(is_new=stored == Recovered())
 

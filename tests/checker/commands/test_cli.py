@@ -79,10 +79,10 @@ def test_the_seed_selects_the_random_values_of_a_search(folder: Path, engine: st
         json.loads(check("--json", "-", *options).stdout) for options in ([], *(["--seed", seed] for seed in "011"))
     )
     assert plain["distinct"] == seeded[0]["distinct"] != seeded[1]["distinct"] == seeded[2]["distinct"]
-    assert "--seed N" in str(plain["warnings"]) and "--seed" not in str(seeded)
+    assert {doubt["label"] for report in (plain, *seeded) for doubt in report["doubts"]} == {"left_out RandomElement"}
     check("--seed", "1", "--max-states", "3", "--checkpoint", "saved")
     assert "a change in --seed" in check("--resume", "saved").output
-    assert check("--resume", "saved", "--seed", "1").exit_code == 0
+    assert check("--resume", "saved", "--seed", "1", "--accept", "left_out RandomElement").exit_code == 0
 
 
 def test_the_seed_replaces_that_of_a_bundled_simulation(monkeypatch: pytest.MonkeyPatch) -> None:

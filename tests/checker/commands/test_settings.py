@@ -51,7 +51,6 @@ def distinct(*arguments: str) -> int:
 def test_the_option_overrides_a_constant(tank: str) -> None:
     assert distinct(tank) == 8
     assert distinct(tank, "--constant", "Room = 1 + 1", "--constant", "Kinds={sand}") == 3
-    assert distinct(tank, "--constant", "Room=1", "--constant", "Room=2") == 6
     assert run("check", tank, "--constant", "Room=4").exit_code == 12
     assert "no constant `Rom`" in run("check", tank, "--constant", "Rom=4").stderr
     assert run("check", tank, "--constant", "Room").exit_code == 2

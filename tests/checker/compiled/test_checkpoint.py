@@ -494,6 +494,7 @@ def test_auto_resumes_a_checkpoint_written_during_compilation(
 
     monkeypatch.setattr(build, "build", fail)
     config = WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTY Led")
+    config = config.replace("CONSTRAINT Bound", "")  # after a checkpoint, any constraint may have cut a step
     module = WALK.replace("Full ==", "Led == []<>(log # <<>> => seen # {})\nFull ==")
     model, folder = problem(tmp_path, config, module), tmp_path / "checkpoint"
     stopped = AutoEngine(1, 0.0).check(

@@ -120,7 +120,7 @@ def test_finding_nothing_is_no_pass_and_names_what_was_not_checked(tmp_path):
     model = problem(tmp_path, BUGGY + " CONSTRAINT Low PROPERTY Ends POSTCONDITION Never _POSSIBLE Begun", MODULE)
     result = hunted(model, limits=Limits(100_000))
     assert (result.verdict, result.exit_code) == (Verdict.INCOMPLETE, 3)
-    assert [text.split()[0] for text in result.unchecked] == ["Ends", "Begun", "Never"]
+    assert [text.split()[0] for text in worded(result.unchecked)] == ["Ends", "Begun", "Never"]
     assert result.warnings == result.unchecked
 
 

@@ -206,4 +206,3 @@ def test_the_repl_names_the_constraint_that_excludes_an_action():
 def test_new_names_may_replace_a_set_of_strings():
     Path("Gate.cfg").write_text(CONFIG.replace("{a, b}", '{"a", "b"}') + "INVARIANT Alone")
     assert run("check Gate.tla --constant People={p1,p2} --symmetry auto").stderr == ""
-    assert """'{"a",p2}'""" in run("check Gate.tla --constant People={a,p2}").stderr

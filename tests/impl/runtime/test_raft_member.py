@@ -112,4 +112,4 @@ def test_a_trace_that_an_earlier_release_began_conforms_with_the_legacy_switch(t
     whole.write_text("\n".join(merge([part])) + "\n")
     result = comitia.validate(whole, spec="raft")
     assert result, result.report
-    assert any("[legacy]" in warning for warning in result.warnings) == is_old
+    assert any("[legacy]" in str(warning) for warning in result.warnings) == is_old
