@@ -304,7 +304,8 @@ def test_assertion_about_a_value_of_another_disjunct(tmp_path, engine_name):
     assert outcomes(write(tmp_path, body), only=["Next:plus:1"], engine=engine_name) == {"Next:plus:1": "error"}
 
 
-def test_removed_step_under_a_view(tmp_path):
+def test_removed_step_under_a_view(tmp_path, monkeypatch):
+    monkeypatch.setattr("comitia.checker.runs.reductions.MOST_STATES", 1)  # the second search misses the violation
     body = START + r"Next == (x < 1 /\ x' = 2) \/ x' = 3 \/ (x = 3 /\ Up)  View == x \div 2"
     path = write(tmp_path, body, f"{NO_DEADLOCK} VIEW View")
     assert outcomes(path, only=["Next:reverse"], accept=["reduction View"]) == {"Next:reverse:1": "killed"}
