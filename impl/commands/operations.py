@@ -179,13 +179,10 @@ def replace(
 
 
 def _print_steps_after_loss(file: Path, new: Cluster) -> None:
-    from ..runtime.grace import RESUME_LOCKS
+    from ..runtime.coordination import RESUME_LOCKS
 
     _print_next_steps(file, new, "start all members", "Those that are running must connect again.")
-    click.echo(
-        "No lock is granted until the old ones must have ended. The members know when that is only if all have kept"
-        f" their folders, and have last run this release. Otherwise {RESUME_LOCKS}."
-    )
+    click.echo(f"No lock or leased key is granted until you {RESUME_LOCKS}.")
 
 
 def _print_next_steps(file: Path, new: Cluster, start: str, running_clients: str) -> None:

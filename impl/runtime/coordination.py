@@ -37,7 +37,12 @@ PAGE_BYTES = 30_000
 REVISION_GAP = 2**40
 """Tokens follow the old cluster's clock in microseconds, so this gap allows for a clock that was 12 days ahead."""
 GRACE_LEASE = 0
-"""After a loss of writes, this lease holds every lock and fails every claim, until earlier ones must have ended."""
+"""After a start from saved state, this lease holds every lock and fails every claim, until the operator revokes it.
+
+No state or folder can know that it is the latest, and so none can tell how long an earlier lock may last. Members
+therefore never log the age of this lease. It has a time to live only because the logs of 0.10.0 have such ages.
+"""
+RESUME_LOCKS = "stop every client that may hold a lock of the old cluster, and run `comitia client resume-locks`"
 # The bytes that a change and a key are assumed to take in addition to their text.
 _CHANGE_BYTES = 24
 _KEY_BYTES = 5
@@ -210,8 +215,7 @@ class Timed(NamedTuple):
 class Coordination:
     """The leases, locks and history of a store whose keys are in `table`. `owners` has each leased key's lease.
 
-    `ended_leases` counts the leases that this object has ended. `lock_seconds` is the longest time to live of those
-    that it has seen take a lock, claim a key, or be renewed with a key. Neither is replicated.
+    `ended_leases` counts the leases that this object has ended. It is not replicated.
     """
 
     def __init__(self, table: Table, saved: Saved) -> None:
@@ -230,7 +234,6 @@ class Coordination:
         self._history = deque(saved.history)
         self._history_bytes = sum(map(_size_of, self._history))
         self.owners = {key: number for number, lease in self._leases.items() for key in lease.keys}
-        self.lock_seconds = max((lease.ttl for lease in self._leases.values() if lease.locks), default=0.0)
         self._now = 0.0
         self._deadlines = Deadlines(self._leases)
 
@@ -296,9 +299,9 @@ class Coordination:
         """Continue after a loss of writes, with revisions, leases and tokens from `first_revision` on.
 
         The lost writes may have released or granted any lock, so all locks end, with the leases that hold or await
-        them. Their holders may not know that yet. So GRACE_LEASE takes their place, for as long as any such lease in
-        this state, and at least `lock_seconds`. They may have claimed any key too, so it also `withholds_keys`.
-        That is False only for the log of an earlier release, which has no such lease at all without `lock_seconds`.
+        them. Their holders may not know that yet. So GRACE_LEASE takes their place. They may have claimed any key
+        too, so it also `withholds_keys`. That is False only for the log of an earlier release, which has no such lease
+        at all without `lock_seconds`.
 
         A state that has reached `first_revision` stays as it is. `skip_ahead` has no such exception.
         """
@@ -378,9 +381,6 @@ class Coordination:
             case Renew(number):
                 if number not in self._leases:
                     return False
-                # A saved state does not tell whether the lease has claimed its keys.
-                if self._leases[number].keys:
-                    self._note_holder(number)
                 self._renew(number)
                 return True
             case Revoke(number):
@@ -482,11 +482,7 @@ class Coordination:
             if self.is_in_grace:
                 self._queue(name, GRACE_LEASE)
         self._queue(name, number)
-        self._note_holder(number)
         return self.token_of(name, number)
-
-    def _note_holder(self, number: int) -> None:
-        self.lock_seconds = max(self.lock_seconds, self._leases[number].ttl)
 
     def _queue(self, name: str, number: int) -> None:
         lease = self._leases[number]
@@ -504,9 +500,8 @@ class Coordination:
         if transaction.fence is not None:
             name, token = transaction.fence
             succeeds &= name in self._locks and self._locks[name].token == token
-        if transaction.lease is not None and transaction.is_claim:
+        if transaction.is_claim:
             succeeds &= not self._withholds_keys
-            self._note_holder(transaction.lease)
         if succeeds:
             for key in transaction.delete:
                 self._delete(key)

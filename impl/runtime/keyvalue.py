@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Container, Iterable
 from contextlib import suppress
 from enum import IntEnum
@@ -76,8 +75,6 @@ class KeyValueStore:
     def __init__(self) -> None:
         self.protocol = FIRST_PROTOCOL
         self.coordination: Coordination | None = None
-        self.grace_ends_at = 0.0
-        """Until this monotonic time, this member does not let GRACE_LEASE end; see `grace`."""
         self._table = Table({})
 
     @property
@@ -90,14 +87,17 @@ class KeyValueStore:
         return 0 if self.coordination is None else self.coordination.lease_count
 
     @property
+    def withholds_locks(self) -> bool:
+        return self.coordination is not None and self.coordination.is_in_grace
+
+    @property
     def has_timers(self) -> bool:
         return self.coordination is not None and self.coordination.timers is not None
 
     def due_timers(self, limit: int) -> Ages:
         """Return the ages that this member should put into the log; see `timers`."""
         timers = None if self.coordination is None else self.coordination.timers
-        prolonged = GRACE_LEASE if time.monotonic() < self.grace_ends_at else None
-        return {} if timers is None else timers.due(limit, prolonged)
+        return {} if timers is None else timers.due(limit, prolonged=GRACE_LEASE)
 
     def elapse(self, ages: Ages, now: float) -> None:
         """Apply ages from the log, at the agreed time `now`."""

@@ -33,7 +33,6 @@ from .classes.rollout import Offer, Rollout
 from .clock import wall_clock
 from .edits import Edition, Edits
 from .errors import Diverged, MustRestart, ServiceError, StorageFailed, StorageRefused
-from .grace import Grace, Record
 from .logs import Log
 from .machine import Saves
 from .members.member import Member
@@ -68,8 +67,6 @@ class _Report(msgspec.Struct, frozen=True):
     common: int = WIRE_PROTOCOL
     native: int = WIRE_PROTOCOL
     """Unused. Without these two numbers, a member that negotiates its protocol would fall back to weaker checks."""
-    locks: Record = msgspec.field(default_factory=Record)
-    """See `grace`."""
     saves: Saves | None = None
     """Only in the first report of a connection, and after a change. See `reproduction`."""
     edition: Edition | None = None
@@ -109,13 +106,11 @@ class Peers:
         seal: Seal,
         rollout: Rollout | None,
         edits: Edits | None,
-        grace: Grace,
         reproduction: Reproduction | None,
         removals: Removals,
     ) -> None:
         # A liar could describe its states falsely, and so stop this member.
         self._reproduction = reproduction if member.faults.trusts_peers else None
-        self._grace = grace
         self._removals = removals
         self.mismatch: Mismatch | None = None
         self.identity_changed: Callable[[Marks], None] = lambda _marks: None
@@ -398,7 +393,6 @@ class Peers:
             self._store_sighting(sender, report.lineage)
         if report.sightings.keys() >= self._metadata.origin.founders.keys() - {sender}:
             self._guarantors.add(sender)
-        self._grace.hear(sender, report.locks, self._liars)
         if self._reproduction is not None and report.saves is not None:
             self._reproduction.hear(sender, report.saves)
         if self._faults.trusts_peers:
@@ -453,7 +447,6 @@ class Peers:
             successors=self._member.successors,
             offer=offer,
             wire_protocol=WIRE_PROTOCOL,
-            locks=self._grace.record,
             saves=saves,
             edition=edition,
             marks=metadata.marks,

@@ -36,10 +36,10 @@ from .checkpoints import Checkpoints
 from .classes.digests import Digests
 from .classes.rollout import Rollout
 from .client import TIMEOUT_SECONDS
+from .coordination import RESUME_LOCKS
 from .errors import Diverged, MachineFailed, SaveFailed, ServiceError, StorageDamaged, WrongCode
 from .exports import Exports
 from .first_state import Beginning, choose_beginning
-from .grace import RESUME_LOCKS, Grace
 from .guarded_machine import GuardedMachine
 from .logs import Log, failure_fields
 from .machine import UNKNOWN_SAVES, Saves, StateMachine
@@ -197,7 +197,6 @@ class Replica(Receiver):
             status=self._status_if_running,
             awaited=lambda: [] if self._running is None else self._peers.awaited,
             has_input=self._wake_for_input,
-            before_result=self._record_locks,
             stop=self._stop,
         )
         self._listen_at = listen or nodes[name]
@@ -332,12 +331,18 @@ class Replica(Receiver):
         if self._guarded.reproduction is not None:
             # A digest may give away a small state, and a Byzantine member tells its status to strangers.
             status |= self._guarded.reproduction.status(has_digests=self._member.faults.trusts_peers)
-        status |= self._grace.status(self._guarded.beginning.lock_seconds or 0.0)
+        if self._withholds_locks:
+            status["withholds_locks_until"] = "resume-locks"
         if self._member.is_stranded:
             status["stranded"] = True
         if self._seal.is_set:
             status["sealed"] = True
         return status
+
+    @property
+    def _withholds_locks(self) -> bool:
+        store = self._admission.checked.coordinated_store
+        return store is not None and store.withholds_locks
 
     def gauges(self) -> dict[str, object]:
         """Return `status` and the other current values for the metrics. Those that do not apply are None."""
@@ -350,7 +355,7 @@ class Replica(Receiver):
             "state_bytes": checked.saved_bytes,
             "folder_bytes": self._storage.used_bytes() if isinstance(self._storage, DiskStorage) else None,
             "leases": checked.count_leases(),
-            "withholds_locks": None if checked.coordinated_store is None else self._grace.is_running,
+            "withholds_locks": None if checked.coordinated_store is None else self._withholds_locks,
             "certificate_expiry_timestamp_seconds": None if tls is None else tls.expiry.seconds,
         }
 
@@ -459,8 +464,6 @@ class Replica(Receiver):
     def _assemble(self, recovered: Recovered) -> None:
         """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
         admission = self._admission
-        store, first_revision = admission.checked.coordinated_store, self._guarded.beginning.first_revision
-        self._grace = Grace(self.name, self.nodes, store, self._guarded.notebook, first_revision)
         with admission.noting_refusal():
             member, metadata = admission.admit(recovered, self._seal)
         self._member = member
@@ -484,7 +487,6 @@ class Replica(Receiver):
             self._seal,
             self._rollout,
             admission.edits,
-            self._grace,
             admission.reproduction,
             self._removals,
         )
@@ -514,9 +516,9 @@ class Replica(Receiver):
             advice = f"run `comitia client add` or `comitia replace`. If {self.name} is to found a cluster, start it"
             advice += " with an empty folder and without --joining"
             self.log.info("the member is joining, so it waits until a cluster adds it", extra={"advice": advice})
-        if self._grace.is_running and not self._grace.record.members:
+        if self._withholds_locks:
             advice = f"unless that has been done, {RESUME_LOCKS}"
-            self.log.warning("the folder has no record of the old cluster's locks", extra={"advice": advice})
+            self.log.warning("the cluster began with a saved state, so locks are withheld", extra={"advice": advice})
         if self._peers.missing_confirmers:
             note = self._metadata.location_note
             advice = f"if it is the member's latest data, you may delete {note} and start again"
@@ -756,7 +758,6 @@ class Replica(Receiver):
         # Messages and answers leave before the state machine or the disk can delay them.
         self._post(done.early)
         member.apply()
-        self._record_locks()
         self._transport.flush()
         await self._checkpoints.store(done)
         self._post(done.send)
@@ -778,10 +779,6 @@ class Replica(Receiver):
             self._list_members()
         if self._checkpoints.is_due() and self._failure is None and not self._admission.is_replaying:
             await self._checkpoints.begin()
-
-    def _record_locks(self) -> None:
-        """Store the locks' times to live. A holder must not hear of a lock whose record a crash could lose."""
-        self._grace.follow_store(self._member.members)
 
     async def _save_again(self) -> None:
         """Ask for a checkpoint. The probe adds the log entry that a core needs for one. Raises ServiceError."""

@@ -35,7 +35,6 @@ _TIMED = frozenset({Kind.SUBMIT, Kind.READ, Kind.MESSAGE})
 _STATUS = Kind.STATUS
 _SUBMIT = Kind.SUBMIT
 _STARTED = Status.STARTED
-_DONE = Status.DONE
 _ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.SEAL, *EXPORT_KINDS})
 
 
@@ -43,8 +42,7 @@ class Router:
     """Routes the requests of one replica. Unless it `is_serving`, clients are sent to the other members.
 
     `status` returns None unless the replica runs. `awaited` returns the members that it waits for. `has_input` is
-    called after each request for the `member`, `before_result` before each result leaves, and `stop` with an error that
-    must stop it.
+    called after each request for the `member`, and `stop` with an error that must stop it.
     """
 
     member: Member
@@ -61,7 +59,6 @@ class Router:
         status: Callable[[], dict[str, object] | None],
         awaited: Callable[[], list[str]],
         has_input: Callable[[], None],
-        before_result: Callable[[], None],
         stop: Callable[[ServiceError], None],
     ) -> None:
         self.is_serving = False
@@ -73,7 +70,6 @@ class Router:
         self._status = status
         self._awaited = awaited
         self._has_input = has_input
-        self._before_result = before_result
         self._stop = stop
 
     def request_received(self, connection: Incoming, frame: bytes) -> None:
@@ -84,8 +80,6 @@ class Router:
             if status is _STARTED:
                 connection.send_now(started_notice(number))
                 return
-            if status is _DONE:
-                self._before_result()
             if len(result) >= self._result_limit.warning_at and not self._result_limit.admits(len(result)):
                 reason = (
                     f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
@@ -148,8 +142,6 @@ class Router:
         """Handle a request of this replica's own program."""
 
         def answer_unless_sealed(status: Status, result: bytes) -> None:
-            if status is _DONE:
-                self._before_result()
             if self._seal.withholds(client, kind, status):
                 status = Status.UNDECIDED
                 result = b""

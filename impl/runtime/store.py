@@ -32,7 +32,6 @@ from .errors import (
     OutcomeUnknown,
     ServiceError,
 )
-from .grace import RESUME_LOCKS
 from .keyvalue import KeyValueClient, Submitter, lacks_store
 from .logs import LOGGER, Hint
 
@@ -53,8 +52,8 @@ ENTRY_SHARE = 1 / 4
 """A block is entered only while more than this share of its time to live is left."""
 
 _WITHHELD = Hint(
-    "the cluster began with a saved state, and grants no lock or leased key while an earlier one may be held. If"
-    f" `comitia client status` shows no end of that wait, {RESUME_LOCKS}"
+    "the cluster began with a saved state, and grants no lock or leased key, since an earlier one may be held. To end"
+    f" that wait, {wire.RESUME_LOCKS}"
 )
 _NOT_RENEWED = "was not renewed in time"
 _encode = msgspec.msgpack.Encoder().encode

@@ -182,7 +182,7 @@ async def _move_to_successor(
     try:
         await seal(is_final=False)
         state = await client.export()
-        backup = make_backup(cluster, state, *await describe_origin(client, state))
+        backup = make_backup(cluster, state, await describe_origin(client, state))
         with _translate_file_errors(file):
             if cluster.protocol in BYZANTINE:
                 successor = _with_new_key(key, successor, name)

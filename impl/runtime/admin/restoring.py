@@ -47,7 +47,7 @@ async def back_up(
     client = client_of(file, cluster, tls, timeout)
     try:
         state = await client.export()
-        backup = make_backup(cluster, state, *await describe_origin(client, state))
+        backup = make_backup(cluster, state, await describe_origin(client, state))
     finally:
         await client.close()
     await in_thread(write_backup, out, backup)

@@ -69,12 +69,10 @@ async def disputes(client: ServiceClient) -> list[str]:
     return sorted(descriptions) if len(descriptions) > _count_liars(client) else []
 
 
-async def describe_origin(client: ServiceClient, state: bytes) -> tuple[float, Saves]:
-    """Return `lock_seconds` and `saved_by` for a `Backup` of `state`, as far as the members know them."""
+async def describe_origin(client: ServiceClient, state: bytes) -> Saves:
+    """Return `saved_by` for a `Backup` of `state`, as far as the members know it."""
     answers = await asyncio.gather(*[_ask(client, name) for name in client.nodes])
-    claims = [status.get("lock_seconds") for status in answers]
-    seconds = sorted(claim if isinstance(claim, float) else 0.0 for claim in claims)
-    return seconds[-1 - _count_liars(client)], _saver_of(hashlib.sha256(state).hexdigest(), answers)
+    return _saver_of(hashlib.sha256(state).hexdigest(), answers)
 
 
 def _saver_of(checksum: str, answers: list[dict[str, Any]]) -> Saves:

@@ -29,10 +29,10 @@ from ..storage.files import copy_access, create
 PROBE_SECONDS = 2.0
 
 
-def make_backup(cluster: Cluster, state: bytes, lock_seconds: float = 0.0, saved_by: Saves = UNKNOWN_SAVES) -> Backup:
+def make_backup(cluster: Cluster, state: bytes, saved_by: Saves = UNKNOWN_SAVES) -> Backup:
     """Return a backup of `cluster` that is taken now."""
     taken = datetime.fromtimestamp(time.time(), UTC).isoformat(timespec="seconds")
-    return Backup(taken, asdict(cluster), state, lock_seconds, saved_by)
+    return Backup(taken, asdict(cluster), state, 0.0, saved_by)
 
 
 def renamed(cluster: Cluster) -> Cluster:

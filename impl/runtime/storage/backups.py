@@ -32,8 +32,8 @@ _CHECKSUM_BYTES = 32
 class Backup(NamedTuple):
     """The `state` of the cluster with the settings `cluster`, at the time `taken` (ISO 8601).
 
-    `lock_seconds` is the longest time to live under which that cluster has granted a lock. It is None in a file of
-    format 3 or earlier. A cluster that began with such a file has granted locks at once, and its log must replay so.
+    `lock_seconds` is the time for which 0.10.0 has withheld locks at least, and 0 in later files. It is None in a file
+    of format 3 or earlier. A cluster that began with such a file has granted locks at once, and its log must replay so.
     Likewise, one that began with a file of format 4 or earlier has not withheld leased keys.
 
     `saved_by` describes the state of a machine of bytes, as far as it is known.

@@ -109,8 +109,6 @@ class DiskStorage:
         self._next_batch = 0
         self.recovered_writes = 0
         self.location = ""
-        self.inode = 0
-        """That of the folder. Unlike `location`, it outlasts the replacement of the cluster."""
         self.has_archived = False
         """True if `recover` has moved the files of a replaced cluster to a subfolder."""
         keep_from_forks(self)
@@ -261,8 +259,7 @@ class DiskStorage:
             sync_folder(self.folder)
 
     def _locate(self) -> None:
-        """Set `location` and `inode`, which change when the folder is copied."""
-        self.inode = self.folder.stat().st_ino
+        """Set `location`, which changes when the folder is copied."""
         status = (self.folder / _IDENTITY).stat()
         self.location = f"{status.st_ino} {status.st_ctime_ns}"
 

@@ -34,8 +34,8 @@ NOTES = (
 """The names of the notes that belong to one cluster; see `Notebook`."""
 MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE, *_NOTES_ON_CODE = NOTES
 BODIES, VERSIONS, RESULTS, UNSORTED, PARTING, SAVES, DISPUTED = _NOTES_ON_CODE
-LOCKS, MEMBERS = "locks", "members"
-"""The notes that a folder passes on to the cluster that replaces its own."""
+MEMBERS = "members"
+"""The note that a folder passes on to the cluster that replaces its own."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,7 @@
     unsorted      the versions of the class that return sets as wire protocol 4 does; see `legacy.sets`
     saves         checksums of the states that a machine of bytes has saved; see `reproduction`
     disputed      why a saved state has been refused. The operator deletes it to accept that state
-    locks         the longest time to live of a lock; see `grace`
+    locks         left by 0.10.0, and ignored
     members       the present and the removed members; see `removals`
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one
@@ -366,9 +366,7 @@ def _read(notebook: Notebook) -> _Note | None:
     return read_json_note(notebook, MEMBER, _Note, FORMAT)
 
 
-def read_json_note(
-    notebook: Notebook, name: str, kind: type[Content], known_format: int, *, oldest_format: int | None = None
-) -> Content | None:
+def read_json_note(notebook: Notebook, name: str, kind: type[Content], known_format: int) -> Content | None:
     """Return a note of the type `kind`, or None if it is missing. Raises StorageRefused and StorageDamaged."""
     content = notebook.read_note(name)
     path = notebook.path_of_note(name)
@@ -376,7 +374,7 @@ def read_json_note(
         return None
     try:
         fields = msgspec.json.decode(content, type=dict[str, object])
-        if fields.get("format") not in range(oldest_format or known_format, known_format + 1):
+        if fields.get("format") != known_format:
             raise StorageRefused(f"{path}: format {fields.get('format')} is unknown; this version reads {known_format}")
         return msgspec.json.decode(content, type=kind)
     except ValueError as error:

@@ -1,13 +1,11 @@
 """Locks that outlast their cluster or their program: none gets a second holder too early, or blocks an exit."""
 
 import asyncio
-import shutil
 import subprocess
 import sys
-import time
 
 import pytest
-from comitia.impl.runtime import back_up, connect_async, recover, restore, routing, survey
+from comitia.impl.runtime import back_up, connect_async, recover, restore, survey
 from comitia.impl.runtime.coordination import Acquire
 from comitia.impl.runtime.errors import MustRestart
 from comitia.impl.runtime.keyvalue import KeyValueStore
@@ -58,17 +56,6 @@ async def after_backup(cluster, backup):
     await restore(backup, cluster.file, in_place=True)
 
 
-async def known_to_one_folder(cluster, backup):
-    await after_backup(cluster, backup)
-    keeper = next(name for name in cluster.names if (cluster.folder / name / "locks").exists())
-    for name in set(cluster.names) - {keeper}:
-        cluster.wipe(name)
-    await cluster.start()
-    await cluster.meet()
-    assert {replica.status()["lock_seconds"] for replica in cluster.replicas.values()} == {TTL_SECONDS}
-    await cluster.stop()
-
-
 async def recovered(cluster, _backup):
     await take_lock(cluster)
     await cluster.stop()
@@ -98,7 +85,6 @@ async def exported(cluster, state):
         ("raft", 1, in_backup),
         ("raft", 1, before_backup),
         ("pbft", 1, after_backup),
-        ("raft", 3, known_to_one_folder),
         ("zab", 1, recovered),
         ("raft", 1, known_to_nobody),
         ("raft", 1, exported),
@@ -118,10 +104,7 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, caplog, prot
                 with pytest.raises(TimeoutError):
                     async with store.lock("deploy", timeout=1.2):
                         pytest.fail("the lock has a second holder")
-                status = cluster.replicas["n1"].status()
-                has_folders = lose in (after_backup, recovered)
-                assert status["withholds_locks_until"] == ("lock_seconds" if has_folders else "resume-locks")
-                assert status["lock_seconds"] == (0 if lose in (known_to_nobody, exported) else TTL_SECONDS)
+                assert cluster.replicas["n1"].status()["withholds_locks_until"] == "resume-locks"
                 assert await store.resume_locks() and not await store.resume_locks()
                 assert await store.transaction(**claim)
                 async with store.lock("deploy", timeout=PATIENCE_SECONDS) as token:
@@ -131,20 +114,12 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, caplog, prot
 
 
 @pytest.mark.pinned
-@pytest.mark.parametrize("loss", ["folder", "record", "member"])
-def test_one_founder_without_a_record_leaves_the_end_of_the_wait_to_the_operator(tmp_path, loss):
+def test_the_wait_outlasts_restarts_until_the_command_ends_it(tmp_path):
     async def main():
-        async with deployed(tmp_path, "raft", size=3, machine=KeyValueStore) as cluster:
-            await cluster.meet()
+        async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
             await back_up(cluster.file, tmp_path / "monday.backup")
             await cluster.stop()
-            if loss == "folder":
-                cluster.wipe("n3")
-            elif loss == "member":
-                cluster.names.remove("n3")
-                cluster.edit(nodes={name: cluster.nodes[name] for name in cluster.names})
-            else:  # As in a folder of 0.9.0.
-                (tmp_path / "n3" / "locks").unlink()
+            (tmp_path / "n1" / "locks").write_text("a note that 0.10.0 has left")
             await restore(tmp_path / "monday.backup", cluster.file, in_place=True)
             for _ in range(2):
                 await cluster.start()
@@ -169,20 +144,25 @@ def test_one_founder_without_a_record_leaves_the_end_of_the_wait_to_the_operator
 
 @pytest.mark.pinned("raft-3")
 @pytest.mark.parametrize(("protocol", "size"), [("raft", 3), ("pbft", 4), ("epaxos", 1)])
-def test_the_wait_ends_by_itself_and_the_old_token_stays_void(tmp_path, protocol, size):
+def test_intact_folders_do_not_end_the_wait_and_the_old_token_stays_void(tmp_path, protocol, size):
     async def main():
         async with deployed(tmp_path, protocol, size=size, machine=KeyValueStore) as cluster:
             await cluster.client.check_health()
             await cluster.meet()
             await back_up(cluster.file, tmp_path / "monday.backup")
-            _, old = await take_lock(cluster, ttl=1.5)
+            _, old = await take_lock(cluster, ttl=0.5)
             await cluster.stop()
             await restore(tmp_path / "monday.backup", cluster.file, in_place=True)
-            began = time.monotonic()
             await cluster.start()
-            async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store, store.lock("deploy", 60) as new:
-                assert time.monotonic() - began >= 1.5 and new > old
-                assert not await store.transaction(put={"by": "first"}, fence=("deploy", old))
+            await cluster.meet()
+            async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
+                with pytest.raises(TimeoutError, match="is withheld"):
+                    async with store.lock("deploy", timeout=1.5):
+                        pytest.fail("the wait has ended by itself")
+                assert await store.resume_locks()
+                async with store.lock("deploy", 60) as new:
+                    assert new > old
+                    assert not await store.transaction(put={"by": "first"}, fence=("deploy", old))
 
     run(main)
 
@@ -269,30 +249,6 @@ def test_a_program_that_ends_inside_a_block_exits(tmp_path, holding):
 
 
 @pytest.mark.pinned
-@pytest.mark.parametrize("protocol", ["raft", "zab"])
-def test_a_lock_is_on_record_before_its_holder_gets_an_answer(tmp_path, monkeypatch, protocol):
-    """Otherwise a crash between the two lets a restored cluster grant the lock again."""
-    recorded = []
-    pack_head = routing.pack_head
-
-    async def main():
-        async with deployed(tmp_path, protocol, size=1, machine=KeyValueStore) as cluster:
-            replica = cluster.replicas["n1"]
-
-            def watch(number, status):
-                coordination = replica._grace._store.coordination
-                if coordination is not None and coordination.lock_seconds:
-                    recorded.append(str(TTL_SECONDS).encode() in (cluster.folder / "n1" / "locks").read_bytes())
-                return pack_head(number, status)
-
-            monkeypatch.setattr(routing, "pack_head", watch)
-            await take_lock(cluster)
-
-    run(main)
-    assert recorded and all(recorded)
-
-
-@pytest.mark.pinned
 def test_every_start_from_saved_state_withholds_locks_and_raises_the_tokens(tmp_path):
     async def start_and_lock(cluster):
         await cluster.start()
@@ -324,20 +280,4 @@ def test_every_start_from_saved_state_withholds_locks_and_raises_the_tokens(tmp_
             await start_and_lock(cluster)
 
     tokens = [0]
-    run(main)
-
-
-@pytest.mark.pinned
-def test_a_copied_folder_cannot_tell_when_the_locks_have_ended(tmp_path):
-    async def main():
-        async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
-            await take_lock(cluster, 1)
-            shutil.copytree(tmp_path / "n1", tmp_path / "copy")
-            await cluster.stop()
-            cluster.wipe("n1")
-            (tmp_path / "copy").rename(tmp_path / "n1")
-            await recover(await survey(cluster.file))
-            await cluster.start()
-            assert cluster.replicas["n1"].status()["withholds_locks_until"] == "resume-locks"
-
     run(main)

@@ -1,6 +1,5 @@
 """Tests the rules by which one member withholds locks after a loss of writes, without a cluster or a real clock."""
 
-import math
 import time
 
 import pytest
@@ -10,17 +9,11 @@ from comitia.impl.runtime.coordination import (
     REVISION_GAP,
     Acquire,
     Grant,
-    Renew,
     Revoke,
     Transaction,
 )
-from comitia.impl.runtime.grace import Grace, Record
 from comitia.impl.runtime.keyvalue import KeyValueStore
-from comitia.impl.runtime.timers import MAX_RATE_RATIO
 
-from .memory_storage import MemoryNotebook
-
-MEMBERS = frozenset("abcd")
 FIRST_REVISION = 1000
 
 
@@ -51,87 +44,10 @@ def seconds_of_grace(store):
     return dict(store.coordination.timed().timers.running.values())[GRACE_LEASE] / 1000
 
 
-def notebook_with(*ttls):
-    """Return the notes of a member of MEMBERS that has seen such locks."""
-    notebook = MemoryNotebook()
-    Grace("a", MEMBERS, new_store(*ttls), notebook, 0).follow_store(MEMBERS)
-    return notebook
-
-
-@pytest.mark.parametrize(
-    ("liars", "claims", "believed"),
-    [(0, (9,), 9), (0, (5, 9, 7), 9), (1, (9,), 0), (1, (5, 9, 7), 7), (1, (9, 9), 9), (3, (9, 9, 9), 0)],
-)
-def test_a_time_is_believed_if_more_members_report_it_than_may_lie(liars, claims, believed):
-    notebook = MemoryNotebook()
-    grace = Grace("a", MEMBERS, None, notebook, 0)
-    for peer, seconds in [*zip("bcd", claims, strict=False), ("stranger", 99)] * 2:
-        grace.hear(peer, Record(seconds, MEMBERS), liars)
-    assert grace.record == Grace("a", MEMBERS, None, notebook, 0).record == Record(believed)
-
-
-@pytest.mark.parametrize(
-    ("has_own_record", "last", "is_known"),
-    [
-        (True, Record(7, MEMBERS), True),
-        (True, Record(7, frozenset("ad")), True),
-        (False, Record(7, MEMBERS), False),
-        (True, Record(7), False),
-        (True, Record(7, MEMBERS | {"gone"}), False),
-    ],
-    ids=["all", "grown", "own-missing", "hearsay", "old-member-missing"],
-)
-def test_the_grace_has_an_end_only_with_the_records_of_all_old_members(has_own_record, last, is_known):
-    store = new_store()
-    store.resume_numbers(FIRST_REVISION, True, 1.0, True)
-    grace = Grace("a", MEMBERS, store, notebook_with(7) if has_own_record else None, FIRST_REVISION)
-    for peer, record in ("b", Record(2, MEMBERS)), ("c", Record(2, MEMBERS)), ("d", last):
-        assert store.grace_ends_at == math.inf
-        grace.hear(peer, record, 0)
-    assert store.grace_ends_at == (100 + 7 * MAX_RATE_RATIO if is_known else math.inf)
-    until = "lock_seconds" if is_known else "resume-locks"
-    assert [grace.status(least) for least in (1, 8)] == [
-        {"lock_seconds": seconds, "withholds_locks_until": until} for seconds in (7, 8)
-    ]
-
-
-def test_a_record_keeps_the_longest_time_and_the_latest_members():
-    notebook, store = notebook_with(5), new_store(2)
-    grace = Grace("a", "a", store, notebook, 1)
-    grace.follow_store(frozenset("a"))
-    assert Grace("a", "a", None, notebook, 0).record == Record(5, frozenset("a"))
-    store.coordination.apply(Grant(99))
-    lease, _ = take_lock(store, 8)
-    store.coordination.apply(Revoke(lease))
-    take_lock(store, 3)
-    grace.follow_store(frozenset("a"))
-    assert Grace("a", "a", None, notebook, 0).record == Record(8, frozenset("a"))
-    assert store.grace_ends_at == 100 + 8 * MAX_RATE_RATIO
-
-
-def test_a_member_vouches_for_no_locks_until_its_grace_has_begun_and_ended():
-    store = new_store(5)
-    grace = Grace("a", MEMBERS, store, None, FIRST_REVISION)
-    grace.follow_store(MEMBERS)
-    store.resume_numbers(FIRST_REVISION, True, 1.0, True)
-    grace.follow_store(MEMBERS)
-    assert grace.record == Record()
-    store.coordination.apply(Revoke(GRACE_LEASE))
-    grace.follow_store(MEMBERS)
-    assert grace.record == Record(5, MEMBERS)
-
-
-def test_a_loaded_state_tells_the_longest_time_of_its_locks():
-    store, loaded = new_store(5, 7, 6), KeyValueStore()
-    store.coordination.apply(Grant(99))
-    loaded.load(store.save())
-    assert loaded.coordination.lock_seconds == 7
-
-
 @pytest.mark.parametrize(
     ("ttls", "lock_seconds", "expected"), [((), 0, MIN_TTL_SECONDS), ((5,), 9, 9), ((5, 7, 6), 2, 7)]
 )
-def test_the_grace_outlasts_each_known_lock_also_after_a_second_loss(ttls, lock_seconds, expected):
+def test_the_grace_has_the_time_to_live_that_the_logs_of_earlier_releases_deduct_from(ttls, lock_seconds, expected):
     store = new_store(*ttls)
     store.coordination.apply(Grant(99))
     store.resume_numbers(FIRST_REVISION, True, lock_seconds, True)
@@ -140,21 +56,30 @@ def test_the_grace_outlasts_each_known_lock_also_after_a_second_loss(ttls, lock_
     assert seconds_of_grace(store) == expected
 
 
+@pytest.mark.pinned
 def test_a_lock_is_granted_only_after_the_grace_and_with_a_later_token(clock):
     store = new_store(5)
     store.resume_numbers(FIRST_REVISION, True, 1.0, True)
-    store.grace_ends_at = 120
-    lease, token = take_lock(store, 50)
-    for clock[0], is_granted in (119, False), (120, True):
-        store.elapse(store.due_timers(10), 0.0)
-        token = store.coordination.token_of("lock 50", lease)
-        assert token > FIRST_REVISION if is_granted else token == 0
+    lease, _ = take_lock(store, 5000)
+    clock[0] += 1000
+    store.elapse(store.due_timers(10), 0.0)
+    assert store.coordination.token_of("lock 5000", lease) == 0
+    store.coordination.apply(Revoke(GRACE_LEASE))
+    assert store.coordination.token_of("lock 5000", lease) > FIRST_REVISION
+
+
+@pytest.mark.pinned
+def test_the_log_of_an_earlier_release_still_ends_the_grace(clock):
+    store = new_store(5)
+    store.resume_numbers(FIRST_REVISION, True, 1.0, False)
+    clock[0] += 6
+    store.elapse(store.coordination.timers.due(10), 0.0)
+    assert not store.withholds_locks
 
 
 def test_the_grace_prolongs_no_other_lease(clock):
     store = new_store()
     store.resume_numbers(FIRST_REVISION, True, 1.0, True)
-    store.grace_ends_at = math.inf
     store.coordination.apply(Grant(1))
     clock[0] += 2
     store.elapse(store.due_timers(10), 0.0)
@@ -193,20 +118,3 @@ def test_a_claim_fails_during_the_grace_also_after_a_snapshot(withholds_keys):
     loaded.coordination.apply(Revoke(GRACE_LEASE))
     assert claim(loaded, lease) == withholds_keys
     assert len(loaded.coordination.saved()) == 6, "an earlier release saves other bytes"
-
-
-def test_a_claim_counts_like_a_lock_and_a_mere_key_only_once_it_is_renewed():
-    store = new_store()
-    cache = store.coordination.apply(Grant(99))
-    store.coordination.apply(Transaction({}, {"cached": b""}, [], [], None, cache))
-    claim(store, store.coordination.apply(Grant(7)))
-    assert store.coordination.lock_seconds == 7
-    store.coordination.apply(Renew(cache))
-    assert store.coordination.lock_seconds == 99
-
-
-def test_a_record_without_claims_vouches_for_nothing():
-    notebook = MemoryNotebook()
-    notebook.write_note("locks", b'{"lock_seconds":5.0,"members":["a"],"format":1}')
-    grace = Grace("a", "a", None, notebook, 0)
-    assert (grace.record, grace.seconds) == (Record(5), None)

@@ -5,7 +5,6 @@ from unittest.mock import Mock
 
 import msgspec
 import pytest
-from comitia.impl.runtime.grace import Grace, Record
 from comitia.impl.runtime.machine import Saves
 from comitia.impl.runtime.peers import Peers, _Report
 from comitia.impl.runtime.releases import WIRE_PROTOCOL
@@ -25,8 +24,8 @@ class Founder:
         faults = Mock(trusts_peers=not liars, liars=lambda _: liars, is_report_of=lambda *_: True)
         member = SimpleNamespace(faults=faults, voters=NAMES, members=NAMES, addresses=NAMES, results=Mock())
         metadata = Metadata(MemoryNotebook(), ORIGIN, is_new=True)
-        self.grace, self.reproduction = Grace("a", NAMES, None, None, 0), Mock()
-        parts = Mock(), Mock(), None, None, self.grace, self.reproduction, Mock()
+        self.reproduction = Mock()
+        parts = Mock(), Mock(), None, None, self.reproduction, Mock()
         self.peers = Peers("a", NAMES, member, metadata, "", *parts)
         self._lineages = {name: Lineage.begin(0) for name in NAMES} | {"a": metadata.lineage}
 
@@ -63,10 +62,10 @@ def test_an_empty_folder_awaits_each_founder_for_which_nobody_vouches(liars, rep
 
 
 @pytest.mark.parametrize("liars", [0, 1])
-def test_one_report_on_locks_or_saves_counts_only_if_nobody_lies(liars):
+def test_one_report_on_saves_counts_only_if_nobody_lies(liars):
     founder = Founder(liars)
-    founder.hear("b", locks=Record(9), saves=Saves("program"))
-    assert (founder.grace.record.lock_seconds, founder.reproduction.hear.called) == ((0, False) if liars else (9, True))
+    founder.hear("b", saves=Saves("program"))
+    assert founder.reproduction.hear.called == (not liars)
 
 
 def test_a_member_of_an_earlier_wire_protocol_is_refused_and_not_met():

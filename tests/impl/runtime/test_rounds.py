@@ -38,7 +38,7 @@ class Rounds:
         parts.checkpoints.begin = mock.AsyncMock()
         parts.transport.connect = mock.AsyncMock()
         parts.admission.configure_mock(edits=None, is_replaying=False)
-        for name in ("member", "keeper", "peers", "checkpoints", "transport", "admission", "metadata", "grace"):
+        for name in ("member", "keeper", "peers", "checkpoints", "transport", "admission", "metadata"):
             setattr(replica, f"_{name}", getattr(parts, name))
         parts.metadata.origin.founders = {}
         replica._removals = mock.Mock(names=frozenset())

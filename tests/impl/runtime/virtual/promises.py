@@ -379,7 +379,7 @@ class Promises:
         await require_refusal(early)
         await require_refusal(late)
         await self._seconds_of(block.__aexit__(None, None, None), LeaseExpired)
-        # The replaced member has no record of the locks before the restore.
+        # The replacement has not ended the wait that the restore began.
         assert await (await self._store()).resume_locks()
 
     # Members ---------------------------------------------------------------------------------------------------------
