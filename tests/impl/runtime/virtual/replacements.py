@@ -18,6 +18,7 @@ from comitia.impl.runtime.byzantine_client import ByzantineClient
 from comitia.impl.runtime.client import Client
 from comitia.impl.runtime.cluster import read_cluster
 from comitia.impl.runtime.keyvalue import KeyValueClient, KeyValueStore
+from comitia.impl.runtime.store import AsyncStore
 
 from .deployment import Deployment
 from .hosts import Failure, Host, until
@@ -50,6 +51,10 @@ class Replacement:
         await self._move([*self._others, self._old])
         await self._cluster.await_contact()
         await self._check_clients()
+        if self._is_recovered:
+            error = await self._cluster.administer(lambda client: AsyncStore(client).resume_locks(), PATIENCE_SECONDS)
+            if error is not None:
+                raise Failure(f"the operator cannot resume the locks: {error}")
 
     async def _check_clients(self) -> None:
         answered_at = self._cluster.workload.answered_at.values()
