@@ -97,7 +97,7 @@ class KeyValueStore:
     def due_timers(self, limit: int) -> Ages:
         """Return the ages that this member should put into the log; see `timers`."""
         timers = None if self.coordination is None else self.coordination.timers
-        return {} if timers is None else timers.due(limit, prolonged=GRACE_LEASE)
+        return {} if timers is None else timers.due(limit, GRACE_LEASE)
 
     def elapse(self, ages: Ages, now: float) -> None:
         """Apply ages from the log, at the agreed time `now`."""
