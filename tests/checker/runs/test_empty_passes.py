@@ -13,7 +13,8 @@ from comitia.checker.targets.expected_warnings import count_topics, topics_table
 from ...support import run, worded
 
 ENGINES = ["interpreted", "compiled"]
-PLAIN = "\\* ACCEPT empty formulas\nINIT Init NEXT Next CHECK_DEADLOCK FALSE "
+STEPS = "INIT Init NEXT Next CHECK_DEADLOCK FALSE "
+PLAIN = "\\* ACCEPT empty formulas\n" + STEPS
 FAIR = "SPECIFICATION Spec CHECK_DEADLOCK FALSE "
 COUNTER = r"""Inc == x < 2 /\ x' = x + 1 /\ UNCHANGED <<y, z>>
 Next == Inc
@@ -188,7 +189,7 @@ Again == WF_vars(Next)""",
     )
     result = check()
     assert result.untested == ("Empty", "Inner", "Fixed", "Step", "Leads", "Calm", "Again")
-    assert "  not tested: Empty, since its premise was never TRUE" in result.report.splitlines()
+    assert "  not tested: Inner, since its premise was never TRUE" in result.report.splitlines()
     assert set(result.doubts) == {f"untested {name}" for name in result.untested if name != "Inner"}
     assert slips() == {"repeats_fairness": ["Again"]}
 
@@ -200,7 +201,7 @@ def test_warnings_about_properties_come_first():
 
 
 def test_an_untested_property_is_not_adopted_and_never_hidden():
-    write(COUNTER + "Empty == x = 5 => y = 1", PLAIN + "INVARIANT Empty")
+    write(COUNTER + "Empty == x = 5 => y = 1", STEPS + "INVARIANT Empty")
     assert "inconclusive: in Empty, the left side" in run("new", ".", "--adopt").stdout
     assert run("test").exit_code == 1
     suite = Path("models.toml")
@@ -214,18 +215,18 @@ def test_an_untested_property_is_not_adopted_and_never_hidden():
 
 @pytest.mark.parametrize("head", ["", "deadlock = false\n", "warnings_version = 1  # old\n"])
 def test_new_advice_fails_any_strict_suite_until_it_is_recorded(head):
-    write(f"{COUNTER}{FORGOTTEN}\nInv == x < 3", PLAIN + "INVARIANT Inv")
+    write(f"{COUNTER}{FORGOTTEN}\nInv == x < 3", STEPS + "INVARIANT Inv")
     Path("models.toml").write_text(head + SUITE)
     result = run("test", "--strict")
     assert result.exit_code == 1 and "never calls the action Reset" in result.stdout
     assert run("test", "--record").exit_code == run("test", "--strict").exit_code == 0
-    write(f"{COUNTER}{FORGOTTEN}\nSecond{FORGOTTEN}\nInv == x < 3", PLAIN + "INVARIANT Inv")
+    write(f"{COUNTER}{FORGOTTEN}\nSecond{FORGOTTEN}\nInv == x < 3", STEPS + "INVARIANT Inv")
     assert run("test", "--strict").exit_code == 1
 
 
 def test_declaring_a_model_value():
     write(
-        COUNTER + "CONSTANT Cars\nInv == x < 3", PLAIN + "INVARIANT Inv CONSTANTS car1 = car1 car2 = car2 Cars = {car1}"
+        COUNTER + "CONSTANT Cars\nInv == x < 3", STEPS + "INVARIANT Inv CONSTANTS car1 = car1 car2 = car2 Cars = {car1}"
     )
     (warning,) = worded(check().warnings)
     assert "has no constant `car2`" in warning

@@ -392,7 +392,7 @@ def test_a_usage_error_deletes_an_earlier_pass_and_nothing_else(mistake: str) ->
         (MODEL + "constants.M = 1", 4, "no constant `M`"),
         ("constants.M = 1\n" + MODEL + "constants.N = 1", 1, "no constant `M`"),
         (MODEL + "constants.N = '{1,'", 4, "ends too early"),
-        (MODEL + "constants.DroppedGuards = '{Limit}'", 4, 'does not equal the string "Limit"'),
+        (MODEL + "constants.DroppedGuards = '{Limit}'", 4, "`Limit` is a new model value, which equals no string"),
         (MODEL + "invariant = 'Smal'", 4, "no definition `Smal`"),
         (MODEL + "verdict = 'invariant'\nviolated = 'x <'", 5, "ends too early"),
     ],

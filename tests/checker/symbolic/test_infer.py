@@ -178,4 +178,4 @@ def test_a_proof_that_rests_on_a_default_bound_is_undecided(write):
     found = comitia.prove_infer(write(body), "Len(q) <= 200")
     assert found.exit_code == 3 and "--max-length" in found.report
     found = comitia.prove_infer(write(body), "Len(q) <= 200", max_length=3)
-    assert found and found.bounds and infer.BEYOND_BOUNDS in found.warnings
+    assert found and found.bounds and infer.BEYOND_BOUNDS.text in found.warnings

@@ -139,7 +139,7 @@ def test_only_a_counterexample_skips_the_costly_rounds(prove, monkeypatch, spec,
 @pytest.mark.usefixtures("credulous_solver")
 def test_the_finite_prover_catches_a_false_proof_that_no_walk_would(prove):
     proof = prove("x = 0", "x' = x + 1", r"x \in Nat /\ x < 1000", any_size=True)
-    assert (proof.verdict, len(proof.trace)) == ("refuted", 2) and cross_check.CONTRADICTED in proof.warnings
+    assert (proof.verdict, len(proof.trace)) == ("refuted", 2) and cross_check.CONTRADICTED.text in proof.warnings
 
 
 @pytest.mark.usefixtures("credulous_solver")
@@ -166,7 +166,7 @@ def test_a_lemma_that_cannot_be_tested_does_not_shield_the_others(prove):
 @pytest.mark.usefixtures("credulous_solver")
 def test_the_cross_check_catches_a_false_proof(prove):
     proof = prove(*FEW, any_size=True)
-    assert (proof.verdict, len(proof.trace)) == ("refuted", 4) and cross_check.CONTRADICTED in proof.warnings
+    assert (proof.verdict, len(proof.trace)) == ("refuted", 4) and cross_check.CONTRADICTED.text in proof.warnings
 
 
 def test_the_cross_check_names_its_instances(prove):
