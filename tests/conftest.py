@@ -17,6 +17,7 @@ from comitia.checker.control.interrupts import STOP_REQUESTS
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Engine
+from comitia.model.platforms import set_alarm
 from comitia.model.verifying import VERIFY_VARIABLE
 
 from .imports import ROOT, module_name
@@ -201,6 +202,13 @@ def engine(request: pytest.FixtureRequest) -> Engine:
 def no_stop_request() -> None:
     """Forget an earlier test's request to stop. Outside the tests, each command has a process of its own."""
     STOP_REQUESTS.exit_code = None
+
+
+@pytest.fixture(autouse=True)
+def no_alarm_left() -> Iterator[None]:
+    """Fail a test that leaves an alarm set. It would kill the process in a later test, as it would a user's program."""
+    yield
+    assert not set_alarm(0), "an alarm is still set"
 
 
 @pytest.fixture(autouse=True)

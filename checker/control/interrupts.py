@@ -128,6 +128,7 @@ class StopRequests:
         """The flag of the current `stopping` block, or None outside one."""
         self._is_reporting = False
         self._last_request_time = float("-inf")
+        self._taken_deadline: float | None = None
         self._outer_imports = 0
         """The depth of imports at which the time limit was set. Those imports do not delay it."""
 
@@ -158,19 +159,20 @@ class StopRequests:
             yield
         finally:
             set_alarm(0)
-            self._interruption = None
+            self._interruption = self._taken_deadline = None
             for number, handler in previous_handlers.items():
                 signal.signal(number, handler)
 
     def take_deadline(self) -> float | None:
         """Cancel the time limit, and return the value of `time.monotonic()` at which it would have expired."""
         seconds = set_alarm(0)
-        return time.monotonic() + seconds if seconds else None
+        self._taken_deadline = time.monotonic() + seconds if seconds else None
+        return self._taken_deadline
 
-    def interrupt_at(self, deadline: float | None) -> None:
-        """Restore the time limit that `take_deadline` has cancelled."""
-        if deadline is not None:
-            set_alarm(max(POLL_SECONDS, deadline - time.monotonic()))
+    def restore_deadline(self) -> None:
+        """Restore the time limit that `take_deadline` has cancelled. Any other alarm would have no handler."""
+        if self._taken_deadline is not None:
+            set_alarm(max(POLL_SECONDS, self._taken_deadline - time.monotonic()))
 
     def report(self) -> None:
         """Record that the search is over and its result is being printed.

@@ -178,7 +178,7 @@ class Spilling:
         from .disk_search import DiskSearch
 
         run = self._run
-        STOP_REQUESTS.interrupt_at(run.problem.deadline)  # a search on disk does not read the clock
+        STOP_REQUESTS.restore_deadline()  # a search on disk that is stopped cannot make the final checks
         self._is_on_disk = True
 
         def progress(stats: Stats) -> None:
@@ -186,7 +186,10 @@ class Spilling:
             if run.observer is not None:
                 run.observer.progress(stats)
 
-        leader = Leader(lambda: run.is_interrupted, answering, progress, self._publish, traversal.started, on_violation)
+        def must_stop() -> bool:
+            return run.is_interrupted or (limits.max_seconds is not None and not run.program.progress.seconds_left)
+
+        leader = Leader(must_stop, answering, progress, self._publish, traversal.started, on_violation)
         disk_search = DiskSearch(
             job=self._job(limits),
             ranks=self._ranks,

@@ -20,8 +20,10 @@ from comitia.checker.commands.compat import check
 from comitia.checker.commands.compat.main import main
 from comitia.checker.control.interface import Checkpointing, Limits, Options
 from comitia.checker.targets.catalog import find_target
+from comitia.model.platforms import set_alarm
 from comitia.model.structs import replace
 
+from ...campaigns.disk_search import on_disk
 from ...support import run as run_command
 from ...support import worded
 
@@ -355,6 +357,15 @@ def test_an_error_that_an_effect_causes_is_located(tmp_path, start, bad, code):
 def test_a_postcondition_does_not_make_a_time_limit_a_success(run):
     code, output = run(Case("Next == x' = x + 1\nPost == TRUE", "POSTCONDITION Post", 0, "-Dtlc2.TLC.stopAfter=600"))
     assert code == 0 and "the time limit stopped" in output and "No error" not in output
+
+
+def test_a_time_limit_on_disk_skips_the_postcondition(run, monkeypatch):
+    restore = check.STOP_REQUESTS.restore_deadline
+    monkeypatch.setattr(check.STOP_REQUESTS, "restore_deadline", lambda: (restore(), set_alarm(0) and set_alarm(0.1)))
+    case = Case("Next == x' = x + 1\nPost == TRUE", "POSTCONDITION Post", 77, "-Dtlc2.TLC.stopAfter=600")
+    with on_disk(40):
+        code, output = run(case, "compiled")
+    assert code == 77 and "Post: not checked" in output, output
 
 
 CONTINUED = Case(

@@ -1,10 +1,13 @@
 """Which VIEWs need a second search, and that nothing but its limits ends one."""
 
+from contextlib import nullcontext
 from pathlib import Path
 
 import comitia
 import pytest
 from comitia.checker.runs import reductions
+
+from ...campaigns.disk_search import on_disk
 
 pytestmark = pytest.mark.pinned
 
@@ -94,11 +97,12 @@ def test_an_acceptance_excuses_the_doubt_but_not_the_search(check):
     assert check(APPEND, "PROPERTY Leaves", accept=["reduction View"])
 
 
-@pytest.mark.parametrize("engine", ["interpreted", "compiled"])
-def test_the_second_search_ends_at_its_time_limit(check, monkeypatch, engine):
+@pytest.mark.parametrize(("engine", "is_on_disk"), [("interpreted", False), ("compiled", False), ("compiled", True)])
+def test_the_second_search_ends_at_its_time_limit(check, monkeypatch, engine, is_on_disk):
     monkeypatch.setattr(reductions, "MOST_STATES", 10**9)
     monkeypatch.setattr(reductions, "MOST_SECONDS", 0.01)
-    assert check(f"Len(log) < 99 /\\ {APPEND}", engine=engine).doubts == ("reduction View",)
+    with on_disk(40) if is_on_disk else nullcontext():
+        assert check(f"Len(log) < 99 /\\ {APPEND}", engine=engine).doubts == ("reduction View",)
 
 
 FOLLOW = r"""---- MODULE M ----
