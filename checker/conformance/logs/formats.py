@@ -107,8 +107,8 @@ class Lines:
         return None
 
     def _skip(self, number: int, text: str) -> None:
-        """Count a line that gives no fields. It is still in the log's format if it has a piece of one."""
-        is_in_format = (PAIR if self.log.format == "logfmt" else FRAGMENT).search(text) is not None
+        """Count a line that gives no fields. Any word is a key of logfmt, so only JSON tells other text apart."""
+        is_in_format = self.log.format != "json" or FRAGMENT.search(text) is not None
         self.ignored.add_line(text, self.recording.source, number, is_in_format=is_in_format)
 
 

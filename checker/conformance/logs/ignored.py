@@ -5,8 +5,8 @@ A line that matches the mapping's `ignore` is excluded. Any other is one of thes
 - An event with another name, or a line that resembles an event, such as a torn one. It is a doubt, since it may be the
   very line that shows a bug. It is an error if the mapping has an `ignore` list, which then claims to be complete.
 - Any other line in the log's format. It is a doubt too, since it may be a reworded event. Every line is in the format
-  of a text log, and there an `ignore` list must cover it.
-- Text that is not in that format, such as a banner among JSON. It only gets advice.
+  of logfmt and of a text log. In the latter, an `ignore` list must cover it.
+- Text among JSON lines that has no piece of JSON, such as a banner. It only gets advice.
 
 Lines are counted under their event name, or under a label such as NO_EVENT.
 """
@@ -171,7 +171,7 @@ class IgnoredLines:
     ) -> None:
         """Count a line that has no event name. `like` is an event that has the same other fields.
 
-        `is_in_format` is False for text that has no fields.
+        `is_in_format` is False for plain text among JSON lines.
         Raises TraceError if the line must be listed in `ignore`, and is not.
         """
         self.counts[NO_EVENT] += 1

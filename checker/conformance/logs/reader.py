@@ -27,7 +27,7 @@ from .duplicates import HAS_DUPLICATES, check_duplicates, duplicate_error, read_
 from .files import Recording, cut_line, uncoloured
 from .formats import ABSENT, Lines, field_at
 from .ignored import EXCLUDED, FAULTY, NO_EVENT, IgnoredLines, line_place
-from .json_lines import FRAGMENT, check_characters
+from .json_lines import check_characters
 from .logfmt_damage import is_torn
 from .merging import Line
 from .nesting import lifted, own_keys, root_hint
@@ -376,10 +376,7 @@ class LogReader:
         if name is None:
             hint = None if self._recogniser.latest_fields else root_hint(fields, self.log)
             self._hint = self._hint or hint
-            # The logger's fields do not make an event of a banner that the program has printed.
-            root = None if self.log.root is None else field_at(fields, self.log.root)
-            is_banner = type(root) is str and bool(root.strip()) and not FRAGMENT.search(root)
-            self.ignored.add_line(text, source, number, hint, self._event_with_keys(fields), is_in_format=not is_banner)
+            self.ignored.add_line(text, source, number, hint, self._event_with_keys(fields))
         else:
             self.ignored.add_event(name, source, number)
 
